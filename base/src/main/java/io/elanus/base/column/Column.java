@@ -1,5 +1,6 @@
 package io.elanus.base.column;
 
+import io.elanus.base.memory.PagedMemory;
 import io.elanus.base.schema.DataType;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -27,6 +28,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// For speed, accessors such as [#longAt] check neither the type nor [#isNull].
 ///
+/// The values of a [stored][#stored] column are read and verified on first use, so any accessor may
+/// wait for the disk or throw `DATA_INTEGRITY`. [#data()] does so for all values, and the others
+/// only for those that they return.
+///
 /// Immutable, provided that the creator no longer writes to the buffers. Their arena must outlive
 /// the column.
 public final class Column {
@@ -45,6 +50,7 @@ public final class Column {
   private final int dim;
   private final int rows;
   private final MemorySegment data;
+  private final @Nullable PagedMemory pages;
   private final @Nullable MemorySegment offsets;
   private final @Nullable MemorySegment validity;
   private final @Nullable VectorOrdinals ordinals;
@@ -61,9 +67,38 @@ public final class Column {
     this.dim = dim;
     this.rows = rows;
     this.data = data;
+    this.pages = null;
     this.offsets = offsets;
     this.validity = validity;
     this.ordinals = ordinals;
+  }
+
+  private Column(Column shape, PagedMemory pages) {
+    this.type = shape.type;
+    this.dim = shape.dim;
+    this.rows = shape.rows;
+    this.data = pages.unverified();
+    this.pages = pages;
+    this.offsets = shape.offsets;
+    this.validity = shape.validity;
+    this.ordinals = shape.ordinals;
+  }
+
+  /// Wraps a column of a file, whose offsets and validity are already verified.
+  ///
+  /// @param offsets null for a fixed-width column
+  public static Column stored(
+      DataType type,
+      int dim,
+      int rows,
+      PagedMemory data,
+      @Nullable MemorySegment offsets,
+      @Nullable MemorySegment validity) {
+    return new Column(
+        offsets == null
+            ? fixed(type, dim, rows, data.unverified(), validity)
+            : variable(type, dim, rows, data.unverified(), offsets, validity),
+        data);
   }
 
   /// Wraps the buffers of a fixed-width column.
@@ -115,8 +150,44 @@ public final class Column {
     return rows;
   }
 
+  /// Returns all values. The first call reads the whole of a stored column.
   public MemorySegment data() {
+    return pages == null ? data : pages.verifyAll();
+  }
+
+  /// Returns `length` bytes of the values. Calls for consecutive ranges read ahead.
+  public MemorySegment data(long offset, long length) {
+    MemorySegment range = data.asSlice(offset, length);
+    if (pages != null) {
+      pages.load(offset, length);
+    }
+    return range;
+  }
+
+  /// Returns the values, of which only the given range may be accessed.
+  MemorySegment verified(long offset, long length) {
+    if (pages != null) {
+      pages.verify(offset, length);
+    }
     return data;
+  }
+
+  /// Returns the values of a stored column, for readers that load ranges themselves; otherwise
+  /// null.
+  public @Nullable PagedMemory pages() {
+    return pages;
+  }
+
+  /// Starts reading the values of the first `count` of `ids` in parallel, without waiting.
+  public void prefetch(int[] ids, int count) {
+    if (pages != null) {
+      pages.prefetch(count, i -> dataOffsetAt(ids[i]), i -> dataOffsetAt(ids[i] + 1));
+    }
+  }
+
+  /// Returns the offset of a row of any type in [#data()]; `row` may equal [#rows].
+  public long dataOffsetAt(int row) {
+    return offsets != null ? offsetAt(row) : (long) ordinalAt(row) * type.widthBytes(dim);
   }
 
   /// Returns the offsets buffer, or null for a fixed-width column.
@@ -144,7 +215,7 @@ public final class Column {
     return ordinals;
   }
 
-  /// Returns the number of fixed-width values in [#data] before `row`, which may equal [#rows].
+  /// Returns the number of fixed-width values in [#data()] before `row`, which may equal [#rows].
   public int ordinalAt(int row) {
     return ordinals == null ? row : ordinals.ordinalOf(row);
   }
@@ -156,8 +227,16 @@ public final class Column {
       return this;
     }
     int count = ordinals.count();
-    MemorySegment values = data.asSlice(0, (long) count * type.widthBytes(dim));
-    return new Column(type, dim, count, values, null, null, null);
+    return denseView(type, count, 0, (long) count * type.widthBytes(dim));
+  }
+
+  private Column denseView(DataType vectorType, int count, long offset, long length) {
+    Column view =
+        new Column(vectorType, dim, count, data.asSlice(offset, length), null, null, null);
+    if (pages == null) {
+      return view;
+    }
+    return new Column(view, length == data.byteSize() ? pages : pages.slice(offset, length));
   }
 
   /// Returns a flattened view of an ARRAY_OF_VECTOR column, with one row per vector.
@@ -172,38 +251,38 @@ public final class Column {
     int start = offsetAt(from);
     int bytes = offsetAt(to) - start;
     int count = bytes / element.widthBytes(dim);
-    return new Column(element, dim, count, data.asSlice(start, bytes), null, null, null);
+    return denseView(element, count, start, bytes);
   }
 
   public boolean boolAt(int row) {
-    return data.get(ValueLayout.JAVA_BYTE, row) != 0;
+    return verified(row, 1).get(ValueLayout.JAVA_BYTE, row) != 0;
   }
 
   /// Returns the value of an [integer-backed][DataType#isIntegerBacked] column, widened to `long`.
   public long integerAt(int row) {
     return switch (type.physicalType()) {
-      case INT64 -> data.get(LONG, 8L * row);
-      case INT32 -> data.get(INT, 4L * row);
-      case INT16 -> data.get(SHORT, 2L * row);
-      case INT8 -> data.get(ValueLayout.JAVA_BYTE, row);
+      case INT64 -> longAt(row);
+      case INT32 -> verified(4L * row, 4).get(INT, 4L * row);
+      case INT16 -> verified(2L * row, 2).get(SHORT, 2L * row);
+      case INT8 -> verified(row, 1).get(ValueLayout.JAVA_BYTE, row);
       default -> throw new IllegalStateException(type + " is not an integer column");
     };
   }
 
   /// Returns a 64-bit value without the type dispatch of [#integerAt].
   public long longAt(int row) {
-    return data.get(LONG, 8L * row);
+    return verified(8L * row, 8).get(LONG, 8L * row);
   }
 
   public float floatAt(int row) {
-    return data.get(FLOAT, 4L * row);
+    return verified(4L * row, 4).get(FLOAT, 4L * row);
   }
 
   public double doubleAt(int row) {
-    return data.get(DOUBLE, 8L * row);
+    return verified(8L * row, 8).get(DOUBLE, 8L * row);
   }
 
-  /// Returns the offset of a variable-width value in [#data]; `row` may equal [#rows].
+  /// Returns the offset of a variable-width value in [#data()]; `row` may equal [#rows].
   public int offsetAt(int row) {
     return Objects.requireNonNull(offsets).get(INT, 4L * row);
   }
@@ -213,7 +292,7 @@ public final class Column {
     return offsetAt(row + 1) - offsetAt(row);
   }
 
-  /// Returns the bytes that a row of any type occupies in [#data].
+  /// Returns the bytes that a row of any type occupies in [#data()].
   public int dataBytesAt(int row) {
     if (offsets != null) {
       return lengthBytesAt(row);
@@ -225,7 +304,8 @@ public final class Column {
   public byte[] bytesAt(int row) {
     int from = offsetAt(row);
     byte[] value = new byte[offsetAt(row + 1) - from];
-    MemorySegment.copy(data, ValueLayout.JAVA_BYTE, from, value, 0, value.length);
+    MemorySegment.copy(
+        verified(from, value.length), ValueLayout.JAVA_BYTE, from, value, 0, value.length);
     return value;
   }
 
@@ -237,28 +317,28 @@ public final class Column {
   /// Returns a view of a fixed-width value.
   public MemorySegment sliceAt(int row) {
     int width = type.widthBytes(dim);
-    return data.asSlice((long) ordinalAt(row) * width, width);
+    return data((long) ordinalAt(row) * width, width);
   }
 
   /// Returns a copy of a dense, non-binary vector as float32. The conversion is exact.
   public float[] floatVectorAt(int row) {
     float[] vector = new float[dim];
-    long first = (long) ordinalAt(row) * dim;
+    MemorySegment value = sliceAt(row);
     switch (type) {
-      case FLOAT_VECTOR -> MemorySegment.copy(data, FLOAT, 4 * first, vector, 0, dim);
+      case FLOAT_VECTOR -> MemorySegment.copy(value, FLOAT, 0, vector, 0, dim);
       case FLOAT16_VECTOR -> {
         for (int i = 0; i < dim; i++) {
-          vector[i] = Float.float16ToFloat(data.get(SHORT, 2 * (first + i)));
+          vector[i] = Float.float16ToFloat(value.get(SHORT, 2L * i));
         }
       }
       case BFLOAT16_VECTOR -> {
         for (int i = 0; i < dim; i++) {
-          vector[i] = Float.intBitsToFloat(data.get(SHORT, 2 * (first + i)) << 16);
+          vector[i] = Float.intBitsToFloat(value.get(SHORT, 2L * i) << 16);
         }
       }
       case INT8_VECTOR -> {
         for (int i = 0; i < dim; i++) {
-          vector[i] = data.get(ValueLayout.JAVA_BYTE, first + i);
+          vector[i] = value.get(ValueLayout.JAVA_BYTE, i);
         }
       }
       default -> throw new IllegalStateException(type + " is not a dense numeric vector type");

@@ -242,7 +242,8 @@ public final class ColumnBuilder {
       length = width;
     }
     ensureCapacity(length);
-    MemorySegment.copy(source.data(), ValueLayout.JAVA_BYTE, offset, data, size, length);
+    MemorySegment.copy(
+        source.verified(offset, length), ValueLayout.JAVA_BYTE, offset, data, size, length);
     size += length;
     endRow(true);
   }

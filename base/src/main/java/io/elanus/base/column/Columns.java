@@ -24,20 +24,13 @@ public final class Columns {
 
   /// Returns the size of the values of rows `[from, to)`, without offsets and validity.
   public static long dataBytes(Column column, int from, int to) {
-    return dataOffset(column, to) - dataOffset(column, from);
-  }
-
-  private static long dataOffset(Column column, int row) {
-    return column.offsets() != null
-        ? column.offsetAt(row)
-        : (long) column.ordinalAt(row) * column.type().widthBytes(column.dim());
+    return column.dataOffsetAt(to) - column.dataOffsetAt(from);
   }
 
   /// Returns rows `[from, to)`, sharing their values with `column`.
   public static Column slice(Column column, int from, int to) {
     int rows = to - from;
-    MemorySegment data =
-        column.data().asSlice(dataOffset(column, from), dataBytes(column, from, to));
+    MemorySegment data = column.data(column.dataOffsetAt(from), dataBytes(column, from, to));
     MemorySegment validity = column.hasNulls() ? HEAP.allocate((rows + 7) / 8) : null;
     if (validity != null) {
       copyValidity(column, from, to, validity, 0);
@@ -65,7 +58,7 @@ public final class Columns {
     long position = 0;
     for (Column part : parts) {
       long bytes = dataBytes(part, 0, part.rows());
-      MemorySegment.copy(part.data(), dataOffset(part, 0), data, position, bytes);
+      MemorySegment.copy(part.data(), part.dataOffsetAt(0), data, position, bytes);
       if (offsets != null) {
         copyOffsets(part, 0, part.rows(), offsets, row);
       }

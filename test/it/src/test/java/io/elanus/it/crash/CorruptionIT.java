@@ -100,10 +100,10 @@ class CorruptionIT {
     fill(/* flushed= */ true);
     Path manifest = largest(path -> path.endsWith("manifest"));
     byte[] bytes = Files.readAllBytes(manifest);
-    setVersion(bytes, MANIFEST_VERSION_OFFSET, /* version= */ 4, bytes.length);
+    setVersion(bytes, MANIFEST_VERSION_OFFSET, /* version= */ 5, bytes.length);
     Files.write(manifest, bytes);
     assertReadsFail(
-        "format version 4, this version reads up to 3; start it with the newer version");
+        "format version 5, this version reads up to 4; start it with the newer version");
   }
 
   /// Writes `version` at `offset` and updates the CRC32C that ends the first `checkedBytes` bytes.

@@ -11,8 +11,7 @@ import java.nio.channels.WritableByteChannel;
 import java.util.stream.IntStream;
 import java.util.zip.CRC32C;
 
-/// Writes files one after another through a buffer, and computes the CRC32C of each of their
-/// blocks.
+/// Writes files one after another through a buffer, and ends each with the CRC32C of its blocks.
 ///
 /// Not thread-safe.
 final class BlockSink {
@@ -33,8 +32,11 @@ final class BlockSink {
   /// The end of the part of `buffer` that the checksums cover.
   private int checksummed;
 
-  /// The number of bytes of the current file that the checksums cover.
-  private long fileBytes;
+  /// The number of bytes of the object that the checksums cover.
+  private long objectBytes;
+
+  /// The offset of the current file in the object.
+  private long fileStart;
 
   private IntStream.Builder checksums = IntStream.builder();
 
@@ -44,7 +46,7 @@ final class BlockSink {
 
   /// Returns the number of bytes written to the current file.
   long position() {
-    return fileBytes + used - checksummed;
+    return objectBytes + used - checksummed - fileStart;
   }
 
   void i32(int value) throws IOException {
@@ -79,16 +81,29 @@ final class BlockSink {
     bytes(PADDING, 0, Math.floorMod(-position(), SegmentFormat.ALIGNMENT));
   }
 
-  /// Ends the current file and returns the checksums of its blocks.
-  int[] endFile() {
+  /// Appends the checksum table of the current file, and returns the checksum of that table.
+  int writeChecksumTable() throws IOException {
     updateChecksums();
-    if (fileBytes % SegmentFormat.BLOCK_BYTES != 0) {
+    if (objectBytes % SegmentFormat.BLOCK_BYTES != 0) {
       endBlock();
     }
     int[] all = checksums.build().toArray();
     checksums = IntStream.builder();
-    fileBytes = 0;
-    return all;
+    // The padding keeps the sections of the next file aligned.
+    byte[] table = new byte[Math.ceilDiv(4 * all.length, PADDING.length) * PADDING.length];
+    ByteBuffer.wrap(table).order(ByteOrder.LITTLE_ENDIAN).asIntBuffer().put(all);
+    bytes(table, 0, table.length);
+    CRC32C tableCrc = new CRC32C();
+    tableCrc.update(table);
+    return (int) tableCrc.getValue();
+  }
+
+  /// Starts a file at the current position.
+  void beginFile() {
+    updateChecksums();
+    crc.reset();
+    checksums = IntStream.builder();
+    fileStart = objectBytes;
   }
 
   /// Writes the buffered bytes to the channel.
@@ -104,11 +119,11 @@ final class BlockSink {
 
   private void updateChecksums() {
     while (checksummed < used) {
-      int leftInBlock = SegmentFormat.BLOCK_BYTES - (int) (fileBytes % SegmentFormat.BLOCK_BYTES);
+      int leftInBlock = SegmentFormat.BLOCK_BYTES - (int) (objectBytes % SegmentFormat.BLOCK_BYTES);
       int count = Math.min(used - checksummed, leftInBlock);
       crc.update(buffer, checksummed, count);
       checksummed += count;
-      fileBytes += count;
+      objectBytes += count;
       if (count == leftInBlock) {
         endBlock();
       }

@@ -1,21 +1,22 @@
 package io.elanus.engine.segment.format;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
+import io.elanus.base.memory.BlockChecksums;
+import io.elanus.base.memory.PagedMemory;
 import io.elanus.engine.segment.format.SegmentManifest.FileEntry;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.List;
+import java.util.function.IntFunction;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /// An open file of a sealed segment. Its size and header are checked on open. The checksum of a
-/// block is verified before the first use of a section that overlaps it.
+/// block is verified before the first use of a byte in it.
 ///
-/// Thread-safe: the verification state is guarded by `lock`; everything else is immutable.
+/// Thread-safe.
 public final class MappedFile {
   private static final ValueLayout.OfInt INT =
       ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
@@ -32,18 +33,47 @@ public final class MappedFile {
   private final String key;
   private final FileEntry entry;
   private final MemorySegment bytes;
-  private final Object lock = new Object();
+  private final PagedMemory pages;
 
-  @GuardedBy("lock")
-  private final BitSet verifiedBlocks = new BitSet();
+  /// The checksum table once it is verified.
+  private volatile @Nullable MemorySegment table;
 
-  private volatile boolean verified;
-
-  private MappedFile(String key, StoredFile stored, FileEntry entry, MemorySegment bytes) {
+  /// Checks the checksum layout of a file that starts at `offset` of its object.
+  private MappedFile(
+      String key, StoredFile stored, FileEntry entry, MemorySegment bytes, long offset) {
     this.stored = stored;
     this.key = key;
     this.entry = entry;
     this.bytes = bytes;
+    long tableOffset = entry.tableOffset();
+    if (tableOffset < 0 || tableOffset > bytes.byteSize()) {
+      throw corrupt("the checksum table starts past the end of the file");
+    }
+    IntFunction<DbException> mismatch =
+        block -> corrupt("checksum of block " + block + " does not match");
+    BlockChecksums checksums =
+        tableOffset == 0
+            ? new BlockChecksums(
+                bytes,
+                SegmentFormat.LEGACY_BLOCK_BYTES,
+                /* skewBytes= */ 0,
+                block -> entry.checksums()[block],
+                mismatch)
+            : new BlockChecksums(
+                bytes.asSlice(0, tableOffset),
+                SegmentFormat.BLOCK_BYTES,
+                (int) (offset % SegmentFormat.BLOCK_BYTES),
+                block -> table().get(INT, 4L * block),
+                mismatch);
+    boolean isComplete =
+        tableOffset == 0
+            ? entry.checksums().length == checksums.blocks()
+            : entry.checksums().length == 1
+                && bytes.byteSize() - tableOffset >= 4L * checksums.blocks();
+    if (!isComplete) {
+      throw corrupt("wrong number of checksums for " + checksums.blocks() + " blocks");
+    }
+    this.pages = PagedMemory.of(checksums);
   }
 
   /// Opens the files of the segment in the directory `path` and checks them against its manifest.
@@ -60,8 +90,11 @@ public final class MappedFile {
         MemorySegment bytes =
             memory.openFile(object, stored, contents.asSlice(offset, stored.sizeBytes()));
         FileEntry entry = manifest.files().get(files.size());
-        MappedFile file = new MappedFile(object.key(), stored, entry, bytes);
+        MappedFile file = new MappedFile(object.key(), stored, entry, bytes, offset);
         file.checkHeader(manifest.rows());
+        if (stored.kind() == StoredFile.Kind.VECTOR && !entry.has(SegmentManifest.OFFSETS)) {
+          memory.adviseRandom(file.pages.unverified());
+        }
         files.add(file);
         offset += stored.sizeBytes();
       }
@@ -73,12 +106,14 @@ public final class MappedFile {
   static MappedFile open(String key, FileEntry entry, MemorySegment bytes, int rows) {
     StoredFile stored =
         new StoredFile(entry.name(), entry.field(), StoredFile.Kind.SCALAR, entry.sizeBytes());
-    MappedFile file = new MappedFile(key, stored, entry, bytes);
+    MappedFile file = new MappedFile(key, stored, entry, bytes, /* offset= */ 0);
     file.checkHeader(rows);
     return file;
   }
 
   private void checkHeader(int rows) {
+    // A page fault would read far more than the header.
+    PagedMemory.of(bytes).load(0, Math.min(bytes.byteSize(), SegmentFormat.HEADER_BYTES));
     boolean hasMagic =
         bytes.byteSize() >= SegmentFormat.HEADER_BYTES && bytes.get(INT, 0) == SegmentFormat.MAGIC;
     if (hasMagic && bytes.get(INT, VERSION_OFFSET) != SegmentFormat.VERSION) {
@@ -96,7 +131,7 @@ public final class MappedFile {
     }
     for (int section = 0; section < SegmentManifest.SECTIONS; section++) {
       long end = entry.offsetOf(section) + entry.lengthOf(section);
-      if (end > bytes.byteSize()) {
+      if (end > pages.unverified().byteSize()) {
         throw corrupt("a section extends past the end of the file");
       }
     }
@@ -118,60 +153,41 @@ public final class MappedFile {
   /// Verifies and returns a section, or returns null if the file does not have it. Fails with
   /// DATA_INTEGRITY if it is corrupt.
   public @Nullable MemorySegment section(int section) {
-    if (!entry.has(section)) {
-      return null;
-    }
-    verify(entry.offsetOf(section), entry.lengthOf(section));
-    return bytes.asSlice(entry.offsetOf(section), entry.lengthOf(section));
+    return entry.has(section) ? sectionOrFail(section) : null;
   }
 
   /// Like [#section], but also fails with DATA_INTEGRITY if the section is missing.
   public MemorySegment sectionOrFail(int section) {
-    MemorySegment found = section(section);
-    if (found == null) {
+    return pagesOf(section).verifyAll();
+  }
+
+  /// Returns a section without reading it. Fails with DATA_INTEGRITY if it is missing.
+  public PagedMemory pagesOf(int section) {
+    if (!entry.has(section)) {
       throw corrupt("section " + section + " is missing");
     }
-    return found;
+    return pages.slice(entry.offsetOf(section), entry.lengthOf(section));
   }
 
   /// Verifies all blocks that are not yet verified. If a checksum does not match, fails with a
   /// DATA_INTEGRITY error that names the object, the file and the block.
   public void verify() {
-    verify(0, bytes.byteSize());
+    pages.verifyAll();
   }
 
-  private void verify(long offset, long length) {
-    if (verified) {
-      return;
-    }
-    synchronized (lock) {
-      int[] checksums = entry.blockChecksums();
-      if (blocksUntil(bytes.byteSize()) != checksums.length) {
-        throw corrupt(
-            checksums.length + " checksums for " + blocksUntil(bytes.byteSize()) + " blocks");
+  /// Returns the checksum table. Its checksum in the manifest ties the file to the manifest.
+  private MemorySegment table() {
+    MemorySegment verified = table;
+    if (verified == null) {
+      verified = bytes.asSlice(entry.tableOffset());
+      PagedMemory.of(verified).load(0, verified.byteSize());
+      CRC32C crc = new CRC32C();
+      crc.update(verified.asByteBuffer());
+      if ((int) crc.getValue() != entry.checksums()[0]) {
+        throw corrupt("checksum of the checksum table does not match");
       }
-      int to = (int) blocksUntil(offset + length);
-      int block = verifiedBlocks.nextClearBit((int) (offset / SegmentFormat.BLOCK_BYTES));
-      while (block < to) {
-        verify(block, checksums[block]);
-        verifiedBlocks.set(block);
-        block = verifiedBlocks.nextClearBit(block);
-      }
-      verified = verifiedBlocks.cardinality() == checksums.length;
+      table = verified;
     }
-  }
-
-  private static long blocksUntil(long offset) {
-    return (offset + SegmentFormat.BLOCK_BYTES - 1) / SegmentFormat.BLOCK_BYTES;
-  }
-
-  private void verify(int block, int checksum) {
-    long from = (long) block * SegmentFormat.BLOCK_BYTES;
-    long length = Math.min(SegmentFormat.BLOCK_BYTES, bytes.byteSize() - from);
-    CRC32C crc = new CRC32C();
-    crc.update(bytes.asSlice(from, length).asByteBuffer());
-    if ((int) crc.getValue() != checksum) {
-      throw corrupt("checksum of block " + block + " does not match");
-    }
+    return verified;
   }
 }

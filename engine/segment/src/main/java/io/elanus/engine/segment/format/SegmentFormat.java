@@ -28,8 +28,9 @@ import io.elanus.base.id.FieldId;
 /// | 28 | 36 | zeros |
 ///
 /// The sections follow at multiples of 64 bytes, in the layout of [io.elanus.base.column.Column],
-/// so a mapped file can be used without copying. The manifest holds the section offsets and the
-/// CRC32C of every 1 MiB block.
+/// so a mapped file can be used without copying. The file ends with a table of the CRC32C of its
+/// blocks. The manifest holds the offsets of the sections and of that table, and the table's
+/// CRC32C.
 ///
 /// Thread-safe: stateless.
 public final class SegmentFormat {
@@ -38,8 +39,12 @@ public final class SegmentFormat {
   static final int HEADER_BYTES = 64;
   static final int ALIGNMENT = 64;
 
-  /// The number of bytes that one checksum covers.
-  static final int BLOCK_BYTES = 1 << 20;
+  /// The number of bytes that one entry of a checksum table covers. Blocks start at multiples of
+  /// this in the object, not in the file, so that verifying one reads a single page.
+  static final int BLOCK_BYTES = 4096;
+
+  /// The block size of files without a checksum table, which have their checksums in the manifest.
+  static final int LEGACY_BLOCK_BYTES = 1 << 20;
 
   /// The number of rows that one entry of a [ZoneMap] describes.
   public static final int ZONE_ROWS = 4096;

@@ -17,13 +17,13 @@ import java.util.zip.CRC32C;
 
 /// Lists the files of a sealed segment with their sections and checksums.
 ///
-/// Version 3 is written; versions 1 and 2 lack the compound flag, which reads as false. The layout
-/// is:
+/// Version 4 is written. Earlier ones lack the table offset, which reads as 0, and versions 1 and 2
+/// lack the compound flag, which reads as false. The layout is:
 ///
 /// - Magic `ELSM` i32, version i32, rows varint, schema version varint, minTs i64, maxTs i64, key
 ///   field varint, compound flag u8, file count varint.
 /// - Per file: name string, field varint, type u8, dim varint, size varint, four pairs of section
-///   offset and length varints, block count varint, one CRC32C i32 per block.
+///   offset and length varints, table offset varint, checksum count varint, CRC32C i32 each.
 /// - The CRC32C of all preceding bytes, i32.
 ///
 /// Immutable, provided that the arrays are not modified.
@@ -38,8 +38,9 @@ public record SegmentManifest(
     boolean isCompound,
     List<FileEntry> files) {
   private static final int MAGIC = 0x4D534C45; // "ELSM"
-  private static final int VERSION = 3;
+  private static final int VERSION = 4;
   private static final int FIRST_COMPOUND_VERSION = 3;
+  private static final int FIRST_TABLE_VERSION = 4;
 
   /// The section with a column's values. In the key file, it holds the sorted INT64 keys.
   public static final int DATA = 0;
@@ -66,6 +67,9 @@ public record SegmentManifest(
   /// @param dim the vector dimension; for a term file, the analyzer version
   /// @param sections alternating offsets and lengths in bytes; an offset of 0 marks an absent
   ///   section
+  /// @param tableOffset the start of the checksum table, which extends to the end of the file; 0 if
+  ///   the file has none
+  /// @param checksums the CRC32C of the table, or without one, that of each 1 MiB block
   public record FileEntry(
       String name,
       FieldId field,
@@ -73,7 +77,8 @@ public record SegmentManifest(
       int dim,
       long sizeBytes,
       long[] sections,
-      int[] blockChecksums) {
+      long tableOffset,
+      int[] checksums) {
     public boolean isTerms() {
       return name.endsWith(SegmentFormat.TERMS_SUFFIX);
     }
@@ -147,8 +152,8 @@ public record SegmentManifest(
       for (long value : file.sections) {
         out.varint(value);
       }
-      out.varint(file.blockChecksums.length);
-      for (int checksum : file.blockChecksums) {
+      out.varint(file.tableOffset).varint(file.checksums.length);
+      for (int checksum : file.checksums) {
         out.i32(checksum);
       }
     }
@@ -190,12 +195,12 @@ public record SegmentManifest(
     int count = Math.toIntExact(in.varint());
     List<FileEntry> files = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      files.add(readFile(in));
+      files.add(readFile(in, version));
     }
     return new SegmentManifest(rows, schemaVersion, minTs, maxTs, keyField, isCompound, files);
   }
 
-  private static FileEntry readFile(ByteReader in) {
+  private static FileEntry readFile(ByteReader in, int version) {
     String name = in.string();
     FieldId field = new FieldId(in.varint());
     int type = in.u8();
@@ -205,11 +210,12 @@ public record SegmentManifest(
     for (int i = 0; i < sections.length; i++) {
       sections[i] = in.varint();
     }
+    long tableOffset = version >= FIRST_TABLE_VERSION ? in.varint() : 0;
     int[] checksums = new int[Math.toIntExact(in.varint())];
     for (int i = 0; i < checksums.length; i++) {
       checksums[i] = in.i32();
     }
-    return new FileEntry(name, field, type, dim, sizeBytes, sections, checksums);
+    return new FileEntry(name, field, type, dim, sizeBytes, sections, tableOffset, checksums);
   }
 
   /// Checks a version number whose checksum has already been verified. Fails as [#read] does.

@@ -21,6 +21,10 @@ public interface SegmentMemory extends AutoCloseable {
     return bytes;
   }
 
+  /// Declares that a part of an opened file is accessed at random, and only through
+  /// [io.elanus.base.memory.PagedMemory], so that it needs no read-ahead.
+  default void adviseRandom(MemorySegment bytes) {}
+
   /// Returns the budget for the segment's deletes, terms and computed fields.
   default MemoryBudget budget() {
     return MemoryBudget.unlimited();

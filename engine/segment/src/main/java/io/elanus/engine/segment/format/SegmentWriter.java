@@ -248,6 +248,7 @@ public final class SegmentWriter {
   static FileEntry writeFile(
       BlockSink sink, String name, FieldId field, int type, int dim, int rows, SectionWriter writer)
       throws IOException {
+    sink.beginFile();
     sink.i32(SegmentFormat.MAGIC);
     sink.i32(SegmentFormat.VERSION);
     sink.i64(field.value());
@@ -257,8 +258,10 @@ public final class SegmentWriter {
     sink.align();
     SectionSink sections = new SectionSink(sink);
     writer.write(sections);
-    sink.align(); // The padding keeps the sections of the next file aligned.
-    long size = sink.position();
-    return new FileEntry(name, field, type, dim, size, sections.table(), sink.endFile());
+    sink.align();
+    long tableOffset = sink.position();
+    int[] checksums = {sink.writeChecksumTable()};
+    return new FileEntry(
+        name, field, type, dim, sink.position(), sections.table(), tableOffset, checksums);
   }
 }

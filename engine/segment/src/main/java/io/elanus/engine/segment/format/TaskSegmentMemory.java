@@ -2,6 +2,7 @@ package io.elanus.engine.segment.format;
 
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.PageAdvice;
 import io.elanus.base.memory.Workspace;
 import io.elanus.engine.storage.object.ObjectStore;
 import java.lang.foreign.Arena;
@@ -39,7 +40,9 @@ final class TaskSegmentMemory implements SegmentMemory {
     task.checkCancelled();
     if (budget().mappings().tryAcquire()) {
       mappings++;
-      return store.map(object.key(), arena);
+      MemorySegment mapped = store.map(object.key(), arena);
+      PageAdvice.adviseReadOnce(mapped); // The pages that searches use are evicted last.
+      return mapped;
     }
     if (copies == null) {
       copies = task.phase();

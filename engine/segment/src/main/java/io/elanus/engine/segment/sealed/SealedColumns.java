@@ -235,14 +235,11 @@ final class SealedColumns {
   private Column open(MappedFile file) {
     SegmentManifest.FileEntry entry = file.entry();
     var type = DataType.ofNumber(entry.type());
-    var data = file.sectionOrFail(SegmentManifest.DATA);
+    var data = file.pagesOf(SegmentManifest.DATA);
     var validity = file.section(SegmentManifest.VALIDITY);
-    if (type.isVariableWidth()) {
-      var offsets = file.sectionOrFail(SegmentManifest.OFFSETS);
-      return Column.variable(type, entry.dim(), rows(), data, offsets, validity);
-    }
-    Column column = Column.fixed(type, entry.dim(), rows(), data, validity);
-    if (data.byteSize() != (long) column.ordinalAt(rows()) * type.widthBytes(entry.dim())) {
+    var offsets = type.isVariableWidth() ? file.sectionOrFail(SegmentManifest.OFFSETS) : null;
+    Column column = Column.stored(type, entry.dim(), rows(), data, offsets, validity);
+    if (data.unverified().byteSize() != column.dataOffsetAt(rows())) {
       throw file.corrupt("data section has the wrong length");
     }
     return column;

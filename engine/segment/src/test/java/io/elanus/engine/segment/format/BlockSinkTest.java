@@ -23,33 +23,50 @@ class BlockSinkTest {
       sink.i64(0x05060708090A0B0CL);
       sink.bytes(new byte[SegmentFormat.BLOCK_BYTES], 0, SegmentFormat.BLOCK_BYTES);
 
-      int[] checksums = sink.endFile();
+      int end = (int) sink.position();
+      sink.writeChecksumTable();
       sink.flush();
 
       ByteBuffer file = ByteBuffer.wrap(out.toByteArray()).order(ByteOrder.LITTLE_ENDIAN);
       assertThat(file.getInt(start)).isEqualTo(0x01020304);
       assertThat(file.getLong(start + 4)).isEqualTo(0x05060708090A0B0CL);
-      for (int block = 0; block < checksums.length; block++) {
+      for (int block = 0; block < 3; block++) {
         int from = block * SegmentFormat.BLOCK_BYTES;
         CRC32C crc = new CRC32C();
-        crc.update(file.slice(from, Math.min(SegmentFormat.BLOCK_BYTES, file.limit() - from)));
-        assertThat(checksums[block]).as("block %d", block).isEqualTo((int) crc.getValue());
+        crc.update(file.slice(from, Math.min(SegmentFormat.BLOCK_BYTES, end - from)));
+        assertThat(file.getInt(end + 4 * block))
+            .as("block %d", block)
+            .isEqualTo((int) crc.getValue());
       }
     }
   }
 
   @Test
-  void restartsPositionsAndBlocksWithEachFile() throws IOException {
-    BlockSink sink = new BlockSink(Channels.newChannel(new ByteArrayOutputStream()));
+  void restartsPositionsWithEachFileAndAlignsBlocksToTheObject() throws IOException {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    BlockSink sink = new BlockSink(Channels.newChannel(out));
     byte[] block = new byte[SegmentFormat.BLOCK_BYTES];
-    CRC32C crc = new CRC32C();
-    crc.update(block);
     sink.i32(7);
-    assertThat(sink.endFile()).hasSize(1);
+    sink.align();
+    sink.writeChecksumTable();
+    assertThat(sink.position()).isEqualTo(128);
 
+    sink.beginFile();
     sink.bytes(block, 0, block.length);
-
     assertThat(sink.position()).isEqualTo(block.length);
-    assertThat(sink.endFile()).containsExactly((int) crc.getValue());
+    int tableChecksum = sink.writeChecksumTable();
+    sink.flush();
+
+    ByteBuffer object = ByteBuffer.wrap(out.toByteArray()).order(ByteOrder.LITTLE_ENDIAN);
+    int table = 128 + block.length;
+    assertThat(object.getInt(table)).isEqualTo(checksum(object.slice(128, block.length - 128)));
+    assertThat(object.getInt(table + 4)).isEqualTo(checksum(object.slice(block.length, 128)));
+    assertThat(tableChecksum).isEqualTo(checksum(object.position(table)));
+  }
+
+  private static int checksum(ByteBuffer bytes) {
+    CRC32C crc = new CRC32C();
+    crc.update(bytes);
+    return (int) crc.getValue();
   }
 }

@@ -222,9 +222,10 @@ class SegmentFilesTest {
 
     SealedSegment segment = SealedSegment.open(store, PATH);
 
-    assertThat(segment.column(SegmentFixtures.TEXT)).isNotNull();
+    assertThat(Objects.requireNonNull(segment.column(SegmentFixtures.TEXT)).data()).isNotNull();
     for (int attempt = 0; attempt < 2; attempt++) {
-      assertThatThrownBy(() -> segment.column(SegmentFixtures.NUMBER))
+      assertThatThrownBy(
+              () -> Objects.requireNonNull(segment.column(SegmentFixtures.NUMBER)).data())
           .hasMessageContainingAll(COMPOUND, "f102.col");
     }
   }
@@ -292,17 +293,17 @@ class SegmentFilesTest {
     write(store, /* stringKeys= */ false, 10);
     setVersion(store, PATH + "/manifest", 5);
 
-    assertVersionTooNew(() -> SealedSegment.open(store, PATH), PATH + "/manifest", 5, 3);
+    assertVersionTooNew(() -> SealedSegment.open(store, PATH), PATH + "/manifest", 5, 4);
   }
 
-  /// Earlier builds read the manifest first, and accept versions up to 2.
+  /// Earlier builds read the manifest first, and accept versions up to 3.
   @Test
   void writesManifestThatEarlierBuildsReportAsNewer() {
     MemoryObjectStore store = new MemoryObjectStore();
     write(store, /* stringKeys= */ false, 10);
     byte[] written = store.get(PATH + "/manifest");
 
-    setVersion(store, PATH + "/manifest", 3);
+    setVersion(store, PATH + "/manifest", 4);
 
     assertThat(written).startsWith('E', 'L', 'S', 'M').isEqualTo(store.get(PATH + "/manifest"));
   }
@@ -317,6 +318,12 @@ class SegmentFilesTest {
     return batch;
   }
 
+  private static int checksum(byte[] bytes, int from, int to) {
+    CRC32C crc = new CRC32C();
+    crc.update(bytes, from, to - from);
+    return (int) crc.getValue();
+  }
+
   /// Converts the segment to manifest version 2, which has one object per file.
   private static void convertToVersion2(ObjectStore store) {
     SegmentManifest manifest = SegmentManifest.read(store, PATH);
@@ -325,14 +332,16 @@ class SegmentFilesTest {
     out.i64(manifest.maxTs().value()).varint(manifest.keyField().value());
     out.varint(manifest.files().size());
     for (SegmentManifest.FileEntry file : manifest.files()) {
-      store.put(
-          PATH + "/" + file.name(),
-          store.getRange(COMPOUND, offsetOf(store, file.name()), (int) file.sizeBytes()));
+      byte[] bytes =
+          store.getRange(COMPOUND, offsetOf(store, file.name()), (int) file.tableOffset());
+      store.put(PATH + "/" + file.name(), bytes);
       out.string(file.name()).varint(file.field().value()).u8(file.type()).varint(file.dim());
-      out.varint(file.sizeBytes());
+      out.varint(bytes.length);
       Arrays.stream(file.sections()).forEach(out::varint);
-      out.varint(file.blockChecksums().length);
-      Arrays.stream(file.blockChecksums()).forEach(out::i32);
+      out.varint(Math.ceilDiv(bytes.length, 1 << 20));
+      for (int from = 0; from < bytes.length; from += 1 << 20) {
+        out.i32(checksum(bytes, from, Math.min(bytes.length, from + (1 << 20))));
+      }
     }
     store.put(PATH + "/manifest", out.i32(0).toArray());
     setVersion(store, PATH + "/manifest", 2); // Fills in the checksum.
@@ -399,11 +408,15 @@ class SegmentFilesTest {
       SegmentManifest manifest = SegmentManifest.read(store, PATH);
       for (SegmentManifest.FileEntry entry : manifest.files()) {
         if (entry.name().equals(name)) {
-          CRC32C crc = new CRC32C();
-          crc.update(bytes, offset, (int) entry.sizeBytes());
-          entry.blockChecksums()[0] = (int) crc.getValue();
+          int table = offset + (int) entry.tableOffset();
+          int firstBlockEnd = Math.min(table, (offset | (SegmentFormat.BLOCK_BYTES - 1)) + 1);
+          ByteBuffer.wrap(bytes)
+              .order(ByteOrder.LITTLE_ENDIAN)
+              .putInt(table, checksum(bytes, offset, firstBlockEnd));
+          entry.checksums()[0] = checksum(bytes, table, offset + (int) entry.sizeBytes());
         }
       }
+      store.put(COMPOUND, bytes);
       store.put(PATH + "/manifest", manifest.encode());
 
       assertVersionTooNew(() -> SealedSegment.open(store, PATH).verifyAll(), COMPOUND, 2, 1);

@@ -98,7 +98,7 @@ final class RowGatherer {
           long sourceOffset = isVariable ? column.offsetAt(row) : unit * column.ordinalAt(row);
           long length = isVariable ? column.lengthBytesAt(row) : unit;
           long targetOffset = unit * (starts == null ? position : starts[position]);
-          MemorySegment.copy(column.data(), sourceOffset, data, targetOffset, length);
+          MemorySegment.copy(column.data(sourceOffset, length), 0, data, targetOffset, length);
         }
       }
     }

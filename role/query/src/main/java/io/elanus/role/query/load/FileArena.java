@@ -1,6 +1,7 @@
 package io.elanus.role.query.load;
 
 import io.elanus.base.memory.MappingBudget;
+import io.elanus.base.memory.PageAdvice;
 import io.elanus.engine.storage.object.ObjectStore;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -16,6 +17,9 @@ final class FileArena implements AutoCloseable {
   /// The largest object that is made resident only to save a mapping. The allocator may serve
   /// larger copies from mappings of its own.
   private static final long SMALL_OBJECT_BYTES = 120 << 10;
+
+  /// The smallest range that is worth mappings of its own.
+  private static final long MIN_ADVISED_BYTES = 8 << 20;
 
   private final ObjectStore store;
   private final LoadedDataMemory memory;
@@ -61,6 +65,22 @@ final class FileArena implements AutoCloseable {
   MemorySegment copyOf(MemorySegment bytes) {
     memory.reserve(bytes.byteSize());
     return allocateReserved(bytes.byteSize()).copyFrom(bytes).asReadOnly();
+  }
+
+  /// Disables read-ahead for a large part of a mapped object, unless mappings are scarce. The
+  /// advice splits the object's mapping, which takes up to two more.
+  void adviseRandom(MemorySegment bytes) {
+    MappingBudget budget = memory.budget().mappings();
+    if (!bytes.isMapped() || bytes.byteSize() < MIN_ADVISED_BYTES || budget.isScarce()) {
+      return;
+    }
+    for (int i = 0; i < 2; i++) {
+      if (!budget.tryAcquireForLoad()) {
+        return;
+      }
+      mappings++;
+    }
+    PageAdvice.adviseRandom(bytes);
   }
 
   private MemorySegment map(String key) {

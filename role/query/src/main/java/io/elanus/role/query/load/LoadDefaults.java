@@ -16,6 +16,12 @@ public record LoadDefaults(Mapped mapped, Warmups warmups) {
   public static final List<Class<? extends Record>> CONFIG_TYPES =
       List.of(Mapped.class, Warmups.class);
 
+  private static final String AUTO = "auto";
+
+  /// A file of this size takes about one disk access, so warming it up costs no more than its first
+  /// use would.
+  private static final long MAX_AUTO_WARMUP_BYTES = 1 << 20;
+
   /// Selects, per kind of data, whether files are memory-mapped or copied into memory.
   public record Mapped(
       @Key(
@@ -45,10 +51,11 @@ public record LoadDefaults(Mapped mapped, Warmups warmups) {
   public record Warmups(
       @Key(
               value = "queryNode.segcore.tieredStorage.warmup.scalarField",
-              defaultValue = "sync",
+              defaultValue = AUTO,
               doc =
                   "Warm-up policy of mapped scalar fields: sync (during the load), async (in"
-                      + " the background) or disable (on first use).")
+                      + " the background), disable (on first use) or auto (sync for files of up to"
+                      + " 1 MiB, otherwise disable).")
           String scalarField,
       @Key(
               value = "queryNode.segcore.tieredStorage.warmup.scalarIndex",
@@ -57,10 +64,10 @@ public record LoadDefaults(Mapped mapped, Warmups warmups) {
           String scalarIndex,
       @Key(
               value = "queryNode.segcore.tieredStorage.warmup.vectorField",
-              defaultValue = "sync",
+              defaultValue = AUTO,
               doc =
-                  "Warm-up policy of mapped vector fields: sync, async or disable. Opening an"
-                      + " index also warms up its field.")
+                  "Warm-up policy of mapped vector fields: sync, async, disable or auto. Opening an"
+                      + " HNSW, sparse or MinHash index also warms up its field.")
           String vectorField,
       @Key(
               value = "queryNode.segcore.tieredStorage.warmup.vectorIndex",
@@ -68,7 +75,8 @@ public record LoadDefaults(Mapped mapped, Warmups warmups) {
               doc = "Warm-up policy of mapped vector indexes: sync, async or disable.")
           String vectorIndex) {
     public Warmups {
-      List.of(scalarField, scalarIndex, vectorField, vectorIndex).forEach(WarmupPolicy::of);
+      List.of(scalarField, vectorField).forEach(policy -> fieldPolicy(policy, /* sizeBytes= */ 0));
+      List.of(scalarIndex, vectorIndex).forEach(WarmupPolicy::of);
     }
   }
 
@@ -89,20 +97,35 @@ public record LoadDefaults(Mapped mapped, Warmups warmups) {
         ConfigBinder.bind(Mapped.class, settings), ConfigBinder.bind(Warmups.class, settings));
   }
 
+  /// Returns the mode of a file whose size is not known, as if it were small.
   FileMode resolve(DataKind kind, LoadMode requested) {
-    LoadMode mode = requested.or(of(kind));
+    return resolve(kind, requested, /* sizeBytes= */ 0);
+  }
+
+  /// Returns the mode of a field's file, whose warm-up can depend on its size.
+  FileMode resolve(DataKind kind, LoadMode requested, long sizeBytes) {
+    LoadMode mode = requested.or(of(kind, sizeBytes));
     boolean isMapped = Objects.requireNonNull(mode.isMapped());
     return new FileMode(
         isMapped, isMapped ? Objects.requireNonNull(mode.warmup()) : WarmupPolicy.SYNC);
   }
 
-  private LoadMode of(DataKind kind) {
+  private LoadMode of(DataKind kind, long sizeBytes) {
     return switch (kind) {
-      case SCALAR_FIELD -> mode(mapped.scalarField, warmups.scalarField);
+      case SCALAR_FIELD ->
+          new LoadMode(mapped.scalarField, fieldPolicy(warmups.scalarField, sizeBytes));
       case SCALAR_INDEX -> mode(mapped.scalarIndex, warmups.scalarIndex);
-      case VECTOR_FIELD -> mode(mapped.vectorField, warmups.vectorField);
+      case VECTOR_FIELD ->
+          new LoadMode(mapped.vectorField, fieldPolicy(warmups.vectorField, sizeBytes));
       case VECTOR_INDEX -> mode(mapped.vectorIndex, warmups.vectorIndex);
     };
+  }
+
+  private static WarmupPolicy fieldPolicy(String setting, long sizeBytes) {
+    if (!setting.equals(AUTO)) {
+      return WarmupPolicy.of(setting);
+    }
+    return sizeBytes <= MAX_AUTO_WARMUP_BYTES ? WarmupPolicy.SYNC : WarmupPolicy.DISABLE;
   }
 
   private static LoadMode mode(boolean isMapped, String warmup) {

@@ -45,6 +45,11 @@ final class LoadedFiles implements SegmentMemory {
     return !modes.apply(file).isMapped() && hasMappedFile(object) ? data.copyOf(bytes) : bytes;
   }
 
+  @Override
+  public void adviseRandom(MemorySegment bytes) {
+    data.adviseRandom(bytes);
+  }
+
   private boolean hasMappedFile(StoredObject object) {
     return object.files().stream().anyMatch(file -> modes.apply(file).isMapped());
   }

@@ -91,7 +91,7 @@ public final class SegmentLoader {
   private FileMode modeOf(StoredFile file, LoadModes requested) {
     DataKind kind =
         file.kind() == StoredFile.Kind.VECTOR ? DataKind.VECTOR_FIELD : DataKind.SCALAR_FIELD;
-    FileMode mode = defaults.resolve(kind, requested.of(file.field()));
+    FileMode mode = defaults.resolve(kind, requested.of(file.field()), file.sizeBytes());
     // Deletes look up primary keys on threads that must not block on a cold file.
     return file.kind() == StoredFile.Kind.KEY
         ? new FileMode(mode.isMapped(), WarmupPolicy.SYNC)
@@ -170,7 +170,7 @@ public final class SegmentLoader {
     FileMode mode = defaults.resolve(DataKind.SCALAR_FIELD, requested);
     MemorySegment object = withPathInErrors(path, () -> loaded.files.openIndex(path, mode));
     MappedFile file = TermFile.open(path, object, loaded.segment().rows());
-    switch (mode.warmup()) {
+    switch (defaults.resolve(DataKind.SCALAR_FIELD, requested, object.byteSize()).warmup()) {
       case SYNC -> file.verify();
       case ASYNC -> loaded.warmUpLater(file::verify);
       case DISABLE -> {}
@@ -225,12 +225,15 @@ public final class SegmentLoader {
   }
 
   /// Ensures that errors contain `path`, from which the coordinator identifies the index to
-  /// discard.
+  /// discard. Opening an index can also find its column corrupt, which is not the index's fault.
   private static <T> T withPathInErrors(String path, Supplier<T> open) {
     try {
       return open.get();
     } catch (DbException e) {
-      boolean isNamed = String.valueOf(e.getMessage()).contains(path);
+      String message = String.valueOf(e.getMessage());
+      boolean isNamed =
+          message.contains(path)
+              || (e.code() == ErrorCode.DATA_INTEGRITY && message.contains("object "));
       throw isNamed ? e : e.inContext("object " + path);
     }
   }

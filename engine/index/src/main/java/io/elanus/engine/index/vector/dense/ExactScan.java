@@ -32,7 +32,7 @@ public final class ExactScan {
     this.firstRow = firstRow;
     this.params = params;
     this.queries = scratch.queries;
-    this.tileRows = tileRows(rows.matrix().strideBytes());
+    this.tileRows = tileRows(rows.strideBytes());
     scratch.ensureBatch(tileRows);
     this.similarities = scratch.similarities;
     this.ids = scratch.ids;

@@ -52,8 +52,8 @@ public final class QueryBatch {
       WorkScope.reserve(requiredBytes + 8L * n);
       memory = NativeMemory.allocate(requiredBytes);
     }
-    if (staging.byteSize() < rows.matrix().strideBytes()) {
-      staging = NativeMemory.allocate(rows.matrix().strideBytes());
+    if (staging.byteSize() < rows.strideBytes()) {
+      staging = NativeMemory.allocate(rows.strideBytes());
     }
     if (factors.length < n) {
       factors = new float[n];

@@ -6,7 +6,6 @@ import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TopK;
-import io.elanus.engine.index.vector.kernel.NarrowKernels;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.kernel.VectorKernels;
 import java.lang.foreign.Arena;
@@ -51,7 +50,6 @@ final class ReproducibleScan {
   void scan(int firstRow, @Nullable RowSet filter, TopK out) {
     Cancellation cancellation = WorkScope.cancellation();
     WorkScope.countRescored(filter == null ? rows.count() : filter.count(firstRow, rows.count()));
-    NarrowKernels narrow = NarrowKernels.of(rows.column().type());
     try (Arena arena = Arena.ofConfined()) {
       long widened = NativeMemory.addressOf(arena.allocate(4L * dim, 64));
       for (int row = 0; row < rows.count(); row++) {
@@ -59,11 +57,7 @@ final class ReproducibleScan {
           continue;
         }
         cancellation.check();
-        long vector = rows.matrix().addressOf(row);
-        if (narrow != null) {
-          narrow.widen(vector, dim, widened);
-          vector = widened;
-        }
+        long vector = rows.asQuery(row, widened);
         if (!isRuledOut(vector, out)) {
           float score = rows.toScore(rows.preciseSimilarity(query, row));
           if (params.inRange(score, metric)) {

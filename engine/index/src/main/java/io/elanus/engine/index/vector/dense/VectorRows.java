@@ -4,6 +4,7 @@ import io.elanus.base.column.Column;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.Invariant;
+import io.elanus.base.memory.PagedMemory;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
@@ -34,6 +35,9 @@ import org.jspecify.annotations.Nullable;
 /// avoids virtual calls in a process that serves several kinds of index, and keeps the float32 path
 /// short.
 ///
+/// The methods that read rows of a stored column load them first (see [PagedMemory]), so they may
+/// wait for the disk or throw `DATA_INTEGRITY`.
+///
 /// Immutable.
 public final class VectorRows {
   private static final VectorKernels KERNELS = VectorKernels.BEST;
@@ -41,7 +45,7 @@ public final class VectorRows {
   private final Column column;
   private final MetricType metric;
   private final RowMatrix matrix;
-  private final MemorySegment memory;
+  private final PagedMemory memory;
   private final @Nullable MemorySegment norms;
   private final long normsAddress;
   private final boolean isFloat32;
@@ -55,7 +59,7 @@ public final class VectorRows {
       Column column,
       MetricType metric,
       RowMatrix matrix,
-      MemorySegment memory,
+      PagedMemory memory,
       @Nullable MemorySegment norms,
       Outliers outliers) {
     this.outliers = outliers;
@@ -86,7 +90,7 @@ public final class VectorRows {
     MemorySegment wide = workspace.allocate(4L * column.dim());
     try {
       NormWriter writer = new NormWriter(column.type(), NativeMemory.addressOf(wide));
-      writer.write(rows.matrix, 0, column.rows(), NativeMemory.addressOf(norms));
+      writer.write(rows.matrix(), 0, column.rows(), NativeMemory.addressOf(norms));
     } finally {
       Reference.reachabilityFence(wide);
     }
@@ -107,14 +111,18 @@ public final class VectorRows {
         metric,
         column.type());
     long stride = column.type().widthBytes(column.dim());
-    MemorySegment data = NativeMemory.toNative(column.data());
+    PagedMemory pages = column.pages();
+    if (pages == null || !pages.unverified().isNative()) {
+      pages = PagedMemory.of(NativeMemory.toNative(column.data()));
+    }
+    MemorySegment data = pages.unverified();
     Invariant.check(
         data.byteSize() >= stride * column.rows(),
         "column data is too short: %d bytes",
         data.byteSize());
     RowMatrix matrix =
         new RowMatrix(NativeMemory.addressOf(data), stride, column.dim(), column.rows());
-    return new VectorRows(column, metric, matrix, data, norms, Outliers.NONE);
+    return new VectorRows(column, metric, matrix, pages, norms, Outliers.NONE);
   }
 
   /// Returns a view that reads row `i` at `offset + i × strideBytes` of `copy`. Use it only for
@@ -122,7 +130,7 @@ public final class VectorRows {
   public VectorRows withStorage(MemorySegment copy, int offset, int strideBytes) {
     RowMatrix relocated =
         new RowMatrix(NativeMemory.addressOf(copy) + offset, strideBytes, dim(), count());
-    return new VectorRows(column, metric, relocated, copy, norms, outliers);
+    return new VectorRows(column, metric, relocated, PagedMemory.of(copy), norms, outliers);
   }
 
   /// Returns a view whose distances define which rows are near each other: the Euclidean distance
@@ -188,8 +196,28 @@ public final class VectorRows {
     return matrix.rows();
   }
 
+  /// Returns the distance between the starts of two rows.
+  public long strideBytes() {
+    return matrix.strideBytes();
+  }
+
+  /// Returns all rows for direct access. The first call reads the whole of a stored column.
   public RowMatrix matrix() {
+    memory.verifyAll();
     return matrix;
+  }
+
+  /// Starts reading the first `count` rows in `ids` from the disk, in parallel and without waiting.
+  /// [#scoreRows] reads its own rows in parallel, so this pays off before several calls of it.
+  /// Nearly free while the rows are found in memory.
+  public void prefetch(int[] ids, int count) {
+    memory.prefetchRows(ids, count, matrix.strideBytes());
+  }
+
+  /// Loads consecutive rows and returns the address of the first.
+  private long load(int from, int count) {
+    memory.load(from * matrix.strideBytes(), count * matrix.strideBytes());
+    return matrix.addressOf(from);
   }
 
   /// Returns one float32 inverse norm per row, or null unless the metric is COSINE.
@@ -224,9 +252,9 @@ public final class VectorRows {
   /// are widened to float32 in `buffer`, which must hold [#queryBytes] bytes.
   public long asQuery(int row, long buffer) {
     if (narrow == null) {
-      return matrix.addressOf(row);
+      return load(row, 1);
     }
-    narrow.widen(matrix.addressOf(row), matrix.dim(), buffer);
+    narrow.widen(load(row, 1), matrix.dim(), buffer);
     return buffer;
   }
 
@@ -260,6 +288,7 @@ public final class VectorRows {
   /// @param out receives the results; its length is at least `count` rounded up to a multiple of 4
   public void scoreRows(long query, float factor, int[] ids, int count, float[] out) {
     WorkScope.countRescored(count);
+    memory.loadRows(ids, count, matrix.strideBytes());
     if (!isFloat32) {
       scoreNonFloat32(query, new NarrowKernels.Rows(matrix, ids, 0, count), out);
     } else if (isDistance) {
@@ -281,6 +310,7 @@ public final class VectorRows {
   /// Like [#scoreRows], for the rows `[from, from + count)`.
   void scoreRange(long query, float factor, int from, int count, float[] out) {
     WorkScope.countRescored(count);
+    load(from, count);
     if (!isFloat32) {
       scoreNonFloat32(query, new NarrowKernels.Rows(matrix, null, from, count), out);
     } else if (isDistance) {
@@ -324,7 +354,7 @@ public final class VectorRows {
   /// Computes the similarity of a numeric row sequentially in float64, whose range covers the
   /// products of any float32 values.
   float preciseSimilarity(long query, int row) {
-    long address = matrix.addressOf(row);
+    long address = load(row, 1);
     double sum = 0;
     double querySquared = 0;
     double rowSquared = 0;

@@ -20,7 +20,7 @@ record DiskNodeBlocks(MemorySegment memory, int linkBytes, int strideBytes) {
   }
 
   static int strideBytes(VectorRows rows, int m) {
-    int needed = 8 * m + (int) rows.matrix().strideBytes();
+    int needed = 8 * m + (int) rows.strideBytes();
     return (needed + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT;
   }
 
@@ -34,10 +34,7 @@ record DiskNodeBlocks(MemorySegment memory, int linkBytes, int strideBytes) {
         long to = (long) stride * row;
         NativeMemory.copyOut(graph.list0(row), blocks.memory, to, blocks.linkBytes);
         NativeMemory.copyOut(
-            rows.matrix().addressOf(row),
-            blocks.memory,
-            to + blocks.linkBytes,
-            rows.matrix().strideBytes());
+            rows.matrix().addressOf(row), blocks.memory, to + blocks.linkBytes, rows.strideBytes());
       }
     } finally {
       rows.keepAlive();

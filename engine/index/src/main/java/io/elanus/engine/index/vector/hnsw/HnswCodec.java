@@ -1,12 +1,13 @@
 package io.elanus.engine.index.vector.hnsw;
 
 import io.elanus.base.memory.IntArray;
+import io.elanus.base.memory.PageAdvice;
 import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.index.vector.dense.DenseSections;
 import io.elanus.engine.index.vector.dense.QuantizedVectors;
 import io.elanus.engine.index.vector.dense.VectorRows;
 import io.elanus.engine.index.vector.graph.NearDuplicates;
-import io.elanus.engine.index.vector.kernel.PageAdvice;
+import io.elanus.engine.index.vector.kernel.RowMatrix;
 import io.elanus.engine.index.vector.spi.IndexCodec;
 import io.elanus.engine.index.vector.spi.IndexFileReader;
 import io.elanus.engine.index.vector.spi.IndexFileWriter;
@@ -111,7 +112,11 @@ final class HnswCodec implements IndexCodec {
     NearDuplicates duplicates = NearDuplicates.read(file, rows);
     boolean isAuto = file.param(PARAM_AUTO) != 0;
     return switch (file.kind()) {
-      case KIND_PLAIN -> new HnswIndex(rows, readGraph(file, linkBytes), duplicates, isAuto);
+      case KIND_PLAIN -> {
+        // A search reads thousands of vectors one hop after another, which needs them in memory.
+        RowMatrix _ = rows.matrix();
+        yield new HnswIndex(rows, readGraph(file, linkBytes), duplicates, isAuto);
+      }
       case KIND_LEGACY_AUTO ->
           new HnswIndex(rows, readGraph(file, legacyStrideBytes(file, m)), duplicates, isAuto);
       case KIND_QUANTIZED ->

@@ -75,7 +75,7 @@ final class IvfBuilder {
       starts.set(i + 1, next[i + 1]);
     }
     IntArray ids = IntArray.allocate(context.workspace(), lists.length());
-    long stride = rows.matrix().strideBytes();
+    long stride = rows.strideBytes();
     MemorySegment vectors = context.allocate(withVectors ? stride * lists.length() : 0);
     for (int row = 0; row < lists.length(); row++) {
       context.checkCancelled();

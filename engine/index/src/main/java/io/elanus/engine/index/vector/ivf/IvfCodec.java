@@ -68,7 +68,7 @@ final class IvfCodec implements IndexCodec {
       file.section(CENTROIDS, (long) rows.queryBytes() * nlist),
       file.section(LIST_STARTS, 4L * (nlist + 1)),
       file.section(ROW_IDS, 4L * rows.count()),
-      file.section(LIST_VECTORS, isFlat ? rows.matrix().strideBytes() * rows.count() : 0)
+      file.section(LIST_VECTORS, isFlat ? rows.strideBytes() * rows.count() : 0)
     };
     QuantizedVectors codes =
         isFlat ? null : DenseSections.readQuantized(file, rows, file.kind() == KIND_FAST_SCAN);

@@ -49,7 +49,7 @@ final class IvfLists implements CoarseClustering {
     isL2 = rows.isL2();
     centroidMatrix =
         new RowMatrix(NativeMemory.addressOf(centroids), rows.queryBytes(), rows.dim(), nlist);
-    long stride = rows.matrix().strideBytes();
+    long stride = rows.strideBytes();
     listVectors = new RowMatrix(NativeMemory.addressOf(vectors), stride, rows.dim(), rows.count());
     startsAddress = NativeMemory.addressOf(starts);
     rowIdsAddress = NativeMemory.addressOf(rowIds);

@@ -1,0 +1,125 @@
+package io.elanus.base.memory;
+
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import java.lang.foreign.Arena;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.MemorySegment;
+import java.lang.invoke.MethodHandle;
+import org.jspecify.annotations.Nullable;
+
+/// Passes access hints for mapped files to the operating system. Where `madvise` and `mincore` are
+/// missing, hints are ignored and every page counts as resident.
+///
+/// Thread-safe: stateless.
+public final class PageAdvice {
+  private static final int MADV_RANDOM = 1;
+  private static final int MADV_SEQUENTIAL = 2;
+  private static final int MADV_WILLNEED = 3;
+
+  /// Since Linux 5.14. Other systems reject it, and the first access waits instead.
+  private static final int MADV_POPULATE_READ = 22;
+
+  /// Linux cuts a `MADV_WILLNEED` off at the device's read-ahead size, whose default this is.
+  private static final int MAX_REQUEST_BYTES = 128 << 10;
+
+  private static final @Nullable MethodHandle MADVISE =
+      find("madvise", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_INT));
+  private static final @Nullable MethodHandle MINCORE =
+      find("mincore", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_LONG));
+
+  /// The page cache of the operating system.
+  static final PageCache SYSTEM = new SystemPageCache(pageBytes());
+
+  private PageAdvice() {}
+
+  @SuppressWarnings("restricted")
+  private static @Nullable MethodHandle find(String name, FunctionDescriptor type) {
+    Linker linker = Linker.nativeLinker();
+    return linker
+        .defaultLookup()
+        .find(name)
+        .map(address -> linker.downcallHandle(address, type))
+        .orElse(null);
+  }
+
+  private static int pageBytes() {
+    MethodHandle call = find("getpagesize", FunctionDescriptor.of(JAVA_INT));
+    try {
+      return call == null ? 4096 : (int) call.invokeExact();
+    } catch (Throwable e) {
+      throw new IllegalStateException("getpagesize", e);
+    }
+  }
+
+  /// Disables read-ahead, so that a page fault reads one page rather than the surrounding hundreds
+  /// of KiB. Scans must then go through [PagedMemory], which requests large reads itself. Advice
+  /// for a part of a mapping splits it into up to three.
+  public static void adviseRandom(MemorySegment mapped) {
+    advise(mapped, MADV_RANDOM);
+  }
+
+  /// Declares that the pages are read once. Linux then ignores the accesses through this mapping
+  /// when it chooses pages to evict, but evicts nothing while memory is free.
+  public static void adviseReadOnce(MemorySegment mapped) {
+    advise(mapped, MADV_SEQUENTIAL);
+  }
+
+  private static void advise(MemorySegment memory, int advice) {
+    if (memory.isMapped() && memory.byteSize() > 0) {
+      long from = memory.address() & -SYSTEM.pageBytes();
+      madvise(from, memory.address() + memory.byteSize() - from, advice);
+    }
+  }
+
+  private static void madvise(long address, long bytes, int advice) {
+    if (MADVISE == null) {
+      return;
+    }
+    try {
+      // The result is ignored, because a rejected hint affects only performance.
+      int _ = (int) MADVISE.invokeExact(address, bytes, advice);
+    } catch (Throwable e) {
+      throw new IllegalStateException("madvise", e);
+    }
+  }
+
+  private record SystemPageCache(int pageBytes) implements PageCache {
+    @Override
+    public boolean contains(long address, long bytes) {
+      if (MINCORE == null) {
+        return true;
+      }
+      try (Arena arena = Arena.ofConfined()) {
+        MemorySegment states = arena.allocate(bytes / pageBytes);
+        if ((int) MINCORE.invokeExact(address, bytes, states.address()) != 0) {
+          return true;
+        }
+        for (long page = 0; page < states.byteSize(); page++) {
+          if ((states.get(JAVA_BYTE, page) & 1) == 0) {
+            return false;
+          }
+        }
+        return true;
+      } catch (Throwable e) {
+        throw new IllegalStateException("mincore", e);
+      }
+    }
+
+    @Override
+    public void request(long address, long bytes) {
+      for (long done = 0; done < bytes; done += MAX_REQUEST_BYTES) {
+        madvise(address + done, Math.min(MAX_REQUEST_BYTES, bytes - done), MADV_WILLNEED);
+      }
+    }
+
+    /// Unlike a page fault in Java code, a wait in native code does not delay safepoints.
+    @Override
+    public void await(long address, long bytes) {
+      madvise(address, bytes, MADV_POPULATE_READ);
+    }
+  }
+}

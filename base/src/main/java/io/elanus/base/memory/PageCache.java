@@ -1,0 +1,18 @@
+package io.elanus.base.memory;
+
+/// The cache behind mapped memory. Addresses and lengths are multiples of [#pageBytes].
+///
+/// Thread-safe.
+interface PageCache {
+  /// Returns the size of a page, a power of two.
+  int pageBytes();
+
+  /// Returns whether all pages of the range can be read without waiting.
+  boolean contains(long address, long bytes);
+
+  /// Starts reading the missing pages of the range, and no others.
+  void request(long address, long bytes);
+
+  /// Waits for the requested pages of the range.
+  void await(long address, long bytes);
+}
