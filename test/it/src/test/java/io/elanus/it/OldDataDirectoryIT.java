@@ -20,8 +20,11 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +33,7 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -45,6 +49,8 @@ import tools.jackson.databind.json.JsonMapper;
 class OldDataDirectoryIT {
   private static final JsonMapper JSON = JsonMapper.builder().build();
   private static final List<String> COLLECTIONS = List.of("vectors", "scalars", "history");
+  private static final long VECTOR_INDEX_MAGIC = 0x58444956_4E414C45L;
+  private static final int RETIRED_KIND = 12;
 
   private final Logger rootLogger = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
   private final ListAppender<ILoggingEvent> warnings = new ListAppender<>();
@@ -104,6 +110,30 @@ class OldDataDirectoryIT {
     }
   }
 
+  @Test
+  void retiredIndexIsRebuiltAndItsFileDeleted(@TempDir Path data) throws Exception {
+    Path fixture = Path.of("src/test/golden/format-2");
+    unzip(fixture, data);
+    List<Path> retired = new ArrayList<>();
+    try (Stream<Path> files = Files.walk(data.resolve("objects/indexes"))) {
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        ByteBuffer header =
+            ByteBuffer.wrap(Files.readAllBytes(file)).order(ByteOrder.LITTLE_ENDIAN);
+        if (header.getLong(0) == VECTOR_INDEX_MAGIC && header.getInt(12) == RETIRED_KIND) {
+          retired.add(file);
+        }
+      }
+    }
+    assertThat(retired).isNotEmpty();
+
+    try (Elanus db = start(data, /* authorization= */ true)) {
+      while (retired.stream().anyMatch(Files::exists)) {
+        replayReads(fixture, db);
+      }
+      replayReads(fixture, db);
+    }
+  }
+
   private static void assertInvalidManifestsAreRejected(RestClient rest, Path data)
       throws IOException {
     Path manifest = data.resolve("objects/exported/snapshot.json");
@@ -129,6 +159,7 @@ class OldDataDirectoryIT {
             "rootCoord.dmlChannelNum", "2",
             "indexCoord.segment.minSegmentNumRowsToEnableIndex", "32",
             "dataCoord.compaction.enableAutoCompaction", "false",
+            "dataCoord.gc.dropTolerance", "0",
             // The idempotency key and the import job must not expire as the fixture ages.
             "streaming.walBroadcaster.tombstone.maxLifetime", "400000h"));
   }

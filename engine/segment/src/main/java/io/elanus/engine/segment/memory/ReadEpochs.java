@@ -48,7 +48,7 @@ public final class ReadEpochs {
   }
 
   /// Runs `free` once all pins that are open now have been closed.
-  void retire(Runnable free) {
+  public void retire(Runnable free) {
     synchronized (this) {
       retired.add(new Retired(epoch++, free));
     }

@@ -38,6 +38,7 @@ import io.elanus.engine.segment.format.SegmentMemory;
 import io.elanus.engine.segment.format.SortedKeyIndex;
 import io.elanus.engine.segment.format.StoredFile;
 import io.elanus.engine.segment.memory.DeletedRows;
+import io.elanus.engine.segment.memory.ReadEpochs;
 import io.elanus.engine.segment.memory.SegmentRefCount;
 import io.elanus.engine.storage.object.ObjectStore;
 import java.util.Arrays;
@@ -60,6 +61,7 @@ public final class SealedSegment implements Segment {
   private final SealedColumns columns;
   private final SegmentIndexes indexes = new SegmentIndexes();
   private final SealedFilterEvaluator filters;
+  private final ReadEpochs indexReads = new ReadEpochs();
   private final DeletedRows deletes;
   private final SegmentRefCount refCount;
   private final GroupOrdinals.Cache groups = new GroupOrdinals.Cache();
@@ -185,6 +187,12 @@ public final class SealedSegment implements Segment {
   /// Attaches or replaces the vector index of a field. Searches in flight keep the previous one.
   public void attachIndex(FieldId field, LazyIndex<VectorIndex> index) {
     indexes.attachVector(field, index);
+  }
+
+  /// Tracks the reads that use vector indexes, so that the file of a replaced one can be freed. A
+  /// read holds a pin from before it obtains an index until its last use.
+  public ReadEpochs indexReads() {
+    return indexReads;
   }
 
   /// Lets searches quantize the vectors of fields that are waiting for an index, after which they

@@ -91,13 +91,13 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
     IdPool ids = new IdPool(context.tso(), loop);
     SchedulerDeps deps =
         new SchedulerDeps(loop, catalog, segments, context.deps().nodes().dataNodes(), ids);
-    this.indexing = new IndexScheduler(deps, config.indexing(), this::onBuildFinished);
     this.sealer = new SegmentSealer(context.deps().wal());
     this.capturer =
         new SnapshotCapturer(loop, catalog, segments, sealer, () -> holds.unreadySegments());
     this.gc =
         new GarbageCollector(
             deps, context.deps().stores(), config.gc(), attachedUsage, capturer, () -> holds);
+    this.indexing = new IndexScheduler(deps, config.indexing(), this::onBuildFinished, gc::discard);
     Gauge.builder("elanus_gc_held_orphans", gc, GarbageCollector::heldOrphans)
         .description("Unreferenced paths that are kept because the metadata may have lost them.")
         .register(context.deps().runtime().metrics());

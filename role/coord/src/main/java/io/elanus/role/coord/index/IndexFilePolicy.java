@@ -1,9 +1,11 @@
 package io.elanus.role.coord.index;
 
 import io.elanus.base.id.FieldId;
+import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
+import io.elanus.wire.meta.IndexVersions;
 import io.elanus.wire.meta.SegmentIndexMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import java.util.ArrayList;
@@ -54,6 +56,16 @@ public final class IndexFilePolicy {
             || (index.id().isTermIndex()
                 && segment.stats().sizeBytes() >= MIN_TERM_FILE_SEGMENT_BYTES);
     return isLarge && hasFile(index, collection) && builtIndex(segment, index) == null;
+  }
+
+  /// Returns whether the segment has a file for this index that should be rebuilt.
+  static boolean isRetired(SegmentMeta segment, IndexMeta index, CollectionMeta collection) {
+    SegmentIndexMeta built = builtIndex(segment, index);
+    FieldSchema field = collection.schema().field(index.fieldId());
+    return built != null
+        && field != null
+        && !built.path().isEmpty()
+        && built.version() < IndexVersions.current(index, field);
   }
 
   /// Returns the segment with those of `indexes` that are built or need no file. Of the latter, one

@@ -40,7 +40,10 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,6 +55,9 @@ import org.slf4j.LoggerFactory;
 ///
 /// Collections are served round-robin. If long builds occupy all slots of a node, a collection
 /// without a running build gets an extra slot.
+///
+/// [Retired][io.elanus.wire.meta.IndexVersions] files are *rebuilt* one at a time on nodes that
+/// have no other build. A rebuild takes no slot, and the old file serves until it is replaced.
 ///
 /// Confined to the coordinator's data loop.
 public final class IndexScheduler {
@@ -87,7 +93,11 @@ public final class IndexScheduler {
   }
 
   private record Build(
-      NodeId node, long startedNanos, boolean isSuspect, Cancellation cancellation) {}
+      NodeId node,
+      long startedNanos,
+      boolean isSuspect,
+      boolean isRebuild,
+      Cancellation cancellation) {}
 
   private final DataLoop loop;
   private final CatalogView catalog;
@@ -96,6 +106,7 @@ public final class IndexScheduler {
   private final IdPool ids;
   private final DataCoordConfig.Indexing config;
   private final BiConsumer<CollectionId, SegmentRecord> onBuildFinished;
+  private final Consumer<String> onFileReplaced;
   private final AttemptTracker attempts;
   private final Coalescer<CollectionId> scans;
 
@@ -105,6 +116,7 @@ public final class IndexScheduler {
   /// The collections that need more builds than are pending.
   private final Set<CollectionId> backlogged = new TreeSet<>();
 
+  private final TreeSet<Task> pendingRebuilds = new TreeSet<>();
   private final TreeMap<Task, Build> running = new TreeMap<>();
 
   /// The collection whose build started last.
@@ -116,10 +128,12 @@ public final class IndexScheduler {
   /// Creates an idle scheduler.
   ///
   /// @param onBuildFinished receives the segment after a successful or failed build is recorded
+  /// @param onFileReplaced receives the key of a retired file once no record refers to it
   public IndexScheduler(
       SchedulerDeps deps,
       DataCoordConfig.Indexing config,
-      BiConsumer<CollectionId, SegmentRecord> onBuildFinished) {
+      BiConsumer<CollectionId, SegmentRecord> onBuildFinished,
+      Consumer<String> onFileReplaced) {
     this.loop = deps.loop();
     this.catalog = deps.catalog();
     this.segments = deps.segments();
@@ -127,6 +141,7 @@ public final class IndexScheduler {
     this.ids = deps.ids();
     this.config = config;
     this.onBuildFinished = onBuildFinished;
+    this.onFileReplaced = onFileReplaced;
     this.scans = new Coalescer<>(loop, segments::recordCount, this::scheduleMissingNow);
     this.attempts =
         new AttemptTracker(deps, new ExponentialBackoff(config.retryDelay(), MAX_RETRY_DELAY));
@@ -136,13 +151,14 @@ public final class IndexScheduler {
   public void close() {
     closed = true;
     pending.clear();
+    pendingRebuilds.clear();
     running.values().forEach(IndexScheduler::cancel);
     if (retry != null) {
       retry.cancel();
     }
   }
 
-  /// Queues a build for every missing index file of a collection. Idempotent.
+  /// Queues a build for every missing or retired index file of a collection. Idempotent.
   public void scheduleMissing(CollectionId id) {
     scans.request(id);
   }
@@ -160,16 +176,33 @@ public final class IndexScheduler {
         backlogged.add(id);
         break;
       }
-      indexes.stream()
-          .filter(index ->
-              IndexFilePolicy.isMissing(record.meta(), index, collection, config.minRows()))
-          .filter(index -> attempts.delayNanos(record, index.id().value()) != AttemptTracker.NEVER)
-          .limit(Math.max(0, maxFiles - record.meta().indexes().size()))
+      SegmentMeta segment = record.meta();
+      Stream<IndexMeta> missing =
+          indexes.stream()
+              .filter(index ->
+                  IndexFilePolicy.isMissing(segment, index, collection, config.minRows()))
+              .filter(index ->
+                  attempts.delayNanos(record, index.id().value()) != AttemptTracker.NEVER)
+              .limit(Math.max(0, maxFiles - segment.indexes().size()));
+      Stream<IndexMeta> retired =
+          indexes.stream().filter(index -> IndexFilePolicy.isRetired(segment, index, collection));
+      Stream.concat(missing, retired)
           .map(index -> new Task(id, record.id(), index.id()))
           .filter(task -> !running.containsKey(task))
           .forEach(this::enqueue);
     }
     dispatch();
+  }
+
+  private boolean needsBuild(SegmentRecord record, IndexMeta index, CollectionMeta collection) {
+    return IndexFilePolicy.isMissing(record.meta(), index, collection, config.minRows())
+        || IndexFilePolicy.isRetired(record.meta(), index, collection);
+  }
+
+  private boolean isRebuild(Task task) {
+    SegmentRecord record = segments.of(task.collection()).record(task.segment());
+    return record != null
+        && record.meta().indexes().stream().anyMatch(built -> built.indexId().equals(task.index()));
   }
 
   /// Cancels the builds whose collection, segment or index no longer exists.
@@ -225,9 +258,16 @@ public final class IndexScheduler {
       dequeue(task);
       start(task, node);
     }
-    pending.values().stream()
-        .flatMap(TreeSet::stream)
-        .mapToLong(this::delayNanos)
+    liveNodes.forEach(this::startRebuildIfIdle);
+    // The end of a running build dispatches again, so rebuilds need a timer only without one.
+    LongStream rebuildDelays =
+        running.isEmpty()
+            ? pendingRebuilds.stream()
+                .mapToLong(task -> Math.max(NO_NODE_RETRY_DELAY.toNanos(), delayNanos(task)))
+            : LongStream.empty();
+    LongStream.concat(
+            pending.values().stream().flatMap(TreeSet::stream).mapToLong(this::delayNanos),
+            rebuildDelays)
         .min()
         .ifPresent(delay -> scheduleDispatch(Duration.ofNanos(delay)));
   }
@@ -237,11 +277,29 @@ public final class IndexScheduler {
     return tasks == null ? 0 : tasks.size();
   }
 
+  private void startRebuildIfIdle(NodeId node) {
+    if (running.values().stream().anyMatch(build -> build.node().equals(node))) {
+      return;
+    }
+    List<Task> obsolete = new ArrayList<>();
+    Task task = firstDue(pendingRebuilds, obsolete);
+    obsolete.forEach(this::dequeue);
+    if (task != null) {
+      dequeue(task);
+      start(task, node);
+    }
+  }
+
   private void enqueue(Task task) {
-    pending.computeIfAbsent(task.collection(), _ -> new TreeSet<>()).add(task);
+    if (isRebuild(task)) {
+      pendingRebuilds.add(task);
+    } else {
+      pending.computeIfAbsent(task.collection(), _ -> new TreeSet<>()).add(task);
+    }
   }
 
   private void dequeue(Task task) {
+    pendingRebuilds.remove(task);
     pending.computeIfPresent(
         task.collection(), (_, tasks) -> tasks.remove(task) && tasks.isEmpty() ? null : tasks);
     if (pendingCount(task.collection()) < MAX_PENDING / 2 && backlogged.remove(task.collection())) {
@@ -321,9 +379,14 @@ public final class IndexScheduler {
   /// Returns the least busy node that has a slot for `task`.
   private @Nullable NodeId nodeFor(Task task, List<NodeId> liveNodes) {
     Map<NodeId, List<Build>> byNode =
-        running.values().stream().collect(Collectors.groupingBy(Build::node));
+        running.values().stream()
+            .filter(build -> !build.isRebuild())
+            .collect(Collectors.groupingBy(Build::node));
     boolean hasNoBuild =
-        running.keySet().stream().noneMatch(other -> other.collection().equals(task.collection()));
+        running.entrySet().stream()
+            .noneMatch(other ->
+                !other.getValue().isRebuild()
+                    && other.getKey().collection().equals(task.collection()));
     NodeId best = null;
     long least = (long) config.tasksPerNode() + EXTRA_SLOTS;
     for (NodeId node : liveNodes) {
@@ -342,7 +405,9 @@ public final class IndexScheduler {
 
   private void start(Task task, NodeId node) {
     lastServed = task.collection();
-    running.put(task, new Build(node, loop.nanoTime(), isSuspect(task), new Cancellation()));
+    running.put(
+        task,
+        new Build(node, loop.nanoTime(), isSuspect(task), isRebuild(task), new Cancellation()));
     ids.next(
         buildId -> begin(task, node, buildId),
         error -> onFailed(task, AttemptTracker.asOutage(error)));
@@ -365,8 +430,7 @@ public final class IndexScheduler {
       return null;
     }
     for (IndexMeta index : catalog.indexesToBuild(task.collection())) {
-      if (index.id().equals(task.index())
-          && IndexFilePolicy.isMissing(record.meta(), index, collection, config.minRows())) {
+      if (index.id().equals(task.index()) && needsBuild(record, index, collection)) {
         return new BuildIndex(record.meta(), collection, index, /* path= */ "");
       }
     }
@@ -403,6 +467,7 @@ public final class IndexScheduler {
   }
 
   private void onBuilt(Task task, SegmentIndexMeta index) {
+    List<String> replacedPaths = new ArrayList<>();
     loop.whenComplete(
         segments.change(
             task.collection(),
@@ -412,7 +477,14 @@ public final class IndexScheduler {
               if (record == null || record.isDropped() || requiredBuild(task) == null) {
                 return Optional.<SegmentRecord>empty();
               }
-              List<SegmentIndexMeta> all = new ArrayList<>(record.meta().indexes());
+              List<SegmentIndexMeta> all = new ArrayList<>();
+              for (SegmentIndexMeta other : record.meta().indexes()) {
+                if (other.indexId().equals(task.index())) {
+                  replacedPaths.add(other.path());
+                } else {
+                  all.add(other);
+                }
+              }
               all.add(index);
               SegmentRecord updated =
                   record
@@ -432,7 +504,8 @@ public final class IndexScheduler {
                     .addKeyValue("segment", task.segment())
                     .addKeyValue("index", task.index())
                     .addKeyValue("rows", index.rows())
-                    .log("index built");
+                    .log(replacedPaths.isEmpty() ? "index built" : "retired index rebuilt");
+                replacedPaths.forEach(onFileReplaced);
                 onBuildFinished.accept(task.collection(), record.get());
               }
             }

@@ -23,6 +23,7 @@ import io.elanus.engine.segment.format.TermFile;
 import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.wire.meta.IndexMeta;
+import io.elanus.wire.meta.IndexVersions;
 import io.elanus.wire.meta.SegmentIndexMeta;
 import io.elanus.wire.service.DataNodeService.BuildIndex;
 import java.util.Locale;
@@ -135,7 +136,8 @@ public final class IndexBuildTask {
           index.fieldId(),
           request.path(),
           VectorIndexFormat.sizeBytes(built),
-          segment.rows());
+          segment.rows(),
+          field == null ? 0 : IndexVersions.current(index, field));
     } finally {
       // The build has returned, so nothing reads the mapped vectors any more.
       segment.release();

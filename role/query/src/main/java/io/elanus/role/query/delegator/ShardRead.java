@@ -80,6 +80,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
   private final AtomicReference<WorkCounts> remoteWork = new AtomicReference<>(WorkCounts.NONE);
   private @Nullable ShardReadView view;
   private ReadEpochs.Pin growingRowsPin = () -> {};
+  private ReadEpochs.Pin indexesPin = () -> {};
   private Cancellation.Registration callerRegistration = () -> {};
   private HybridTs readTs = HybridTs.ZERO;
   private String filter = "";
@@ -221,7 +222,9 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
       try (var _ = execution.enter()) {
         compiled = shard.deps().filters().get(schema.collection(), schema.schema(), filter);
       }
-      SegmentWork prepared = prepare(targets(compiled), compiled);
+      List<SegmentTarget> targets = targets(compiled);
+      indexesPin = SegmentTarget.pinIndexes(targets.stream().map(SegmentTarget::segment));
+      SegmentWork prepared = prepare(targets, compiled);
 
       callRemoteNodes();
       execution.whenReserved(
@@ -386,6 +389,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
   private void complete(@Nullable ReadResponse response, @Nullable Throwable error) {
     dropIntermediates();
     growingRowsPin.close();
+    indexesPin.close();
     view().unpin();
     mergeSpan.end();
     shard.deps().metrics().recordWork(execution.counts());

@@ -29,6 +29,9 @@ public final class LoadedSegment {
   /// The attached indexes by object key, with their fields.
   final TreeMap<String, FieldId> indexes = new TreeMap<>();
 
+  /// The key of the vector index that each field's searches use.
+  final TreeMap<FieldId, String> vectorIndexes = new TreeMap<>();
+
   /// The keys of the term files, which reads may use until the segment is closed.
   final TreeSet<String> termFiles = new TreeSet<>();
 

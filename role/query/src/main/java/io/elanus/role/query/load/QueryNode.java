@@ -17,6 +17,7 @@ import io.elanus.engine.index.vector.sparse.TermStatistics;
 import io.elanus.engine.segment.ReadPoint;
 import io.elanus.engine.segment.SearchSpec;
 import io.elanus.engine.segment.SegmentFilter;
+import io.elanus.engine.segment.memory.ReadEpochs;
 import io.elanus.role.query.QueryMetrics;
 import io.elanus.role.query.reduce.MergedHits;
 import io.elanus.role.query.reduce.RowMerge;
@@ -145,6 +146,8 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
   private <T> CompletableFuture<T> read(
       CallContext context, List<LoadedSegment> acquired, Job<T> job) {
     Execution execution = execution(context, acquired);
+    ReadEpochs.Pin indexes =
+        SegmentTarget.pinIndexes(acquired.stream().map(LoadedSegment::segment));
     CompletableFuture<Done> scanned = new CompletableFuture<>();
     CompletableFuture<T> result =
         scanned.thenCompose(_ -> execution.run(job.mergeBytes(), () -> job.result(execution)));
@@ -163,6 +166,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
         onComplete);
     return execution
         .finishAfter(result, job::sizeBytes)
+        .whenComplete((_, _) -> indexes.close())
         .whenComplete((_, _) -> finish(execution, acquired));
   }
 

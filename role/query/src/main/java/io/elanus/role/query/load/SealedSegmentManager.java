@@ -240,7 +240,7 @@ final class SealedSegmentManager implements AutoCloseable {
     if (segments.get(segment.id()) != segment || !segment.segment().retain()) {
       return;
     }
-    try {
+    try (var _ = segment.segment().indexReads().pin()) {
       read.run();
     } catch (DbException e) {
       // Logging is enough: reads that need this file fail with the same error.

@@ -194,8 +194,13 @@ public final class SegmentLoader {
                       withPathInErrors(path, () -> VectorIndexFormat.open(path, file, vectors)));
       LazyIndex<VectorIndex> lazy = openIndex(loaded, mode.warmup(), opener);
       segment.attachIndex(field, lazy);
+      String replaced = loaded.vectorIndexes.put(field, path);
+      if (replaced != null && !replaced.equals(path)) {
+        loaded.indexes.remove(replaced);
+        segment.indexReads().retire(loaded.files.removeIndex(replaced));
+      }
       if (mode.warmup() == WarmupPolicy.ASYNC) {
-        loaded.warmUpLater(lazy::get);
+        loaded.warmUpLater(() -> segment.index(field)); // This index may be replaced by then.
       }
     } else {
       FileMode mode = defaults.resolve(DataKind.SCALAR_INDEX, requested);

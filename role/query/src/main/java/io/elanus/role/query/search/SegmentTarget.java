@@ -6,7 +6,10 @@ import io.elanus.base.work.WorkScope;
 import io.elanus.engine.segment.ReadPoint;
 import io.elanus.engine.segment.Segment;
 import io.elanus.engine.segment.SegmentFilter;
+import io.elanus.engine.segment.memory.ReadEpochs;
 import io.elanus.engine.segment.sealed.SealedSegment;
+import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A segment to read and the MVCC snapshot to read it at. The creator holds the reference to the
@@ -14,6 +17,20 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable.
 public record SegmentTarget(SegmentId id, Segment segment, ReadPoint readPoint) {
+  /// Keeps the vector indexes of `segments` valid, even if they are replaced, until the pin is
+  /// closed.
+  public static ReadEpochs.Pin pinIndexes(Stream<? extends Segment> segments) {
+    List<ReadEpochs.Pin> pins =
+        segments
+            .<ReadEpochs.Pin>mapMulti((segment, out) -> {
+              if (segment instanceof SealedSegment sealed) {
+                out.accept(sealed.indexReads().pin());
+              }
+            })
+            .toList();
+    return () -> pins.forEach(ReadEpochs.Pin::close);
+  }
+
   /// Records on `span` whether the filter is served by indexes or by a scan.
   void explain(Span span, @Nullable SegmentFilter filter) {
     if (!span.equals(Span.NONE) && filter != null) {

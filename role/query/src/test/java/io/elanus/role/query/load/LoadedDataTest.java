@@ -234,6 +234,23 @@ class LoadedDataTest {
   }
 
   @Test
+  void returnsMappingOfReplacedVectorIndexAfterItsLastRead() {
+    QueryNodeFixture fixture = new QueryNodeFixture(LARGE_LIMIT_BYTES);
+    SegmentMeta segment = fixture.writeSegment();
+    fixture.load(segment, INDEX_B);
+    LoadedSegment held = Objects.requireNonNull(fixture.node.acquire(SEGMENT));
+
+    try (var _ = held.segment().indexReads().pin()) {
+      fixture.load(segment, QueryNodeFixture.REBUILT_INDEX_B);
+      assertThat(fixture.budget.mappings().used()).isEqualTo(3);
+    }
+
+    held.segment().release();
+    assertThat(fixture.budget.mappings().used()).isEqualTo(2);
+    fixture.assertBothFieldsSearchable();
+  }
+
+  @Test
   void eagerLoadDetectsCorruption() {
     QueryNodeFixture fixture = new QueryNodeFixture(LARGE_LIMIT_BYTES);
     SegmentMeta segment = fixture.writeSegment();

@@ -1,0 +1,31 @@
+package io.elanus.wire.meta;
+
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.IndexParamKeys;
+import java.util.Locale;
+
+/// Declares the [version][SegmentIndexMeta#version] that a build gives an index file. A file with a
+/// lower version is *retired*: it stays readable until the coordinator has rebuilt it.
+///
+/// Raise a version only if the new structure is worth rebuilding every existing index of its type.
+///
+/// Thread-safe: stateless.
+public final class IndexVersions {
+  /// Below this dimension, AUTOINDEX is an HNSW graph.
+  private static final int MIN_CLUSTERED_DIM = 32;
+
+  private IndexVersions() {}
+
+  /// Returns the version of the files that are built for `index` on `field`.
+  public static int current(IndexMeta index, FieldSchema field) {
+    DataType type = field.type() == DataType.ARRAY_OF_VECTOR ? field.arrayElement() : field.type();
+    if (!type.isVector() || type.isVariableWidth() || type == DataType.BINARY_VECTOR) {
+      return 0;
+    }
+    return switch (IndexParamKeys.indexType(index.buildParams()).toUpperCase(Locale.ROOT)) {
+      case "AUTOINDEX" -> field.dim() >= MIN_CLUSTERED_DIM ? 1 : 0;
+      default -> 0;
+    };
+  }
+}
