@@ -7,7 +7,7 @@ from collections import defaultdict
 from pathlib import Path
 
 TICKS_PER_SECOND = os.sysconf("SC_CLK_TCK")
-PPID, UTIME, STIME = 1, 11, 12  # Positions in /proc/PID/stat, counted from the field after the command name.
+PPID, MAJFLT, UTIME, STIME = 1, 9, 11, 12  # Positions in /proc/PID/stat, counted from the field after the command name.
 
 
 def _stat_fields(pid):
@@ -40,6 +40,13 @@ def cpu_seconds(root):
             fields = _stat_fields(pid)
             ticks += int(fields[UTIME]) + int(fields[STIME])
     return ticks / TICKS_PER_SECOND
+
+
+def disk_counters(pid):
+    """Returns the major page faults of a process, and the MiB that it has read from and written to storage devices."""
+    io = dict(line.split(": ") for line in Path(f"/proc/{pid}/io").read_text().splitlines())
+    return {"major_faults": int(_stat_fields(pid)[MAJFLT]), "read_mib": int(io["read_bytes"]) / 2**20,
+            "written_mib": int(io["write_bytes"]) / 2**20}
 
 
 def thread_cpu_ns(pid):
