@@ -1,5 +1,6 @@
 package io.elanus.server.management;
 
+import io.elanus.role.proxy.api.SampledRecall;
 import io.elanus.role.proxy.api.SlowQuery;
 import io.elanus.server.management.NodeState.Broadcast;
 import io.elanus.server.management.NodeState.Channel;
@@ -32,6 +33,7 @@ import org.jspecify.annotations.Nullable;
 /// | `/metrics` | Prometheus metrics |
 /// | `/log/level` | the log level, which PUT changes |
 /// | `/api/v1/_cluster/slow_query` | the recent slow reads of this proxy |
+/// | `/api/v1/_cluster/recall` | the recall that this proxy has sampled |
 /// | `/api/v1/_console/views/*` | cluster-wide state for the [Console] |
 /// | `/api/v1/_cluster/info` | [NodeState] as JSON |
 /// | `/api/v1/_cluster/nodes` | every process, with its problems (rule R-24) |
@@ -78,6 +80,9 @@ public final class ManagementHandler implements HttpHandler {
 
     /// Returns the recent slow reads of this process's proxy, newest first.
     List<SlowQuery> slowQueries();
+
+    /// Returns the recall that this process's proxy has measured for each collection.
+    List<SampledRecall> sampledRecalls();
 
     /// Asks the active coordinator, in whichever process, for the JSON of a console view.
     CompletableFuture<String> inspect(String view);
@@ -147,6 +152,8 @@ public final class ManagementHandler implements HttpHandler {
       case "/metrics", "/metrics_default" -> metricsPage.get();
       case "/api/v1/_cluster/slow_query" ->
           completed(() -> HttpReply.json(200, WireJson.write(sources.slowQueries())));
+      case "/api/v1/_cluster/recall" ->
+          completed(() -> HttpReply.json(200, WireJson.write(sources.sampledRecalls())));
       case "/api/v1/_cluster/info" -> infoPage.get();
       case "/api/v1/_cluster/nodes" -> json(sources::nodes);
       case "/api/v1/_cluster/broadcasts" -> cluster(Cluster::broadcasts);

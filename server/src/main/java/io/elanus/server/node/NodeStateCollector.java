@@ -6,6 +6,7 @@ import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.role.coord.Coordinator;
+import io.elanus.role.proxy.api.SampledRecall;
 import io.elanus.role.proxy.api.SlowQuery;
 import io.elanus.role.proxy.node.ProxyNode;
 import io.elanus.server.cluster.Role;
@@ -161,6 +162,12 @@ final class NodeStateCollector implements ManagementHandler.Sources {
   public List<SlowQuery> slowQueries() {
     ProxyNode proxy = node.proxy();
     return proxy == null ? List.of() : proxy.slowQueries();
+  }
+
+  @Override
+  public List<SampledRecall> sampledRecalls() {
+    ProxyNode proxy = node.proxy();
+    return proxy == null ? List.of() : proxy.sampledRecalls();
   }
 
   @Override

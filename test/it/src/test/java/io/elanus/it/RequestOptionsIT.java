@@ -456,7 +456,7 @@ class RequestOptionsIT {
     assertRejected("entities/search", "'data':[[0,0]],'params':{'radius':4}", "searchParams");
     assertRejected(
         "entities/search",
-        "'data':[[0,0]],'searchParams':{'params':{'enable_recall_calculation':true}}",
+        "'data':[[0,0]],'groupingField':'id','searchParams':{'params':{'enable_recall_calculation':true}}",
         "recall is not calculated");
   }
 

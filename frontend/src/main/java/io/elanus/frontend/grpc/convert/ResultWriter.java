@@ -66,6 +66,7 @@ public final class ResultWriter {
             .setTopK(response.fields().topK())
             .setIds(FieldDataWriter.writeIds(response.keys()))
             .setAllSearchCount(response.stats().searchedRows())
+            .addAllRecalls(response.stats().recalls())
             .addAllOutputFields(response.fields().outputNames())
             .setPrimaryFieldName(response.fields().primaryField());
     for (float score : response.scores()) {

@@ -261,6 +261,9 @@ final class SearchRoutes {
     for (int count : response.counts()) {
       counts.add(count);
     }
+    if (!response.stats().recalls().isEmpty()) {
+      response.stats().recalls().forEach(members.putArray("recalls")::add);
+    }
     return members;
   }
 

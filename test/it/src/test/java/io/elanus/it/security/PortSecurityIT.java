@@ -106,6 +106,7 @@ class PortSecurityIT {
   @ValueSource(
       strings = {
         "/api/v1/_cluster/slow_query",
+        "/api/v1/_cluster/recall",
         "/api/v1/_cluster/info",
         "/api/v1/_cluster/broadcasts",
         "/api/v1/_cluster/locks",

@@ -137,6 +137,10 @@ public sealed interface ReadRequest {
         FieldId field, MetricType metric, Column queries, int k, Map<String, String> params) {
       /// A parameter whose presence forces an exact search regardless of the index.
       public static final String EXHAUSTIVE = "elanus.exhaustive";
+
+      /// A parameter `i/n` that restricts the search to part `i` of `n` disjoint parts of the rows.
+      /// Such a search measures recall, so it tolerates a compaction after its read timestamp.
+      public static final String SLICE = "elanus.slice";
     }
 
     public Search {

@@ -24,6 +24,7 @@ import io.elanus.role.coord.task.IdPool;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.SegmentIndexMeta;
+import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.DataNodeService.BuildIndex;
 import io.elanus.wire.service.DataNodeService.IndexBuilt;

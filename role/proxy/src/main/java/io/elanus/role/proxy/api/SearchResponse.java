@@ -3,6 +3,7 @@ package io.elanus.role.proxy.api;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.time.HybridTs;
+import io.elanus.base.work.WorkCounts;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.wire.service.ReadResponse;
 import java.util.List;
@@ -23,9 +24,11 @@ public record SearchResponse(
     Stats stats,
     Paging paging) {
 
-  /// Returns the same hits with different per-query counts, whose sum must be unchanged.
-  public SearchResponse withCounts(int[] newCounts) {
-    return new SearchResponse(collection, newCounts, keys, scores, fields, stats, paging);
+  /// Returns the same hits with different per-query counts, whose sum must be unchanged, and
+  /// recalls.
+  public SearchResponse withCounts(int[] newCounts, List<Float> recalls) {
+    return new SearchResponse(
+        collection, newCounts, keys, scores, fields, stats.withRecalls(recalls), paging);
   }
 
   /// The data returned in addition to keys and scores.
@@ -56,7 +59,18 @@ public record SearchResponse(
   ///
   /// @param searchedRows the number of visible rows in the searched segments
   /// @param longestWait the longest time that a shard waited for the guarantee timestamp
-  public record Stats(long searchedRows, ReadResponse.Wait longestWait) {}
+  /// @param work the work of the shards in the last round of a single search
+  /// @param recalls the recall of each query if `enable_recall_calculation` is set; otherwise empty
+  public record Stats(
+      long searchedRows, ReadResponse.Wait longestWait, WorkCounts work, List<Float> recalls) {
+    public Stats(long searchedRows, ReadResponse.Wait longestWait) {
+      this(searchedRows, longestWait, WorkCounts.NONE, List.of());
+    }
+
+    public Stats withRecalls(List<Float> newRecalls) {
+      return new Stats(searchedRows, longestWait, work, newRecalls);
+    }
+  }
 
   /// The state that an iterator sends with its next page.
   ///

@@ -147,7 +147,23 @@ public record ProxyConfig(
               doc =
                   "Maximum number of calls per second with which all proxies together fill their"
                       + " collection and route caches from the coordinator. Further calls wait.")
-          int maxLookupRate) {}
+          int maxLookupRate,
+      @Key(
+              value = "elanus.recall.timeShare",
+              min = "0",
+              max = "1",
+              defaultValue = "0.005",
+              doc =
+                  "Fraction of the time in which each proxy may run exact searches to sample the"
+                      + " recall of live searches. 0 disables sampling.")
+          double recallShare,
+      @Key(
+              value = "elanus.recall.maxReadRate",
+              min = "0.01",
+              defaultValue = "2",
+              unit = "MB",
+              doc = "Average disk reads per second that each proxy may cause by sampling recall.")
+          double recallReadMb) {}
 
   /// Returns the read limits of a collection, which are higher if its `query_mode` is `large_topk`.
   public ReadLimits limits(CachedCollection collection) {

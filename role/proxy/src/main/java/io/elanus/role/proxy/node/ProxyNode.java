@@ -3,6 +3,8 @@ package io.elanus.role.proxy.node;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.MemoryPool;
+import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.random.Rng;
 import io.elanus.base.time.Clock;
 import io.elanus.base.work.FairPool;
@@ -11,6 +13,7 @@ import io.elanus.engine.text.file.FileResourceCache;
 import io.elanus.role.proxy.access.AccessManager;
 import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.role.proxy.api.SampledRecall;
 import io.elanus.role.proxy.api.SlowQuery;
 import io.elanus.role.proxy.cache.CollectionCache;
 import io.elanus.role.proxy.cache.LookupLimiter;
@@ -30,6 +33,7 @@ import io.elanus.role.proxy.read.AnalyzerTask;
 import io.elanus.role.proxy.read.ReadStepRunner;
 import io.elanus.role.proxy.read.ShardReader;
 import io.elanus.role.proxy.search.HybridSearchTask;
+import io.elanus.role.proxy.search.RecallSampler;
 import io.elanus.role.proxy.search.SearchPlanner;
 import io.elanus.role.proxy.search.SearchTask;
 import io.elanus.role.proxy.write.DeleteTask;
@@ -59,6 +63,7 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
   private final ProxyMetrics metrics;
   private final ProxyDeps deps;
   private final ReadStepRunner readSteps;
+  private final RecallSampler recall;
   private final AccessManager access;
   private final QuotaManager quotas;
   private final RequestDispatcher dispatcher;
@@ -115,6 +120,10 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
     WalWriter writer = new WalWriter(services.streaming(), services.tso(), retry);
     this.readSteps = new ReadStepRunner(threads, config.requests().maxOutputBytes());
     ShardReader shardReader = new ShardReader(deps, readSteps);
+    MemoryPool requests = environment.memory().pool(MemoryUse.REQUESTS);
+    this.recall =
+        new RecallSampler(
+            shardReader, config.timing(), threads.clock(), requests, environment.metrics());
     SearchPlanner planner =
         new SearchPlanner(config, environment.rng().split("proxy/search-iterator"));
     this.quotas =
@@ -141,7 +150,7 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
             new InsertTask(deps, writer),
             new UpsertTask(deps, writer, shardReader),
             new DeleteTask(deps, shardReader, writer),
-            new SearchTask(deps, shardReader, planner),
+            new SearchTask(deps, shardReader, planner, recall),
             new HybridSearchTask(deps, shardReader, planner),
             new QueryTask(deps, shardReader),
             new AnalyzerTask(deps, readSteps));
@@ -177,6 +186,11 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
     return metrics.slowQueries();
   }
 
+  /// Returns the recall that this proxy has measured for each collection.
+  public List<SampledRecall> sampledRecalls() {
+    return recall.results();
+  }
+
   @Override
   public CompletableFuture<Done> invalidate(CallContext context, InvalidateCache request) {
     CollectionCache collections = deps.caches().collections();
@@ -184,6 +198,7 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
     if (request.equals(InvalidateCache.EVERYTHING)) {
       collections.clear();
       routes.clear();
+      recall.forgetAll();
       access.invalidate();
     } else if (request.equals(InvalidateCache.ACCESS)) {
       access.invalidate();
@@ -194,12 +209,14 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
       }
       collections.invalidate(request.database(), request.names(), request.collectionId());
       routes.invalidate(request.collectionId());
+      recall.forget(request.collectionId());
     }
     return CompletableFuture.completedFuture(Done.INSTANCE);
   }
 
   @Override
   public void close() {
+    recall.forgetAll();
     quotas.close();
     fileSourceRegistration.close();
     deps.conversionPool().close();

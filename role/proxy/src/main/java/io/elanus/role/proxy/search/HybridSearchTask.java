@@ -178,11 +178,13 @@ public final class HybridSearchTask {
 
     for (SearchRequest subSearch : request.searches()) {
       SearchPlan plan =
-          planner.plan(
-              collection,
-              inherit(subSearch, request),
-              (long) rerank.limit() + rerank.offset(),
-              rerank.grouping());
+          planner
+              .plan(
+                  collection,
+                  inherit(subSearch, request),
+                  (long) rerank.limit() + rerank.offset(),
+                  rerank.grouping())
+              .rejectingRecall();
       if (plan.iterator() != null) {
         throw DbException.invalid("search iterator is not supported in hybrid search");
       }

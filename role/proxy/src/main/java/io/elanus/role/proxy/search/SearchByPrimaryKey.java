@@ -74,11 +74,16 @@ final class SearchByPrimaryKey {
     /// Returns the response with one hit count per key; a key with a null vector has no hits.
     SearchResponse alignWithKeys(SearchResponse response) {
       int[] counts = new int[hasVector.length];
+      List<Float> measured = response.stats().recalls();
+      List<Float> recalls = new ArrayList<>();
       int next = 0;
       for (int i = 0; i < counts.length; i++) {
+        if (!measured.isEmpty()) {
+          recalls.add(hasVector[i] ? measured.get(next) : 1);
+        }
         counts[i] = hasVector[i] ? response.counts()[next++] : 0;
       }
-      return response.withCounts(counts);
+      return response.withCounts(counts, recalls);
     }
   }
 

@@ -6,7 +6,9 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.MetricType;
 import io.elanus.role.proxy.plan.FilterPlan;
+import io.elanus.role.proxy.validation.UnsupportedOptionValidator;
 import io.elanus.wire.service.ReadRequest;
 import java.util.List;
 import java.util.Map;
@@ -101,9 +103,48 @@ record SearchPlan(
   SearchPlan withBm25Weights(Column weights, double averageLength) {
     Map<String, String> params = new TreeMap<>(options.params);
     params.put("bm25_avgdl", Double.toString(averageLength));
+    return withQueries(weights).withParams(params);
+  }
+
+  SearchPlan withQueries(Column newQueries) {
+    return new SearchPlan(field, newQueries, filter, window, options, iterator, grouping);
+  }
+
+  /// Returns whether the hits are the nearest rows, and an exact search can find the true ones.
+  boolean hasRecall(MetricType metric) {
+    return grouping == null
+        && !options.iterating
+        && options.boosting == null
+        && !isElementLevel()
+        && metric != MetricType.MHJACCARD;
+  }
+
+  /// Returns a copy that finds the true best hits, including skipped ones, in slice `index` of
+  /// `count` disjoint slices of the rows.
+  SearchPlan forExactSlice(int index, int count) {
+    Map<String, String> params = new TreeMap<>(options.params);
+    params.remove("drop_ratio_search");
+    params.put(ReadRequest.Search.Target.EXHAUSTIVE, "true");
+    params.put(ReadRequest.Search.Target.SLICE, index + "/" + count);
+    return forReranking().withParams(params);
+  }
+
+  boolean calculatesRecall() {
+    return options.params.containsKey(UnsupportedOptionValidator.CALCULATE_RECALL);
+  }
+
+  /// Returns this plan, or throws if it asks for its recall.
+  SearchPlan rejectingRecall() {
+    if (calculatesRecall()) {
+      throw UnsupportedOptionValidator.recallRejection();
+    }
+    return this;
+  }
+
+  private SearchPlan withParams(Map<String, String> params) {
     return new SearchPlan(
         field,
-        weights,
+        queries,
         filter,
         window,
         new Options(

@@ -27,6 +27,7 @@ import io.elanus.role.proxy.rerank.BoostParser;
 import io.elanus.role.proxy.validation.ReadLimits;
 import io.elanus.role.proxy.validation.RequestParams;
 import io.elanus.role.proxy.validation.UnsupportedOptionValidator;
+import io.elanus.wire.service.ReadRequest;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -137,7 +138,14 @@ public final class SearchPlanner {
   private Map<String, String> indexParams(Map<String, String> params) {
     Map<String, String> searchParams =
         new TreeMap<>(paramsCache.parse(RequestParams.getString(params, "params")));
-    UnsupportedOptionValidator.checkRead(searchParams);
+    UnsupportedOptionValidator.checkSearch(searchParams);
+    searchParams.remove(ReadRequest.Search.Target.SLICE);
+    if (!UnsupportedOptionValidator.asksForRecall(searchParams)) {
+      searchParams.remove(UnsupportedOptionValidator.CALCULATE_RECALL);
+    }
+    if (UnsupportedOptionValidator.asksForRecall(params)) {
+      searchParams.put(UnsupportedOptionValidator.CALCULATE_RECALL, "true");
+    }
     addRangeBounds(params, searchParams);
     checkHints(params, searchParams);
     if (searchParams.containsKey("element_scope")) {
@@ -242,7 +250,7 @@ public final class SearchPlanner {
   }
 
   private static void checkSupported(Map<String, String> params, boolean inHybrid) {
-    UnsupportedOptionValidator.checkRead(params);
+    UnsupportedOptionValidator.checkSearch(params);
     if (inHybrid && !RequestParams.getString(params, "order_by_fields").isEmpty()) {
       throw DbException.invalid(
           "order_by_fields must be set on the hybrid search, not on a sub-search");

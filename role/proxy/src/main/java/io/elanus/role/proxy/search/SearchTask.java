@@ -26,7 +26,9 @@ import io.elanus.role.proxy.reduce.SearchReduce;
 import io.elanus.role.proxy.rerank.BoostParser;
 import io.elanus.role.proxy.rerank.ModelReranker;
 import io.elanus.role.proxy.rerank.RerankerParser;
+import io.elanus.role.proxy.validation.UnsupportedOptionValidator;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.ReadRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -45,8 +47,11 @@ public final class SearchTask {
   private final BucketSearchExecutor bucketExecutor;
   private final SearchByPrimaryKey byPrimaryKey;
   private final ModelReranker modelReranker;
+  private final RecallSampler sampler;
 
-  public SearchTask(ProxyDeps deps, ShardReader shardReader, SearchPlanner planner) {
+  public SearchTask(
+      ProxyDeps deps, ShardReader shardReader, SearchPlanner planner, RecallSampler sampler) {
+    this.sampler = sampler;
     this.deps = deps;
     this.shardReader = shardReader;
     this.planner = planner;
@@ -152,6 +157,8 @@ public final class SearchTask {
                                 .thenCompose(
                                     all -> rank(context, collection, plan, scorer, order, all))))
         .thenCompose(merged ->
+            measureRecall(context, collection, plan, merged, scorer != null || order != null))
+        .thenCompose(merged ->
             shardReader
                 .steps()
                 .respond(
@@ -161,6 +168,48 @@ public final class SearchTask {
                     merged.hits(),
                     outputs,
                     () -> buildResponse(collection, plan, outputs, request, merged, highlights)));
+  }
+
+  /// Adds the recall of each query if the search asks for it, and otherwise informs the sampler.
+  /// Recall is that of the vector search, before any reordering and including skipped hits.
+  private CompletableFuture<ReducedHits> measureRecall(
+      CallContext context,
+      CachedCollection collection,
+      SearchPlan plan,
+      ReducedHits result,
+      boolean isReordered) {
+    if (!plan.calculatesRecall()) {
+      sampler.onSearch(collection, plan, result);
+      return CompletableFuture.completedFuture(result);
+    }
+    if (!plan.hasRecall(result.metric())) {
+      throw UnsupportedOptionValidator.recallRejection();
+    }
+    var snapshot = new ReadRequest.Guarantee(result.readTs(), result.readTs());
+    CompletableFuture<ReducedHits> nearest =
+        isReordered || plan.window().offset() > 0
+            ? executor.search(context, collection, plan.forReranking(), List.of(), snapshot)
+            : CompletableFuture.completedFuture(result);
+    SearchPlan exactPlan = plan.forExactSlice(0, 1);
+    return nearest
+        .thenApply(found -> new RecallCheck(found, plan.window().depth()))
+        .thenCompose(check ->
+            executor
+                .search(context, collection, exactPlan, List.of(), snapshot)
+                .thenCompose(exact ->
+                    shardReader
+                        .steps()
+                        .merge(
+                            context,
+                            collection,
+                            exact.hits().keys().size(),
+                            () -> check.add(exact.hits()).recalls())))
+        .thenApply(recalls ->
+            new ReducedHits(
+                result.hits(),
+                result.metric(),
+                result.stats().withRecalls(recalls),
+                result.readTs()));
   }
 
   private CompletableFuture<ReducedHits> rank(
@@ -192,7 +241,7 @@ public final class SearchTask {
             context,
             collection,
             List.of(request.target().filter()),
-            () -> planner.plan(collection, request))
+            () -> planner.plan(collection, request).rejectingRecall())
         .thenCompose(plan ->
             shardReader
                 .guarantee(context, collection, request.consistency(), /* iterating= */ false)

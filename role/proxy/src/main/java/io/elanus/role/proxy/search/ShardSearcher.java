@@ -8,6 +8,7 @@ import io.elanus.base.id.VChannel;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.schema.MetricType;
+import io.elanus.base.work.WorkCounts;
 import io.elanus.engine.index.IndexFamilies;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.role.proxy.api.SearchResponse;
@@ -53,13 +54,15 @@ final class ShardSearcher {
   record Responses(List<ReadResponse.Hits> hits, MetricType metric) {
     ReducedHits toReducedHits(RankedRows ranked) {
       long searched = 0;
+      WorkCounts work = WorkCounts.NONE;
       for (ReadResponse.Hits shard : hits) {
         searched += shard.searchedRows();
+        work = work.plus(shard.cost().work());
       }
       return new ReducedHits(
           ranked,
           metric,
-          new SearchResponse.Stats(searched, ShardReader.longestWait(hits)),
+          new SearchResponse.Stats(searched, ShardReader.longestWait(hits), work, List.of()),
           ShardReader.latestReadTs(hits));
     }
   }

@@ -22,7 +22,8 @@ public enum UnsupportedFeature {
   PATH_UPDATE("updating a part of a value is not supported; upsert the whole field"),
   PRESERVED_FIELD_IDS("the server assigns field ids; omit the option and refer to fields by name"),
   RECALL_CALCULATION(
-      "recall is not calculated; compare the hits with those of a search iterator, which is exact"),
+      "recall is not calculated for queries, hybrid searches, iterators, grouping, aggregation, boosts,"
+          + " element-level searches or MHJACCARD"),
   REPLICATION_TARGET(
       "write protection of a replication target by property is not supported; use"
           + " database.force.deny.writing"),

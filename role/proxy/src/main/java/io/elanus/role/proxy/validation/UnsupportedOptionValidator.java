@@ -3,6 +3,7 @@ package io.elanus.role.proxy.validation;
 import static java.util.Map.entry;
 
 import io.elanus.base.config.Booleans;
+import io.elanus.base.error.DbException;
 import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.schema.TypeParamKeys;
 import io.elanus.common.ingest.RowAssembler;
@@ -24,6 +25,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: stateless.
 public final class UnsupportedOptionValidator {
+  /// The search parameter that asks for the recall of each query.
+  public static final String CALCULATE_RECALL = "enable_recall_calculation";
+
   private static final Map<String, UnsupportedFeature> FEATURES =
       Map.ofEntries(
           entry("cipher.", UnsupportedFeature.ENCRYPTION),
@@ -47,7 +51,6 @@ public final class UnsupportedOptionValidator {
       new TreeMap<>(
           Map.of(
               "travel_timestamp", UnsupportedFeature.TIME_TRAVEL,
-              "enable_recall_calculation", UnsupportedFeature.RECALL_CALCULATION,
               "namespace", UnsupportedFeature.NAMESPACES,
               "rls_principal", UnsupportedFeature.ROW_LEVEL_SECURITY));
 
@@ -200,6 +203,26 @@ public final class UnsupportedOptionValidator {
   /// Checks the parameters of a search or query, whose values may be quoted as in JSON. Throws
   /// PARAMETER_INVALID for an unsupported one.
   public static void checkRead(Map<String, String> params) {
+    checkSearch(params);
+    if (asksForRecall(params)) {
+      throw recallRejection();
+    }
+  }
+
+  /// Returns whether [#CALCULATE_RECALL] is true. Throws `PARAMETER_INVALID` if it is no boolean.
+  public static boolean asksForRecall(Map<String, String> params) {
+    String value = params.getOrDefault(CALCULATE_RECALL, "").replace("\"", "");
+    return !UNSET.contains(value.toLowerCase(Locale.ROOT))
+        && RequestParams.getBoolean(Map.of(CALCULATE_RECALL, value), CALCULATE_RECALL);
+  }
+
+  /// Returns the error for a read that cannot apply [#CALCULATE_RECALL].
+  public static DbException recallRejection() {
+    return UnsupportedFeature.RECALL_CALCULATION.rejection(CALCULATE_RECALL);
+  }
+
+  /// Like [#checkRead], but accepts [#CALCULATE_RECALL].
+  public static void checkSearch(Map<String, String> params) {
     READ_FEATURES.forEach((key, feature) -> {
       String value = params.get(key);
       if (value != null && !UNSET.contains(value.replace("\"", "").toLowerCase(Locale.ROOT))) {

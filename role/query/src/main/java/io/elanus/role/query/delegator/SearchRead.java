@@ -7,6 +7,7 @@ import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.segment.SearchSpec;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.role.query.reduce.HitSource;
+import io.elanus.role.query.search.RowSlice;
 import io.elanus.role.query.search.SearchStrategy;
 import io.elanus.role.query.search.SegmentSearch;
 import io.elanus.role.query.search.SegmentTarget;
@@ -72,7 +73,7 @@ final class SearchRead extends ShardRead {
     if (type != null) {
       spec.paramsFor(type); // Validates the parameters even if no segment is indexed yet.
     }
-    targets = local;
+    targets = RowSlice.restrict(search, local);
     ShardSchema schema = view().schema();
     SearchStrategy strategy =
         SearchStrategy.of(
@@ -81,7 +82,7 @@ final class SearchRead extends ShardRead {
     int threads = shard().deps().pool().threads();
     work =
         new SegmentSearch(
-            spec.withSchema(schema.schema()), strategy, filter, local, threads, context().span());
+            spec.withSchema(schema.schema()), strategy, filter, targets, threads, context().span());
     return work;
   }
 

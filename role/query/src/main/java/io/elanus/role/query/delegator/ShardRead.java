@@ -245,7 +245,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
     while (true) {
       readTs = snapshotTs == null ? shard.serviceTime() : snapshotTs;
       ShardReadView current = shard.pin();
-      if (readTs.isAtLeast(current.readableFrom())) {
+      if (readTs.isAtLeast(current.readableFrom()) || toleratesCompaction()) {
         view = current;
         growingRowsPin = shard.deps().rows().pin();
         return;
@@ -265,6 +265,11 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
                 + " without a page and can be lost when the coordinator changes, start a new iterator");
       }
     }
+  }
+
+  private boolean toleratesCompaction() {
+    return request instanceof ReadRequest.Search search
+        && search.target().params().containsKey(ReadRequest.Search.Target.SLICE);
   }
 
   /// Fails a collection-wide iterator whose snapshot has lost a partition. The proxy checks

@@ -24,6 +24,7 @@ import io.elanus.role.query.reduce.RowMerge;
 import io.elanus.role.query.search.FilterCache;
 import io.elanus.role.query.search.OutputMaterializer;
 import io.elanus.role.query.search.ParallelRunner;
+import io.elanus.role.query.search.RowSlice;
 import io.elanus.role.query.search.SearchStrategy;
 import io.elanus.role.query.search.SegmentScan;
 import io.elanus.role.query.search.SegmentSearch;
@@ -211,7 +212,8 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
           SearchStrategy.of(search, text -> filter(all, request.snapshot(), text));
       SegmentFilter filter = filter(acquired, request.snapshot(), search.filter());
       acquired = keepMatching(acquired, filter);
-      List<SegmentTarget> targets = targets(acquired, request.snapshot());
+      List<SegmentTarget> targets =
+          RowSlice.restrict(search, targets(acquired, request.snapshot()));
       SegmentSearch work =
           new SegmentSearch(
               spec.withSchema(request.snapshot().schema()),

@@ -74,7 +74,7 @@ public final class SegmentSearch implements SegmentWork {
         WorkScope.reserve(4L * nq);
         topKs = new TopK[nq];
         try (var _ = WorkScope.temporary()) {
-          existing = target.segment().select(target.readPoint(), filter);
+          existing = target.select(filter);
         }
         selected = existing.cardinality();
         selection = existing;

@@ -6,6 +6,7 @@ import io.elanus.base.work.WorkScope;
 import io.elanus.engine.segment.ReadPoint;
 import io.elanus.engine.segment.Segment;
 import io.elanus.engine.segment.SegmentFilter;
+import io.elanus.engine.segment.Selection;
 import io.elanus.engine.segment.memory.ReadEpochs;
 import io.elanus.engine.segment.sealed.SealedSegment;
 import java.util.List;
@@ -16,7 +17,17 @@ import org.jspecify.annotations.Nullable;
 /// segment.
 ///
 /// Immutable.
-public record SegmentTarget(SegmentId id, Segment segment, ReadPoint readPoint) {
+public record SegmentTarget(SegmentId id, Segment segment, ReadPoint readPoint, RowSlice slice) {
+  /// Creates a target for all rows.
+  public SegmentTarget(SegmentId id, Segment segment, ReadPoint readPoint) {
+    this(id, segment, readPoint, RowSlice.ALL);
+  }
+
+  /// Returns the visible rows of the slice that match `filter`.
+  Selection select(@Nullable SegmentFilter filter) {
+    return slice.select(this, filter);
+  }
+
   /// Keeps the vector indexes of `segments` valid, even if they are replaced, until the pin is
   /// closed.
   public static ReadEpochs.Pin pinIndexes(Stream<? extends Segment> segments) {

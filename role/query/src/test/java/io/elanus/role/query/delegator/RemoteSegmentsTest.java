@@ -26,10 +26,13 @@ import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /// Tests reads and delete forwarding for sealed segments on other nodes.
@@ -121,6 +124,25 @@ class RemoteSegmentsTest {
 
     assertThat(hits.cost().work().rescoredRows()).isEqualTo(6);
     assertThat(shard.meters.counter("elanus_querynode_rescored_rows").count()).isEqualTo(6);
+  }
+
+  @Test
+  void slicesPartitionTheLocalAndRemoteRows() {
+    Row[] rows = IntStream.range(0, 5000).mapToObj(i -> new Row(i, 1, i)).toArray(Row[]::new);
+    serveFrom(new InterceptedQueryNode(shard.node), Arrays.copyOf(rows, 3500));
+    shard.insert(2, Arrays.copyOfRange(rows, 3500, 5000));
+    shard.delete(7, 4000);
+
+    List<Object> keys = new ArrayList<>();
+    for (int i = 0; i < 3; i++) {
+      Map<String, String> params = Map.of(ReadRequest.Search.Target.SLICE, i + "/3");
+      var hits =
+          (ReadResponse.Hits) threads.await(shard.search(shard.tail.lastTick(), 5000, params, 0f));
+      IntStream.range(0, hits.keys().size()).forEach(hit -> keys.add(hits.keys().keyAt(hit)));
+      assertThat(hits.keys().size()).isPositive();
+    }
+
+    assertThat(keys).hasSize(4998).doesNotHaveDuplicates();
   }
 
   @Test

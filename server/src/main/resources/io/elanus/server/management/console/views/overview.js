@@ -44,11 +44,11 @@ function point(before, after) {
 }
 
 async function load() {
-  const [series, slow] = await Promise.all([api.metrics(), api.get('/api/v1/_cluster/slow_query')]);
+  const [series, slow, recalls] = await Promise.all([api.metrics(), api.get('/api/v1/_cluster/slow_query'), api.get('/api/v1/_cluster/recall')]);
   const reading = {series, time: Date.now() / 1000};
   if (previous) points = [...points, point(previous, reading)].slice(-MAX_POINTS);
   previous = reading;
-  return {series, slow, points};
+  return {series, slow, recalls, points};
 }
 
 function Resources({series}) {
@@ -82,7 +82,7 @@ function Resources({series}) {
     </div>`;
 }
 
-function Readings({series, slow, points}) {
+function Readings({series, slow, recalls, points}) {
   const last = points.at(-1) ?? {};
   const show = (value, format) => (Number.isFinite(value) ? format(value) : '–');
   const columns = (...names) => ['time', ...names].map(name => points.map(each => each[name]));
@@ -105,6 +105,13 @@ function Readings({series, slow, points}) {
       <//>
     </div>
     <${Resources} series=${series} />
+    <${Card} title="Recall" hint="A sample of this proxy's searches is compared with exact searches. The error shrinks as more queries are measured.">
+      <${PagedTable} rows=${recalls} empty="No approximate search has been measured yet." columns=${[
+        ['Collection', sample => `${sample.database}.${sample.collection}`],
+        ['Recall', sample => sample.recall.toFixed(3), 'number'],
+        ['Queries measured', sample => number(sample.queries), 'number'],
+      ]} />
+    <//>
     <${Card} title="Slow reads">
       <${PagedTable} rows=${slow} empty="No read has taken longer than proxy.slowQuerySpanInSeconds." columns=${[
         ['Time', read => timeOfDay(read.timeMs)],

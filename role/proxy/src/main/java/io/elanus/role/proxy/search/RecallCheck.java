@@ -1,0 +1,97 @@
+package io.elanus.role.proxy.search;
+
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.work.WorkScope;
+import io.elanus.role.proxy.read.ReducedHits;
+import io.elanus.role.proxy.reduce.RankedRows;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/// Compares the hits of a search with those of exact searches over disjoint sets of rows.
+///
+/// The recall of a query is the fraction of the true `k` best rows that the search found. A hit
+/// that ties with the last of them counts as one of them.
+///
+/// Not thread-safe.
+final class RecallCheck {
+  /// Scores that differ by this fraction or less are ties, because the two searches round
+  /// differently.
+  private static final float TIE_TOLERANCE = 2e-6f;
+
+  private final int k;
+  private final int[] counts;
+  private final PrimaryKeys keys;
+  private final float[] scores;
+
+  /// Turns a score into a *distance*, for which smaller is better.
+  private final float sign;
+
+  /// By query, the distances of up to `k` best rows that the search missed, in ascending order.
+  private final float[][] missed;
+
+  /// Starts a check of `found`, which has up to `k` hits per query in the order of their scores.
+  RecallCheck(ReducedHits found, int k) {
+    this.k = k;
+    this.counts = found.hits().counts();
+    this.keys = found.hits().keys();
+    this.scores = found.hits().scores();
+    this.sign = found.metric().isLargerBetter() ? -1 : 1;
+    this.missed = new float[counts.length][0];
+  }
+
+  /// Adds the exact `k` best hits among further rows, and returns this check.
+  RecallCheck add(RankedRows exact) {
+    int foundStart = 0;
+    int exactStart = 0;
+    for (int q = 0; q < counts.length; q++) {
+      WorkScope.checkCancelled();
+      Set<Object> found = new HashSet<>();
+      for (int i = 0; i < counts[q]; i++) {
+        found.add(keys.keyAt(foundStart + i));
+      }
+      int n = missed[q].length;
+      float[] distances = Arrays.copyOf(missed[q], n + exact.counts()[q]);
+      for (int i = exactStart; i < exactStart + exact.counts()[q]; i++) {
+        if (!found.contains(exact.keys().keyAt(i))) {
+          distances[n++] = sign * exact.scores()[i];
+        }
+      }
+      Arrays.sort(distances, 0, n);
+      missed[q] = Arrays.copyOf(distances, Math.min(n, k));
+      foundStart += counts[q];
+      exactStart += exact.counts()[q];
+    }
+    return this;
+  }
+
+  /// Returns the recall of each query, which is 1 if there is nothing to find.
+  List<Float> recalls() {
+    List<Float> recalls = new ArrayList<>(counts.length);
+    int start = 0;
+    for (int q = 0; q < counts.length; q++) {
+      int expected = Math.min(k, counts[q] + missed[q].length);
+      recalls.add(expected == 0 ? 1 : (float) trueHits(q, start) / expected);
+      start += counts[q];
+    }
+    return recalls;
+  }
+
+  /// Returns the number of a query's hits that fewer than `k` rows precede.
+  private int trueHits(int q, int start) {
+    int betterMissed = 0;
+    for (int rank = 0; rank < counts[q]; rank++) {
+      float distance = sign * scores[start + rank];
+      float bound = distance - TIE_TOLERANCE * Math.abs(distance);
+      while (betterMissed < missed[q].length && missed[q][betterMissed] < bound) {
+        betterMissed++;
+      }
+      if (rank + betterMissed >= k) {
+        return rank;
+      }
+    }
+    return counts[q];
+  }
+}

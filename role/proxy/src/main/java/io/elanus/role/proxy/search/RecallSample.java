@@ -1,0 +1,103 @@
+package io.elanus.role.proxy.search;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.time.HybridTs;
+import io.elanus.base.work.WorkCounts;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.read.ReducedHits;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.ReadRequest;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// Live queries that differ only in their vectors, and the steps that measure their recall. The
+/// first step repeats the search. Each further one searches a slice of the rows exactly, at the
+/// same timestamp. No step leaves anything behind on the shards.
+///
+/// Not thread-safe. A step must complete before the next method is called.
+final class RecallSample {
+  /// The vector components that one step compares, which take about 10 ms.
+  private static final long STEP_VALUES = 32 << 20;
+
+  /// Reading a row costs about as much as comparing it with this many queries.
+  private static final int READ_COST_QUERIES = 8;
+
+  private final SearchPlan shape;
+  private final ColumnBuilder vectors;
+  private int queryCount;
+  private @Nullable SearchPlan plan;
+  private @Nullable RecallCheck check;
+  private HybridTs readTs = HybridTs.ZERO;
+  private int slices;
+  private int nextSlice;
+
+  /// Creates a sample without queries for searches like `search`.
+  RecallSample(SearchPlan search) {
+    this.vectors = new ColumnBuilder(search.queries().type(), search.queries().dim(), 1);
+    // The request's own vectors may lie in a network buffer, which must not be retained.
+    Column none = new ColumnBuilder(search.queries().type(), search.queries().dim(), 0).build();
+    this.shape = search.forReranking().withQueries(none);
+  }
+
+  /// Returns whether the queries of `search` can still be added.
+  boolean accepts(SearchPlan search) {
+    return plan == null
+        && search.field().id().equals(shape.field().id())
+        && search.window().depth() == shape.window().depth()
+        && search.filter().text().equals(shape.filter().text())
+        && search.options().equals(shape.options());
+  }
+
+  void add(Column queries, int query) {
+    vectors.addFrom(queries, query);
+    queryCount++;
+  }
+
+  int queryCount() {
+    return queryCount;
+  }
+
+  /// Closes the sample to further queries. Must precede the first step. Idempotent.
+  void seal() {
+    if (plan == null) {
+      plan = shape.withQueries(vectors.build());
+    }
+  }
+
+  /// Runs the next step and returns its work.
+  ///
+  /// @param minTs a timestamp that the shards have reached
+  CompletableFuture<WorkCounts> step(
+      CallContext context, CachedCollection collection, SearchExecutor executor, HybridTs minTs) {
+    SearchPlan search = Objects.requireNonNull(plan);
+    RecallCheck started = check;
+    if (started == null) {
+      var latest = new ReadRequest.Guarantee(minTs, /* readTs= */ null);
+      return executor.search(context, collection, search, List.of(), latest).thenApply(this::start);
+    }
+    SearchPlan slice = search.forExactSlice(nextSlice++, slices);
+    return executor
+        .search(context, collection, slice, List.of(), new ReadRequest.Guarantee(readTs, readTs))
+        .thenApply(exact -> {
+          started.add(exact.hits());
+          return exact.stats().work();
+        });
+  }
+
+  private WorkCounts start(ReducedHits found) {
+    check = new RecallCheck(found, shape.window().depth());
+    readTs = found.readTs();
+    long values =
+        found.stats().searchedRows() * shape.queries().dim() * (READ_COST_QUERIES + queryCount);
+    slices = Math.clamp(Math.ceilDiv(values, STEP_VALUES), 1, Integer.MAX_VALUE);
+    return found.stats().work();
+  }
+
+  /// Returns the recall of each query, or null if steps remain.
+  @Nullable List<Float> recalls() {
+    return check == null || nextSlice < slices ? null : check.recalls();
+  }
+}

@@ -1,0 +1,352 @@
+package io.elanus.role.proxy.search;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.loop.Futures;
+import io.elanus.base.memory.MemoryPool;
+import io.elanus.base.memory.Reservation;
+import io.elanus.base.schema.MetricType;
+import io.elanus.base.time.Clock;
+import io.elanus.base.time.Deadline;
+import io.elanus.base.time.HybridTs;
+import io.elanus.base.work.WorkCounts;
+import io.elanus.base.work.WorkScope;
+import io.elanus.engine.expr.parse.FilterSizeEstimator;
+import io.elanus.role.proxy.api.SampledRecall;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.context.ProxyConfig;
+import io.elanus.role.proxy.read.ReducedHits;
+import io.elanus.role.proxy.read.ShardReader;
+import io.elanus.wire.service.CallContext;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.Meter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.SequencedMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Measures the recall of live searches, and exports its moving average for each collection.
+///
+/// A collection is tracked from its first approximate search on. Its queries are taken as they
+/// arrive whenever its queue has room, so every query is equally likely to be measured. One step of
+/// one [RecallSample] runs at a time, and the collections take turns. The pause after a step is in
+/// proportion to its duration and its disk reads. Only a live search starts a step, so an idle
+/// server does no work.
+///
+/// Thread-safe.
+public final class RecallSampler {
+  private static final Logger log = LoggerFactory.getLogger(RecallSampler.class);
+
+  /// Bounds the cardinality of the metrics.
+  private static final int MAX_COLLECTIONS = 256;
+
+  /// The time without searches after which a collection may make room for another one.
+  private static final Duration IDLE = Duration.ofMinutes(10);
+
+  /// Queries share the reads of an exact search, so a collection waits until it has this many.
+  private static final int MIN_QUEUED_QUERIES = 16;
+
+  private static final int MAX_QUEUED_QUERIES = 64;
+  private static final long MAX_QUEUED_BYTES = 8 << 20;
+
+  /// The heap for a hit and for the score of a missed row.
+  private static final int HIT_BYTES = 32;
+
+  /// The average gives each query at least the inverse of this as its weight. Its standard error is
+  /// then at most 0.011, and 0.003 for a typical index.
+  private static final int AVERAGED_QUERIES = 1000;
+
+  private static final Duration MIN_PAUSE = Duration.ofMillis(1);
+  private static final Duration STEP_TIMEOUT = Duration.ofSeconds(30);
+
+  private final SearchExecutor executor;
+  private final ProxyConfig.Timing config;
+  private final Clock clock;
+  private final MemoryPool memory;
+  private final MeterRegistry registry;
+
+  /// In the order of their turns.
+  @GuardedBy("this")
+  private final SequencedMap<CollectionId, Tracked> collections = new LinkedHashMap<>();
+
+  @GuardedBy("this")
+  private long queuedBytes;
+
+  @GuardedBy("this")
+  private @Nullable Step running;
+
+  @GuardedBy("this")
+  private long nextStepNanos;
+
+  /// A sample in a collection's queue, and the heap that it may come to hold.
+  private static final class Queued {
+    final RecallSample sample;
+    long bytes;
+
+    Queued(RecallSample sample) {
+      this.sample = sample;
+    }
+  }
+
+  /// Guarded by the sampler, except that the gauges read the volatile fields.
+  private static final class Tracked {
+    final CachedCollection collection;
+    final ArrayDeque<Queued> queue = new ArrayDeque<>();
+    final List<Meter> gauges = new ArrayList<>();
+    int queuedQueries;
+    long searchedNanos;
+    HybridTs readTs = HybridTs.ZERO;
+    volatile double recall;
+    volatile long measuredQueries;
+
+    Tracked(CachedCollection collection) {
+      this.collection = collection;
+    }
+  }
+
+  private record Step(
+      Tracked tracked, RecallSample sample, HybridTs minTs, Cancellation cancellation) {}
+
+  /// Creates a sampler whose steps reserve their memory in `memory`.
+  public RecallSampler(
+      ShardReader shardReader,
+      ProxyConfig.Timing config,
+      Clock clock,
+      MemoryPool memory,
+      MeterRegistry registry) {
+    this.executor = new SearchExecutor(shardReader);
+    this.config = config;
+    this.clock = clock;
+    this.memory = memory;
+    this.registry = registry;
+    this.nextStepNanos = clock.nanoTime();
+  }
+
+  /// Notes a successful search, and starts a step if one is due. Does not wait for the step.
+  void onSearch(CachedCollection collection, SearchPlan plan, ReducedHits result) {
+    if (config.recallShare() == 0 || !isMeasurable(plan, result.metric())) {
+      return;
+    }
+    Step step;
+    synchronized (this) {
+      long now = clock.nanoTime();
+      Tracked tracked = collections.get(collection.id());
+      if (tracked == null && result.stats().work().scannedCandidates() > 0) {
+        tracked = track(collection, now);
+      }
+      if (tracked == null) {
+        return;
+      }
+      tracked.searchedNanos = now;
+      tracked.readTs = result.readTs();
+      enqueue(tracked, plan);
+      step = running == null && now - nextStepNanos >= 0 ? nextStep() : null;
+    }
+    if (step != null) {
+      run(step);
+    }
+  }
+
+  private static boolean isMeasurable(SearchPlan plan, MetricType metric) {
+    return plan.hasRecall(metric)
+        && !plan.queries().type().isVariableWidth()
+        && !plan.options().params().containsKey("radius");
+  }
+
+  @GuardedBy("this")
+  private @Nullable Tracked track(CachedCollection collection, long now) {
+    if (collections.size() >= MAX_COLLECTIONS) {
+      // Looks at one candidate per search, to keep the cost of a search constant.
+      Tracked candidate = collections.firstEntry().getValue();
+      collections.putLast(candidate.collection.id(), candidate);
+      if (now - candidate.searchedNanos < IDLE.toNanos()) {
+        return null;
+      }
+      remove(candidate);
+    }
+    Tracked tracked = new Tracked(collection);
+    collections.put(collection.id(), tracked);
+    return tracked;
+  }
+
+  @GuardedBy("this")
+  private void enqueue(Tracked tracked, SearchPlan plan) {
+    int count = Math.min(plan.nq(), MAX_QUEUED_QUERIES - tracked.queuedQueries);
+    if (count == 0) {
+      return;
+    }
+    long bytes =
+        count * (8L * plan.queries().dim() + (long) HIT_BYTES * plan.window().depth())
+            + FilterSizeEstimator.of(plan.filter().text());
+    for (var param : plan.options().params().entrySet()) {
+      bytes += param.getKey().length() + param.getValue().length();
+    }
+    if (queuedBytes + bytes > MAX_QUEUED_BYTES) {
+      return;
+    }
+    // The copies outlive the request, so they are not charged to it.
+    try (var _ = WorkScope.detached()) {
+      Queued queued =
+          tracked.queue.stream().filter(each -> each.sample.accepts(plan)).findFirst().orElse(null);
+      if (queued == null) {
+        queued = new Queued(new RecallSample(plan));
+        tracked.queue.add(queued);
+      }
+      for (int q = 0; q < count; q++) {
+        queued.sample.add(plan.queries(), q);
+      }
+      queued.bytes += bytes;
+    }
+    tracked.queuedQueries += count;
+    queuedBytes += bytes;
+  }
+
+  /// Claims the next step of the collection whose turn it is.
+  @GuardedBy("this")
+  private @Nullable Step nextStep() {
+    nextStepNanos = clock.nanoTime() + MIN_PAUSE.toNanos();
+    boolean isFull = queuedBytes > MAX_QUEUED_BYTES / 2;
+    Tracked tracked =
+        collections.values().stream()
+            .filter(each -> each.queuedQueries >= (isFull ? 1 : MIN_QUEUED_QUERIES))
+            .findFirst()
+            .orElse(null);
+    if (tracked == null) {
+      return null;
+    }
+    collections.putLast(tracked.collection.id(), tracked);
+    RecallSample sample = tracked.queue.getFirst().sample;
+    sample.seal();
+    running = new Step(tracked, sample, tracked.readTs, new Cancellation());
+    return running;
+  }
+
+  private void run(Step step) {
+    long startNanos = clock.nanoTime();
+    Reservation reservation = memory.open("recall sample");
+    CallContext context =
+        new CallContext(Deadline.after(clock, STEP_TIMEOUT), "recall sample")
+            .withCancellation(step.cancellation)
+            .withMemory(reservation);
+    CompletableFuture<WorkCounts> work;
+    try (var _ = WorkScope.detached()) {
+      work =
+          memory.isUnderPressure()
+              ? CompletableFuture.completedFuture(WorkCounts.NONE)
+              : step.sample.step(context, step.tracked.collection, executor, step.minTs);
+    } catch (RuntimeException e) {
+      work = CompletableFuture.failedFuture(e);
+    }
+    var _ =
+        work.whenComplete((counts, failure) -> {
+          reservation.close();
+          finish(step, clock.nanoTime() - startNanos, WorkCounts.orNone(counts), failure);
+        });
+  }
+
+  private synchronized void finish(
+      Step step, long nanos, WorkCounts work, @Nullable Throwable failure) {
+    running = null;
+    double cpuPause = nanos * (1 / config.recallShare() - 1);
+    double diskPause = 1e9 * work.diskReadBytes() / (config.recallReadMb() * (1 << 20));
+    // The cap keeps the sum below from overflowing.
+    long pause = (long) Math.min(Math.max(cpuPause, diskPause), 1e15);
+    nextStepNanos = clock.nanoTime() + Math.max(pause, MIN_PAUSE.toNanos());
+    Tracked tracked = step.tracked;
+    if (collections.get(tracked.collection.id()) != tracked) {
+      return;
+    }
+    if (failure != null) {
+      log.atDebug()
+          .addKeyValue("collection", tracked.collection.id())
+          .addKeyValue("reason", Futures.unwrap(failure).getMessage())
+          .log("recall sample discarded");
+    }
+    List<Float> recalls = failure == null ? step.sample.recalls() : List.of();
+    if (recalls != null) {
+      queuedBytes -= tracked.queue.removeFirst().bytes;
+      tracked.queuedQueries -= step.sample.queryCount();
+      recalls.forEach(recall -> record(tracked, recall));
+    }
+  }
+
+  private void record(Tracked tracked, float recall) {
+    long count = tracked.measuredQueries + 1;
+    double average = tracked.recall;
+    tracked.recall = average + (recall - average) / Math.min(count, AVERAGED_QUERIES);
+    tracked.measuredQueries = count;
+    if (tracked.gauges.isEmpty()) {
+      // Metrics need no authentication, so they must not contain names.
+      Tags tags = Tags.of("collection_id", Long.toString(tracked.collection.id().value()));
+      tracked.gauges.add(
+          Gauge.builder("elanus_proxy_sampled_recall", () -> tracked.recall)
+              .description("Moving average of the recall of sampled searches")
+              .tags(tags)
+              .register(registry));
+      tracked.gauges.add(
+          Gauge.builder("elanus_proxy_sampled_queries", () -> tracked.measuredQueries)
+              .description("Number of query vectors whose recall was measured")
+              .tags(tags)
+              .register(registry));
+    }
+  }
+
+  @GuardedBy("this")
+  private void remove(Tracked tracked) {
+    collections.remove(tracked.collection.id());
+    queuedBytes -= tracked.queue.stream().mapToLong(queued -> queued.bytes).sum();
+    tracked.gauges.forEach(registry::remove);
+  }
+
+  /// Returns the collections with a measured query, in the order of their ids.
+  public synchronized List<SampledRecall> results() {
+    return collections.values().stream()
+        .filter(tracked -> tracked.measuredQueries > 0)
+        .map(tracked ->
+            new SampledRecall(
+                tracked.collection.meta().owner().databaseName(),
+                tracked.collection.meta().name(),
+                tracked.collection.id().value(),
+                tracked.recall,
+                tracked.measuredQueries))
+        .sorted(Comparator.comparingLong(SampledRecall::collectionId))
+        .toList();
+  }
+
+  /// Discards the samples and the average of a collection that was changed or dropped.
+  public void forget(CollectionId id) {
+    Step step;
+    synchronized (this) {
+      Tracked tracked = collections.get(id);
+      if (tracked == null) {
+        return;
+      }
+      remove(tracked);
+      step = running != null && running.tracked == tracked ? running : null;
+    }
+    if (step != null) {
+      step.cancellation.cancel(DbException.of(ErrorCode.CANCELED));
+    }
+  }
+
+  /// Like [#forget] for all collections.
+  public void forgetAll() {
+    List<CollectionId> ids;
+    synchronized (this) {
+      ids = List.copyOf(collections.keySet());
+    }
+    ids.forEach(this::forget);
+  }
+}

@@ -1,0 +1,172 @@
+package io.elanus.role.proxy.search;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.schema.ConsistencyLevel;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.work.WorkCounts;
+import io.elanus.role.proxy.api.Consistency;
+import io.elanus.role.proxy.api.ReadTarget;
+import io.elanus.role.proxy.api.SearchRequest;
+import io.elanus.role.proxy.node.FakeCluster;
+import io.elanus.role.proxy.node.ProxyNode;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.ProxyCacheService;
+import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/// Samples a fake shard whose index finds the scores 1, 3, 5 and 7 and misses 2, 4 and 4.5, so its
+/// recall is 0.5. The rows form two slices.
+class RecallSamplerTest {
+  private static final CallContext CONTEXT = CallContext.background("test");
+  private static final Duration LONG_PAUSE = Duration.ofMinutes(1);
+
+  private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 1));
+  private final ProxyNode node = cluster.node();
+  private final List<String> slices = new ArrayList<>();
+  private long scannedCandidates = 1;
+  private long sliceDiskBytes;
+  private Duration sliceTime = Duration.ZERO;
+  private boolean slicesFail;
+
+  RecallSamplerTest() {
+    cluster.reader = request -> respond((ReadRequest.Search) request);
+  }
+
+  private ReadResponse respond(ReadRequest.Search search) {
+    String slice = search.target().params().get(ReadRequest.Search.Target.SLICE);
+    if (slice == null) {
+      return hits(search, new WorkCounts(scannedCandidates, 4, 0), 1, 3, 5, 7);
+    }
+    slices.add(slice);
+    if (slicesFail) {
+      throw DbException.of(ErrorCode.DATA_INTEGRITY);
+    }
+    cluster.threads.clock().advance(sliceTime);
+    WorkCounts work = new WorkCounts(0, 4, sliceDiskBytes);
+    return slice.startsWith("0/") ? hits(search, work, 1, 4, 5) : hits(search, work, 2, 3, 4.5f, 7);
+  }
+
+  /// Returns the same hits for every query. A row's key is ten times its score.
+  private static ReadResponse hits(ReadRequest.Search search, WorkCounts work, float... each) {
+    int[] counts = new int[search.target().queries().rows()];
+    Arrays.fill(counts, each.length);
+    long[] keys = new long[counts.length * each.length];
+    float[] scores = new float[keys.length];
+    for (int i = 0; i < keys.length; i++) {
+      scores[i] = each[i % each.length];
+      keys[i] = (long) (10 * scores[i]);
+    }
+    ReadResponse.Cost cost = FakeCluster.cost(search);
+    return new ReadResponse.Hits(
+        counts,
+        PrimaryKeys.of(keys),
+        scores,
+        new ColumnBatch(keys.length, Map.of()),
+        /* searchedRows= */ 1_000_000,
+        new ReadResponse.Cost(cost.readTs(), 0, cost.waited(), 0, work));
+  }
+
+  private void searchAfter(Duration pause) {
+    cluster.threads.advance(pause);
+    int nq = 16;
+    SearchRequest request =
+        new SearchRequest(
+            new ReadTarget("default", "c", List.of(), "", Map.of(), List.of()),
+            new SearchRequest.Queries(
+                DataType.FLOAT_VECTOR, Collections.nCopies(nq, new byte[8]), nq),
+            Map.of("topk", "4"),
+            new Consistency(/* useDefault= */ false, ConsistencyLevel.STRONG, 0));
+    cluster.threads.await(node.clientApi().search(CONTEXT, request));
+    cluster.threads.pump();
+  }
+
+  private void search(int times) {
+    for (int i = 0; i < times; i++) {
+      searchAfter(LONG_PAUSE);
+    }
+  }
+
+  @Test
+  void combinesSlicesAndAdvancesOnlyWithLiveSearches() {
+    search(2);
+    int reads = cluster.reads.size();
+    cluster.threads.advance(Duration.ofHours(1));
+    assertThat(cluster.reads).hasSize(reads);
+    assertThat(node.sampledRecalls()).isEmpty();
+
+    search(1);
+
+    assertThat(slices).containsExactly("0/2", "1/2");
+    assertThat(node.sampledRecalls().getFirst().recall()).isCloseTo(0.5, within(1e-6));
+    assertThat(node.sampledRecalls().getFirst().queries()).isEqualTo(16);
+  }
+
+  @Test
+  void pausesInProportionToTheTimeOfAStep() {
+    sliceTime = Duration.ofMillis(10);
+    search(2);
+
+    searchAfter(Duration.ofMillis(1980));
+    assertThat(slices).hasSize(1);
+    searchAfter(Duration.ofMillis(20));
+    assertThat(slices).hasSize(2);
+  }
+
+  @Test
+  void pausesInProportionToTheDiskReadsOfAStep() {
+    sliceDiskBytes = 20 << 20;
+    search(2);
+
+    searchAfter(Duration.ofSeconds(9));
+    assertThat(slices).hasSize(1);
+    searchAfter(Duration.ofSeconds(1));
+    assertThat(slices).hasSize(2);
+  }
+
+  @Test
+  void ignoresACollectionWhoseSearchesAreExact() {
+    scannedCandidates = 0;
+
+    search(3);
+
+    assertThat(cluster.reads).hasSize(3);
+  }
+
+  @Test
+  void discardsAFailedSampleWithoutFailingTheSearch() {
+    slicesFail = true;
+    search(2);
+    assertThat(slices).hasSize(1);
+    slicesFail = false;
+
+    search(1);
+
+    assertThat(slices).as("the next sample starts with its own search").hasSize(1);
+    assertThat(node.sampledRecalls()).isEmpty();
+  }
+
+  @Test
+  void forgetsAChangedCollection() {
+    search(3);
+    assertThat(node.sampledRecalls()).hasSize(1);
+
+    var change =
+        new ProxyCacheService.InvalidateCache("default", List.of("c"), FakeCluster.COLLECTION);
+    node.invalidate(CONTEXT, change).join();
+
+    assertThat(node.sampledRecalls()).isEmpty();
+  }
+}

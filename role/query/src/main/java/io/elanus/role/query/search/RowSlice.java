@@ -1,0 +1,58 @@
+package io.elanus.role.query.search;
+
+import io.elanus.engine.index.vector.RowSet;
+import io.elanus.engine.segment.SegmentFilter;
+import io.elanus.engine.segment.Selection;
+import io.elanus.wire.service.ReadRequest;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// One of `count` disjoint parts of all rows, so that an exact search can proceed in short steps.
+/// The blocks of a segment are dealt out to the slices in turn, so a row stays in its slice while
+/// the segment grows.
+///
+/// Immutable.
+public record RowSlice(int index, int count) {
+  static final RowSlice ALL = new RowSlice(0, 1);
+
+  /// Large enough to be read sequentially, and a multiple of 64.
+  private static final int BLOCK_ROWS = 1024;
+
+  /// Restricts `targets` to the slice that a search asks for, if any.
+  public static List<SegmentTarget> restrict(
+      ReadRequest.Search search, List<SegmentTarget> targets) {
+    String text = search.target().params().get(ReadRequest.Search.Target.SLICE);
+    if (text == null) {
+      return targets;
+    }
+    int slash = text.indexOf('/');
+    RowSlice slice =
+        new RowSlice(
+            Integer.parseInt(text.substring(0, slash)),
+            Integer.parseInt(text.substring(slash + 1)));
+    return targets.stream()
+        .map(t -> new SegmentTarget(t.id(), t.segment(), t.readPoint(), slice))
+        .toList();
+  }
+
+  Selection select(SegmentTarget target, @Nullable SegmentFilter filter) {
+    // Starts each segment at another slice, because small ones would all fall into the first.
+    long first = (long) BLOCK_ROWS * Math.floorMod(index - target.id().value(), count);
+    if (count > 1 && first >= target.segment().rows()) {
+      return Selection.ofList(target.segment().rows(), new int[0]);
+    }
+    Selection all = target.segment().select(target.readPoint(), filter);
+    if (count == 1) {
+      return all;
+    }
+    RowSet set = all.asSet();
+    long[] selected = (set == null ? RowSet.all(all.bound()) : set).words();
+    long[] words = new long[selected.length];
+    int blockWords = BLOCK_ROWS / Long.SIZE;
+    for (long w = first / Long.SIZE; w < words.length; w += (long) count * blockWords) {
+      int length = (int) Math.min(blockWords, words.length - w);
+      System.arraycopy(selected, (int) w, words, (int) w, length);
+    }
+    return Selection.of(RowSet.of(words, all.bound()));
+  }
+}

@@ -1,0 +1,163 @@
+package io.elanus.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+import com.google.gson.Gson;
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import io.elanus.base.config.Settings;
+import io.elanus.it.support.RestClient;
+import io.elanus.server.node.StandaloneNode;
+import java.net.URI;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Compares the recall that the server reports for a poor index with one that the test computes.
+@Timeout(120)
+class RecallIT {
+  private static final Gson GSON = new Gson();
+
+  /// Enough values that a sample of all queries needs more than one slice.
+  private static final int ROWS = 8000;
+
+  private static final int DIM = 64;
+  private static final int QUERIES = 64;
+  private static final int K = 10;
+
+  private final Random random = new Random(1);
+  private final int[][] rows = vectors(ROWS);
+  private final int[][] queries = vectors(QUERIES);
+
+  /// Most of the variance lies in a few dimensions, so that one list holds some of the true hits.
+  private int[][] vectors(int count) {
+    int[][] vectors = new int[count][DIM];
+    for (int[] vector : vectors) {
+      Arrays.setAll(vector, i -> random.nextInt(i < 8 ? 1000 : 10));
+    }
+    return vectors;
+  }
+
+  @Test
+  void calculatedAndSampledRecallMatchTheTrueOne(@TempDir Path directory) throws Exception {
+    Map<String, String> settings =
+        Map.of(
+            "proxy.port", "0", "common.http.managementPort", "0", "elanus.recall.timeShare", "1");
+    try (StandaloneNode node = StandaloneNode.start(directory, Settings.of(settings));
+        RestClient rest = new RestClient(node.uri())) {
+      fill(rest);
+
+      JsonObject calculated = search(rest, "'limit':10", ",'enable_recall_calculation':true");
+      List<Double> expected = trueRecalls(calculated);
+      double mean = expected.stream().mapToDouble(Double::doubleValue).average().orElseThrow();
+      assertThat(mean).isBetween(0.2, 0.8);
+      assertThat(recallsOf(calculated)).isEqualTo(expected);
+      assertThat(
+              recallsOf(search(rest, "'limit':4,'offset':6", ",'enable_recall_calculation':true")))
+          .isEqualTo(expected);
+
+      JsonArray sampled = new JsonArray();
+      while (sampled.isEmpty()) {
+        assertThat(search(rest, "'limit':10", "").has("recalls")).isFalse();
+        sampled =
+            JsonParser.parseString(get(rest, node, "/api/v1/_cluster/recall")).getAsJsonArray();
+      }
+      JsonObject sample = sampled.get(0).getAsJsonObject();
+      assertThat(sample.get("collection").getAsString()).isEqualTo("poor");
+      assertThat(sample.get("recall").getAsDouble()).isCloseTo(mean, within(0.02));
+      assertThat(get(rest, node, "/metrics"))
+          .contains("elanus_proxy_sampled_recall{collection_id=\"" + sample.get("collectionId"))
+          .doesNotContain("poor");
+
+      rest.postOk("collections/drop", "{'collectionName':'poor'}");
+      assertThat(get(rest, node, "/metrics")).doesNotContain("elanus_proxy_sampled_recall");
+    }
+  }
+
+  private void fill(RestClient rest) {
+    rest.postOk(
+        "collections/create",
+        """
+        {'collectionName':'poor','schema':{'fields':[
+          {'fieldName':'id','dataType':'Int64','isPrimary':true},
+          {'fieldName':'v','dataType':'FloatVector','elementTypeParams':{'dim':%d}}]}}\
+        """
+            .formatted(DIM));
+    List<Map<String, Object>> data =
+        IntStream.range(0, ROWS)
+            .mapToObj(i -> Map.<String, Object>of("id", i, "v", rows[i]))
+            .toList();
+    rest.postOk("entities/insert", GSON.toJsonTree(Map.of("collectionName", "poor", "data", data)));
+    rest.postOk("collections/flush", "{'collectionName':'poor'}");
+    rest.postOk(
+        "indexes/create",
+        "{'collectionName':'poor','indexParams':[{'fieldName':'v','indexName':'v','metricType':'L2',"
+            + "'indexType':'IVF_FLAT','params':{'nlist':24}}]}");
+    rest.postOk("collections/load", "{'collectionName':'poor'}");
+    rest.awaitLoaded("poor");
+    // A range search, which is not sampled.
+    String explained =
+        "{'collectionName':'poor','data':[%s],'explain':true,%s}"
+            .formatted(GSON.toJson(queries[0]), "'searchParams':{'params':{'radius':1}}");
+    while (!rest.post("entities/search", explained).toString().contains("IVF_FLAT")) {
+      Thread.onSpinWait(); // The load does not wait for the index.
+    }
+  }
+
+  private JsonObject search(RestClient rest, String window, String params) {
+    JsonObject response =
+        rest.post(
+            "entities/search",
+            "{'collectionName':'poor','data':%s,%s,'searchParams':{'params':{'nprobe':1%s}}}"
+                .formatted(GSON.toJson(queries), window, params));
+    assertThat(response.get("code").getAsInt()).as("%s", response).isZero();
+    return response;
+  }
+
+  private static List<Double> recallsOf(JsonObject response) {
+    return response.getAsJsonArray("recalls").asList().stream().map(r -> r.getAsDouble()).toList();
+  }
+
+  private List<Double> trueRecalls(JsonObject response) {
+    JsonArray hits = response.getAsJsonArray("data");
+    List<Double> recalls = new ArrayList<>();
+    for (int q = 0; q < QUERIES; q++) {
+      int[] query = queries[q];
+      int[] distances = Arrays.stream(rows).mapToInt(row -> distance(query, row)).toArray();
+      int[] sorted = distances.clone();
+      Arrays.sort(sorted);
+      long trueHits =
+          hits.asList().subList(q * K, q * K + K).stream()
+              .filter(hit -> distances[hit.getAsJsonObject().get("id").getAsInt()] <= sorted[K - 1])
+              .count();
+      recalls.add((double) trueHits / K);
+    }
+    return recalls;
+  }
+
+  private static int distance(int[] a, int[] b) {
+    int sum = 0;
+    for (int i = 0; i < DIM; i++) {
+      sum += (a[i] - b[i]) * (a[i] - b[i]);
+    }
+    return sum;
+  }
+
+  private static String get(RestClient rest, StandaloneNode node, String path) throws Exception {
+    URI uri = URI.create("http://127.0.0.1:" + node.managementPort() + path);
+    return rest.http()
+        .send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString())
+        .body();
+  }
+}
