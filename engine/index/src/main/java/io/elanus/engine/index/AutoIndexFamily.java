@@ -8,10 +8,10 @@ import io.elanus.engine.index.vector.BuildParams;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.index.vector.VectorMetrics;
+import io.elanus.engine.index.vector.cluster.ClusteredFamily;
 import io.elanus.engine.index.vector.flat.FlatFamily;
 import io.elanus.engine.index.vector.hnsw.HnswFamily;
 import io.elanus.engine.index.vector.minhash.MinHashFamily;
-import io.elanus.engine.index.vector.qg.QuantizedGraphFamily;
 import io.elanus.engine.index.vector.rabitq.ScanCodes;
 import io.elanus.engine.index.vector.sparse.SparseFamily;
 import io.elanus.engine.index.vector.spi.IndexCodec;
@@ -69,15 +69,15 @@ final class AutoIndexFamily implements IndexFamily {
       return MinHashFamily.INSTANCE;
     }
     if (ScanCodes.suits(dataType, dim)) {
-      return QuantizedGraphFamily.INSTANCE;
+      return ClusteredFamily.INSTANCE;
     }
     return VectorMetrics.isStructure(metric) ? FlatFamily.INSTANCE : HnswFamily.INSTANCE;
   }
 
-  /// Returns the codec of the quantized graph, which is the only index that reports the type
+  /// Returns the codec of the clustered index, which is the only index that reports the type
   /// AUTOINDEX. The other delegates report their own types.
   @Override
   public IndexCodec codec() {
-    return QuantizedGraphFamily.INSTANCE.codec();
+    return ClusteredFamily.INSTANCE.codec();
   }
 }

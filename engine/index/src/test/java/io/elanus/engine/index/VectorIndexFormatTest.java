@@ -215,7 +215,7 @@ class VectorIndexFormatTest {
       ByteBuffer header = ByteBuffer.wrap(newer).order(ByteOrder.LITTLE_ENDIAN);
       int checksumOffset =
           SECTION_TABLE_OFFSET + SECTION_ENTRY_BYTES * header.getInt(SECTION_COUNT_OFFSET);
-      header.putInt(VERSION_OFFSET, 9);
+      header.putInt(VERSION_OFFSET, 10);
       CRC32C crc = new CRC32C();
       crc.update(newer, 0, checksumOffset);
       header.putInt(checksumOffset, (int) crc.getValue());
@@ -225,14 +225,14 @@ class VectorIndexFormatTest {
           .matches(e -> e.code() == ErrorCode.OPERATION_UNSUPPORTED && !e.isRetriable())
           .withMessageContainingAll(
               "object " + KEY,
-              "format version 9",
-              "reads up to 8",
+              "format version 10",
+              "reads up to 9",
               "start it with the newer version");
     }
   }
 
-  /// Version 2 introduced quantized indexes, version 3 the Fast Scan layout, and version 7 the
-  /// quantized graph.
+  /// Version 2 introduced quantized indexes, version 3 the Fast Scan layout, and version 9 the
+  /// clustered index.
   @Test
   void writesOldestSufficientVersion() throws IOException {
     for (BuildParams buildParams : INDEX_PARAMS) {
@@ -240,7 +240,7 @@ class VectorIndexFormatTest {
       int version = header.order(ByteOrder.LITTLE_ENDIAN).getInt(VERSION_OFFSET);
       boolean isFastScan =
           List.of(IndexType.IVF_RABITQ, IndexType.SCANN).contains(buildParams.type());
-      int unquantized = buildParams.type() == IndexType.AUTOINDEX ? 7 : 1;
+      int unquantized = buildParams.type() == IndexType.AUTOINDEX ? 9 : 1;
       assertThat(version)
           .as("%s", buildParams)
           .isEqualTo(isFastScan ? 3 : buildParams.quantization() != null ? 2 : unquantized);

@@ -1,5 +1,7 @@
 package io.elanus.engine.segment;
 
+import io.elanus.base.column.Column;
+import io.elanus.base.column.VectorOrdinals;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.RowSet;
 import java.util.Arrays;
@@ -66,6 +68,15 @@ public final class Selection {
       words[row >> 6] |= 1L << row;
     }
     return RowSet.of(words, bound);
+  }
+
+  /// Like [#asSet], but numbers only the non-null vectors of `column`, as its index does.
+  public @Nullable RowSet asOrdinalsOf(Column column) {
+    RowSet rows = asSet();
+    VectorOrdinals ordinals = column.ordinals();
+    return ordinals == null || rows == null
+        ? rows
+        : RowSet.of(ordinals.toOrdinalBits(rows.words(), 0), ordinals.count());
   }
 
   public boolean contains(int row) {

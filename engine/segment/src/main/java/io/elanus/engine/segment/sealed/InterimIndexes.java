@@ -1,11 +1,10 @@
 package io.elanus.engine.segment.sealed;
 
 import io.elanus.base.id.FieldId;
-import io.elanus.engine.index.vector.BuildContext;
 import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.index.vector.dense.DenseIndex;
-import io.elanus.engine.index.vector.qg.QuantizedGraphFamily;
 import io.elanus.engine.index.vector.rabitq.ScanCodes;
+import io.elanus.engine.index.vector.rabitq.ScanIndex;
 import java.lang.foreign.SegmentAllocator;
 import java.util.Map;
 import java.util.Set;
@@ -45,9 +44,7 @@ final class InterimIndexes {
         && ScanCodes.suits(exact.vectors().type(), exact.dim())
         && !indexedFields.contains(field)
         && started.add(field)) {
-      BuildContext context = BuildContext.singleThreaded(/* seed= */ 0);
-      executor.execute(() ->
-          encoded.put(field, QuantizedGraphFamily.encode(dense.vectorRows(), allocator, context)));
+      executor.execute(() -> encoded.put(field, ScanIndex.encode(dense.vectorRows(), allocator)));
     }
     return exact;
   }

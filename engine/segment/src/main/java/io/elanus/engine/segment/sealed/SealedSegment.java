@@ -30,6 +30,7 @@ import io.elanus.engine.segment.PrimaryKeyRows;
 import io.elanus.engine.segment.ReadPoint;
 import io.elanus.engine.segment.SearchSpec;
 import io.elanus.engine.segment.Segment;
+import io.elanus.engine.segment.Segment.FieldReader;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.engine.segment.Selection;
 import io.elanus.engine.segment.format.MappedFile;
@@ -255,6 +256,11 @@ public final class SealedSegment implements Segment {
     return indexes.vectorIndex(field);
   }
 
+  /// Returns the field's vector index if it is already open, otherwise null. Never blocks.
+  public @Nullable VectorIndex indexIfOpen(FieldId field) {
+    return indexes.vectorIndexIfOpen(field);
+  }
+
   @Override
   public void applyDeletes(PrimaryKeys keys, long[] ticks) {
     versions().delete(keys, ticks);
@@ -366,13 +372,8 @@ public final class SealedSegment implements Segment {
     if (interim != null && !isIndexed(spec.field())) {
       index = interim.replace(spec.field(), index);
     }
-    RowSet set = selection.asSet();
-    // The index of a nullable field numbers only the non-null vectors, so the filter is converted
-    // to those ordinals and the hits back to rows.
+    RowSet set = selection.asOrdinalsOf(column);
     VectorOrdinals ordinals = column.ordinals();
-    if (ordinals != null && set != null) {
-      set = RowSet.of(ordinals.toOrdinalBits(set.words(), 0), ordinals.count());
-    }
     spec.searcher(index).searchAll(spec.queries(), fromQuery, toQuery, spec.k(), params, set, outs);
     for (int q = fromQuery; q < toQuery; q++) {
       if (ordinals != null) {

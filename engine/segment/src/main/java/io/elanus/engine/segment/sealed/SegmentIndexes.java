@@ -52,6 +52,11 @@ final class SegmentIndexes {
     return index == null ? null : index.get();
   }
 
+  @Nullable VectorIndex vectorIndexIfOpen(FieldId field) {
+    LazyIndex<VectorIndex> index = vectorIndexes.get(field);
+    return index == null ? null : index.getIfOpen();
+  }
+
   /// Returns the field's index if it uses `metric`, otherwise a cached brute-force index over
   /// `vectors`.
   VectorIndex forSearch(FieldId field, MetricType metric, Column vectors) {

@@ -19,15 +19,15 @@ import java.util.Map;
 ///
 /// Thread-safe: stateless.
 public final class DistinctSearch {
-  private static final int GROWTH_FACTOR = 4;
+  static final int GROWTH_FACTOR = 4;
 
   /// The maximum *depth*, which is the number of hits retrieved before duplicates are removed.
-  private static final int MAX_DEPTH = 1 << 29;
+  static final int MAX_DEPTH = 1 << 29;
 
   private static final int BLOCK_HITS = 1024;
 
   /// The heap size of a boxed key and its hash map entry.
-  private static final long ENTRY_BYTES = 96;
+  static final long ENTRY_BYTES = 96;
 
   private DistinctSearch() {}
 
@@ -99,8 +99,7 @@ public final class DistinctSearch {
   }
 
   /// Reduces `hits` to the first `k` distinct ones and returns their number.
-  private static int keepDistinct(
-      Segment segment, SearchSpec spec, HitIdMapping mapping, TopK hits) {
+  static int keepDistinct(Segment segment, SearchSpec spec, HitIdMapping mapping, TopK hits) {
     int max = Math.min(spec.k(), hits.size());
     WorkScope.reserve(ENTRY_BYTES * max);
     int[] kept = new int[max];

@@ -36,8 +36,7 @@ public final class SearchStrategy {
   private final @Nullable ScoreBooster boosting;
   private final OutputLimit limit;
 
-  private SearchStrategy(
-      @Nullable GroupSearch groups, @Nullable ScoreBooster boosting, OutputLimit limit) {
+  SearchStrategy(@Nullable GroupSearch groups, @Nullable ScoreBooster boosting, OutputLimit limit) {
     this.groups = groups;
     this.boosting = boosting;
     this.limit = limit;
@@ -118,6 +117,12 @@ public final class SearchStrategy {
   /// Returns the maximum number of hits per group, or 0 for an ungrouped search.
   public int groupSize() {
     return groups == null ? 0 : groups.size();
+  }
+
+  /// Returns whether only the best `k` hits of all segments matter. Groups and boosts need the best
+  /// hits of each segment.
+  boolean isPlain() {
+    return groups == null && boosting == null;
   }
 
   /// Throws `PARAMETER_INVALID` if the possible hits in `targets` exceed the output limit.

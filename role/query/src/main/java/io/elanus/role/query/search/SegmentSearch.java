@@ -5,12 +5,14 @@ import io.elanus.base.trace.Span;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndex;
+import io.elanus.engine.index.vector.cluster.ClusteredIndex;
 import io.elanus.engine.segment.SearchSpec;
 import io.elanus.engine.segment.Segment;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.engine.segment.Selection;
 import io.elanus.engine.segment.growing.GrowingSegment;
 import io.elanus.engine.segment.sealed.SealedSegment;
+import io.elanus.engine.segment.search.JointSearch;
 import io.elanus.role.query.reduce.HitMerge;
 import io.elanus.role.query.reduce.HitSource;
 import io.elanus.role.query.reduce.MergedHits;
@@ -18,14 +20,21 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// Runs a vector search on local segments. A unit of work is one segment and a batch of query
 /// vectors. The first unit of a segment evaluates the filter, and the others reuse its selection.
 ///
+/// Segments that can take part in a [JointSearch] share their units instead. Each has one more unit
+/// that only evaluates the filter, so that filters still run in parallel.
+///
 /// Units may run concurrently. Results may be read only after all units have completed.
 public final class SegmentSearch implements SegmentWork {
   private static final int MAX_QUERIES_IN_UNIT = 64;
+
+  /// A joint search takes milliseconds per query, and other requests wait for the end of a unit.
+  private static final int MAX_QUERIES_IN_JOINT_UNIT = 8;
 
   /// Extra threads save time if they can take over this many vector components, which take about as
   /// long to score as a thread takes to wake up.
@@ -43,12 +52,17 @@ public final class SegmentSearch implements SegmentWork {
   private final Span span;
   private final SegmentState[] states;
 
-  /// The order of the units, so that the longest do not start last.
+  /// The segments of the joint search, if any.
+  private final List<SegmentState> joint = new ArrayList<>();
+
+  /// The other segments, in the order of their units, so that the longest do not start last.
   private final SegmentState[] largestFirst;
 
   private final int nq;
   private final int queriesPerUnit;
   private final int unitsPerSegment;
+  private final int queriesPerJointUnit;
+  private final int jointUnits;
 
   /// The selection and the hits of one segment, which its units share.
   private final class SegmentState {
@@ -56,6 +70,9 @@ public final class SegmentSearch implements SegmentWork {
 
     /// Read once, because a growing segment gains rows while the states are sorted.
     final int rows;
+
+    /// The index for the joint search, or null if the segment is searched alone.
+    @Nullable ClusteredIndex jointIndex;
 
     TopK[] topKs = {};
     int selected;
@@ -82,9 +99,25 @@ public final class SegmentSearch implements SegmentWork {
       return existing;
     }
 
+    void createHits(int from, int to) {
+      for (int q = from; q < to; q++) {
+        topKs[q] = new TopK();
+      }
+    }
+
+    /// Trims the hits of the queries `[from, to)`, and reserves their memory.
+    void retainHits(int from, int to) {
+      long retained = 0;
+      for (int q = from; q < to; q++) {
+        topKs[q].trim();
+        retained += topKs[q].sizeBytes();
+      }
+      WorkScope.reserve(retained);
+    }
+
     /// Drops the selection after the last unit, so that a search holds only a few at a time.
     synchronized void onUnitComplete() {
-      if (++completedUnits == unitsPerSegment) {
+      if (++completedUnits == (jointIndex == null ? unitsPerSegment : 1 + jointUnits)) {
         selection = null;
       }
     }
@@ -114,17 +147,41 @@ public final class SegmentSearch implements SegmentWork {
     for (int i = 0; i < states.length; i++) {
       states[i] = new SegmentState(targets.get(i));
     }
-    this.largestFirst = states.clone();
+    if (strategy.isPlain()) {
+      chooseJointSegments();
+    }
+    this.largestFirst =
+        Arrays.stream(states)
+            .filter(state -> state.jointIndex == null)
+            .toArray(SegmentState[]::new);
     Arrays.sort(largestFirst, Comparator.comparingInt(state -> -state.rows));
     // Aims for two units per thread and segment, to even out the load.
     this.queriesPerUnit =
         Math.clamp((nq + 2L * threads - 1) / (2L * threads), 1, MAX_QUERIES_IN_UNIT);
     this.unitsPerSegment = (nq + queriesPerUnit - 1) / queriesPerUnit;
+    this.queriesPerJointUnit = Math.min(queriesPerUnit, MAX_QUERIES_IN_JOINT_UNIT);
+    this.jointUnits = joint.isEmpty() ? 0 : Math.ceilDiv(nq, queriesPerJointUnit);
+  }
+
+  private void chooseJointSegments() {
+    long rows = 0;
+    for (SegmentState state : states) {
+      if (rows + state.rows < Integer.MAX_VALUE) {
+        state.jointIndex = JointSearch.indexOf(state.target.segment(), spec);
+      }
+      if (state.jointIndex != null) {
+        joint.add(state);
+        rows += state.rows;
+      }
+    }
+    if (joint.size() == 1) {
+      joint.removeFirst().jointIndex = null;
+    }
   }
 
   @Override
   public int unitCount() {
-    return states.length * unitsPerSegment;
+    return joint.size() + jointUnits + largestFirst.length * unitsPerSegment;
   }
 
   @Override
@@ -133,11 +190,17 @@ public final class SegmentSearch implements SegmentWork {
       return 0;
     }
     long rows = 0;
-    for (SegmentState state : states) {
+    for (SegmentState state : largestFirst) {
       rows += (long) scoredRows(state.target.segment()) * nq;
     }
     // The calling thread runs the first unit in any case.
-    rows -= (long) scoredRows(largestFirst[0].target.segment()) * queriesPerUnit;
+    if (joint.isEmpty()) {
+      rows -= (long) scoredRows(largestFirst[0].target.segment()) * queriesPerUnit;
+    }
+    int otherQueries = nq - queriesPerJointUnit + (filter == null ? 0 : 1);
+    for (SegmentState state : joint) {
+      rows += (long) scoredRows(state.target.segment()) * otherQueries;
+    }
     long values = rows * Math.max(MIN_COSTED_DIM, spec.queries().dim());
     return values < MIN_PARALLEL_VALUES ? 0 : unitCount() - 1;
   }
@@ -156,9 +219,22 @@ public final class SegmentSearch implements SegmentWork {
 
   @Override
   public void runUnit(int unit) {
-    SegmentState state = largestFirst[unit / unitsPerSegment];
-    int from = unit % unitsPerSegment * queriesPerUnit;
-    int to = Math.min(nq, from + queriesPerUnit);
+    int jointUnit = unit - joint.size();
+    int ownUnit = jointUnit - jointUnits;
+    if (jointUnit < 0) {
+      runSegmentUnit(joint.get(unit), /* from= */ 0, /* to= */ 0);
+    } else if (ownUnit < 0) {
+      int from = jointUnit * queriesPerJointUnit;
+      runJointUnit(from, Math.min(nq, from + queriesPerJointUnit));
+    } else {
+      int from = ownUnit % unitsPerSegment * queriesPerUnit;
+      int to = Math.min(nq, from + queriesPerUnit);
+      runSegmentUnit(largestFirst[ownUnit / unitsPerSegment], from, to);
+    }
+  }
+
+  /// Evaluates the filter of a segment, and searches it for the queries `[from, to)`, if any.
+  private void runSegmentUnit(SegmentState state, int from, int to) {
     Segment segment = state.target.segment();
     Span segmentSpan = state.target.startSpan(span, "Segment-Search");
     try {
@@ -166,26 +242,40 @@ public final class SegmentSearch implements SegmentWork {
       segmentSpan.with("rows.passed", selection.cardinality());
       traceIndex(segmentSpan, segment);
       state.target.explain(segmentSpan, filter);
-      search(state, selection, from, to);
+      if (from < to) {
+        state.createHits(from, to);
+        try (var _ = WorkScope.temporary()) {
+          strategy.search(segment, spec, selection, from, to, state.topKs);
+        }
+        state.retainHits(from, to);
+      }
       state.onUnitComplete();
     } finally {
       SegmentTarget.endSpan(segmentSpan);
     }
   }
 
-  private void search(SegmentState state, Selection selection, int from, int to) {
-    for (int q = from; q < to; q++) {
-      state.topKs[q] = new TopK();
+  private void runJointUnit(int from, int to) {
+    Span jointSpan = span.child("Joint-Search").with("segments", joint.size());
+    try {
+      List<JointSearch.Member> members = new ArrayList<>(joint.size());
+      for (SegmentState state : joint) {
+        Selection selection = state.select();
+        state.createHits(from, to);
+        SealedSegment segment = (SealedSegment) state.target.segment();
+        ClusteredIndex index = Objects.requireNonNull(state.jointIndex);
+        members.add(new JointSearch.Member(segment, index, selection, state.topKs));
+      }
+      try (var _ = WorkScope.temporary()) {
+        JointSearch.search(members, spec, from, to);
+      }
+      for (SegmentState state : joint) {
+        state.retainHits(from, to);
+        state.onUnitComplete();
+      }
+    } finally {
+      SegmentTarget.endSpan(jointSpan);
     }
-    try (var _ = WorkScope.temporary()) {
-      strategy.search(state.target.segment(), spec, selection, from, to, state.topKs);
-    }
-    long retained = 0;
-    for (int q = from; q < to; q++) {
-      state.topKs[q].trim();
-      retained += state.topKs[q].sizeBytes();
-    }
-    WorkScope.reserve(retained);
   }
 
   /// Returns the maximum number of hits per query. With grouping, `k` counts groups.

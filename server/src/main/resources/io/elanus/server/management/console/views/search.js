@@ -16,6 +16,7 @@ function stepName(step) {
     case 'Delegator-waitTSafe': return 'wait for ServiceTime';
     case 'Delegator-Merge': return 'merge, fetch output fields';
     case 'Segment-Search': case 'Segment-Query': return `${step['segment.state']} segment`;
+    case 'Joint-Search': return 'search the sealed segments together';
     default: return step.step;
   }
 }

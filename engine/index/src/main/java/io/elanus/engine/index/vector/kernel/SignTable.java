@@ -31,6 +31,7 @@ public final class SignTable {
   int dim;
   float step;
   float offset;
+  private float smallestDot;
 
   /// Fills the table from the first `newDim` values of `query`, which must be finite.
   ///
@@ -53,7 +54,8 @@ public final class SignTable {
     }
     float unit = widest / Math.min(MAX_ENTRY, MAX_SUM / (dim / 4));
     step = 2 * unit;
-    offset = -total;
+    smallestDot = -total;
+    offset = smallestDot;
     float scale = ONE / unit < Float.POSITIVE_INFINITY ? ONE / unit : 0;
     for (int i = 0; i < dim; i += 4) {
       put(
@@ -84,7 +86,7 @@ public final class SignTable {
   }
 
   /// Adds `margin` to every dot product, which turns estimates into upper bounds.
-  public void addMargin(float margin) {
-    offset += margin;
+  public void setMargin(float margin) {
+    offset = smallestDot + margin;
   }
 }

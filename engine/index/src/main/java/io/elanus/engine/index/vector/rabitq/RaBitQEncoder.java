@@ -5,13 +5,15 @@ import io.elanus.engine.index.vector.kernel.ArrayKernels;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.kernel.RaBitQKernels;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.lang.ref.Reference;
+import java.nio.ByteOrder;
 import java.util.Arrays;
 
-/// Writes groups of RaBitQ codes in the layout of [RaBitQKernels].
+/// Writes RaBitQ codes in the layout of [RaBitQKernels].
 ///
 /// A row `o` is encoded relative to an *anchor* `c`, which is either the center `m` of the space or
-/// another row. Its code is the signs `x` of the rotated residual `r = o - c`. With the scale `s =
+/// a centroid. Its code is the signs `x` of the rotated residual `r = o - c`. With the scale `s =
 /// |r|² / (r · x)`, the dot product of `r` with any vector `v` is about `s (v · x)`, so:
 ///
 /// | metric | similarity of `o` to the query `q`, less that of `c` |
@@ -20,12 +22,17 @@ import java.util.Arrays;
 /// | IP, COSINE | `c · r + s ((q - m) · x - (c - m) · x)` |
 ///
 /// Only `(q - m) · x` depends on the query; the rest is stored as the bias. The error is
-/// proportional to the lengths of `r` and `q - c`, so codes relative to a nearby row stay precise
-/// inside a tight cluster.
+/// proportional to the lengths of `r` and `q - c`, so codes relative to a nearby centroid stay
+/// precise inside a tight cluster.
 ///
-/// Not thread-safe.
+/// A *point* is a vector in the coordinates of the space: less the center, and rotated. The
+/// *position* of a code is its lane plus 32 times the number of its group.
+///
+/// Not thread-safe. Several encoders may write different positions of one group concurrently.
 public final class RaBitQEncoder {
   private static final ArrayKernels KERNELS = ArrayKernels.BEST;
+  private static final ValueLayout.OfInt INT =
+      ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
   /// Squared lengths outside this range overflow or lose their precision in float32.
   static final float MIN_SQUARED_LENGTH = 1e-30f;
@@ -41,61 +48,71 @@ public final class RaBitQEncoder {
   private final RaBitQSpace space;
   private final VectorRows rows;
   private final MemorySegment buffer;
-  private final float[] vector;
   private final float[] residual;
-  private final float[] anchor;
+  private final float[] rotatedCenter;
 
-  /// The rotated difference between the anchor and the center.
-  private final float[] rotatedAnchor;
+  /// The point of the center, which is all zeros.
+  private final float[] origin;
 
-  private final int[] factors = new int[RaBitQKernels.GROUP];
-  private final byte[] signs;
-
-  /// Creates an encoder whose anchor is the center of `space`.
   public RaBitQEncoder(RaBitQSpace space, VectorRows rows) {
     this.space = space;
     this.rows = rows;
     buffer = NativeMemory.allocate(rows.queryBytes());
-    vector = new float[space.dim];
     residual = new float[space.dim];
-    anchor = space.center.clone();
-    rotatedAnchor = new float[space.dim];
-    signs = new byte[space.groupBytes() - RaBitQKernels.FACTOR_BYTES];
+    origin = new float[space.dim];
+    rotatedCenter = space.center.clone();
+    space.rotate(rotatedCenter);
   }
 
-  /// Makes `row` the anchor of the groups that are encoded next.
-  public void setAnchor(int row) {
-    read(row, anchor);
-    subtract(anchor, space.center, rotatedAnchor);
-    space.rotate(rotatedAnchor);
-  }
-
-  /// Writes the group of the 32 rows in `ids` to `address`. A negative id leaves its lane empty.
-  public void encode(int[] ids, long address) {
-    Arrays.fill(signs, (byte) 0);
-    for (int lane = 0; lane < RaBitQKernels.GROUP; lane++) {
-      factors[lane] = ids[lane] < 0 ? EMPTY : encodeRow(ids[lane], lane);
+  /// Stores the point of `row` in `point`, which has the padded dimension.
+  public void readPoint(int row, float[] point) {
+    try {
+      rows.copyRow(row, NativeMemory.addressOf(buffer), point);
+    } finally {
+      Reference.reachabilityFence(buffer);
     }
-    NativeMemory.copy(factors, address);
-    long codes = address + RaBitQKernels.FACTOR_BYTES;
-    NativeMemory.copy(MemorySegment.ofArray(signs), 0, codes, signs.length);
+    Arrays.fill(point, rows.dim(), space.dim, 0);
+    subtract(point, space.center);
+    space.rotate(point);
   }
 
-  /// Stores the signs of a row and returns its packed factors.
-  private int encodeRow(int row, int lane) {
+  /// Returns the dot product of the center with the vector from the center to `point`.
+  public float dotCenter(float[] point) {
+    return KERNELS.dot(rotatedCenter, point, space.dim);
+  }
+
+  /// Writes the code of `row` relative to the center.
+  void encode(int row, MemorySegment groups, int position) {
+    encode(row, origin, groups, position);
+  }
+
+  /// Writes the code of `row` relative to the point `anchor`.
+  ///
+  /// @return the squared distance between the row and the anchor
+  public float encode(int row, float[] anchor, MemorySegment groups, int position) {
+    readPoint(row, residual);
+    subtract(residual, anchor);
+    putSigns(groups, position);
+    float squaredLength = KERNELS.dot(residual, residual, space.dim);
+    groups.set(INT, factorsOffset(position), factors(anchor, squaredLength));
+    return squaredLength;
+  }
+
+  /// Marks a position that has no row.
+  public void encodeEmpty(MemorySegment groups, int position) {
+    groups.set(INT, factorsOffset(position), EMPTY);
+  }
+
+  private int factors(float[] anchor, float squaredLength) {
     int dim = space.dim;
-    read(row, vector);
-    subtract(vector, anchor, residual);
-    float squaredLength = KERNELS.dot(residual, residual, dim);
-    float bias = rows.isL2() ? -squaredLength : KERNELS.dot(anchor, residual, dim);
-    space.rotate(residual);
-    putSigns(RaBitQKernels.byteOf(lane));
     float sumOfMagnitudes = KERNELS.dotSigns(residual, residual, dim);
     if (sumOfMagnitudes == 0) {
       return 0;
     }
     float scale = toBfloat16((rows.isL2() ? 2 : 1) * squaredLength / sumOfMagnitudes);
-    bias -= scale * KERNELS.dotSigns(residual, rotatedAnchor, dim);
+    float bias =
+        rows.isL2() ? -squaredLength : dotCenter(residual) + KERNELS.dot(anchor, residual, dim);
+    bias -= scale * KERNELS.dotSigns(residual, anchor, dim);
     boolean isRepresentable =
         squaredLength > MIN_SQUARED_LENGTH
             && squaredLength < MAX_SQUARED_LENGTH
@@ -105,28 +122,31 @@ public final class RaBitQEncoder {
         : UNKNOWN;
   }
 
-  private void read(int row, float[] out) {
-    try {
-      rows.copyRow(row, NativeMemory.addressOf(buffer), out);
-    } finally {
-      Reference.reachabilityFence(buffer);
+  private static void subtract(float[] from, float[] values) {
+    for (int i = 0; i < from.length; i++) {
+      from[i] -= values[i];
     }
   }
 
-  private static void subtract(float[] a, float[] b, float[] out) {
-    for (int i = 0; i < out.length; i++) {
-      out[i] = a[i] - b[i];
-    }
+  private long groupOffset(int position) {
+    return (long) (position / RaBitQKernels.GROUP) * space.groupBytes();
   }
 
-  private void putSigns(int column) {
+  private long factorsOffset(int position) {
+    return groupOffset(position) + (long) Integer.BYTES * (position % RaBitQKernels.GROUP);
+  }
+
+  private void putSigns(MemorySegment groups, int position) {
+    long offset =
+        groupOffset(position)
+            + RaBitQKernels.FACTOR_BYTES
+            + RaBitQKernels.byteOf(position % RaBitQKernels.GROUP);
     for (int from = 0; from < space.dim; from += Integer.SIZE) {
       int bits = KERNELS.atLeast(residual, from, 0);
-      int pos = 4 * from + column;
-      signs[pos] = (byte) bits;
-      signs[pos + RaBitQKernels.GROUP] = (byte) (bits >> 8);
-      signs[pos + 2 * RaBitQKernels.GROUP] = (byte) (bits >> 16);
-      signs[pos + 3 * RaBitQKernels.GROUP] = (byte) (bits >> 24);
+      for (int shift = 0; shift < Integer.SIZE; shift += Byte.SIZE) {
+        groups.set(ValueLayout.JAVA_BYTE, offset, (byte) (bits >> shift));
+        offset += RaBitQKernels.GROUP;
+      }
     }
   }
 

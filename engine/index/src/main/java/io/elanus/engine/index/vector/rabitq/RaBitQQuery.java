@@ -6,8 +6,9 @@ import io.elanus.engine.index.vector.kernel.ArrayKernels;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.kernel.RaBitQKernels;
 import io.elanus.engine.index.vector.kernel.SignTable;
-import io.elanus.engine.index.vector.kernel.VectorKernels;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /// A query that is prepared for estimating similarities from RaBitQ codes.
@@ -18,6 +19,8 @@ import java.util.Arrays;
 /// Not thread-safe. Instances are reusable.
 public final class RaBitQQuery {
   private static final RaBitQKernels KERNELS = RaBitQKernels.BEST;
+  private static final ValueLayout.OfFloat FLOAT =
+      ValueLayout.JAVA_FLOAT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
   /// The variance of an estimated dot product per squared query length and squared scale: `1 -
   /// 2/π`, and a little more for the variation between rows.
@@ -26,11 +29,15 @@ public final class RaBitQQuery {
   /// The relative rounding error that upper bounds allow for in sums of float32 values.
   private static final float ROUNDING_SLACK = 1e-6f;
 
+  /// A bound that lies this many standard deviations above its estimate fails for 0.02% of the
+  /// rows.
+  public static final float SAFE_MARGIN = 3.5f;
+
+  /// The largest relative error of a stored bias, which is rounded up to bfloat16.
+  private static final float BIAS_ROUNDING = 0x1p-7f;
+
   private final SignTable table = new SignTable();
   private float[] vector = new float[0];
-
-  /// Holds one row while it is widened to float32.
-  private MemorySegment buffer = MemorySegment.NULL;
 
   private float unit;
   private float centerEstimate;
@@ -40,6 +47,12 @@ public final class RaBitQQuery {
   private float selfEstimate;
 
   private boolean isL2;
+
+  // The state of the current anchor: the query's similarity to it, including the slack for
+  // rounding, and the distance between an estimate and its bound per unit of a code's scale.
+  private float anchorEstimate;
+  private float slack;
+  private float marginPerScale;
 
   /// Prepares the query at `address`, whose `factor` is as in [VectorRows#scoreRows].
   ///
@@ -78,12 +91,67 @@ public final class RaBitQQuery {
         && squaredLength < RaBitQEncoder.MAX_SQUARED_LENGTH;
   }
 
-  /// Raises all later estimates relative to the center by this many standard deviations of their
-  /// error.
-  void addMargin(float deviations) {
-    double variance = CODE_VARIANCE * squaredDistanceToCenter + table.roundingVariance();
-    table.addMargin(deviations * (float) Math.sqrt(variance));
-    centerEstimate += ROUNDING_SLACK * (Math.abs(centerEstimate) + selfEstimate);
+  /// Copies the query's point (see [RaBitQEncoder]) to `to`, as float32 values.
+  public void copyPoint(MemorySegment to) {
+    MemorySegment.copy(vector, 0, to, FLOAT, 0, vector.length);
+  }
+
+  /// Returns the squared distance to an anchor.
+  ///
+  /// @param dot the dot product of the query's and the anchor's points
+  /// @param squaredNorm the squared norm of the anchor's point
+  public float squaredDistanceTo(float dot, float squaredNorm) {
+    return Math.max(0, squaredDistanceToCenter - 2 * dot + squaredNorm);
+  }
+
+  /// Returns the similarity to an anchor, in the unit of estimates. See [#squaredDistanceTo] and
+  /// [RaBitQEncoder#dotCenter] for the arguments.
+  public float similarityTo(float dot, float squaredNorm, float dotCenter) {
+    return isL2 ? -squaredDistanceTo(dot, squaredNorm) : centerEstimate + dot + dotCenter;
+  }
+
+  /// Selects the anchor of the groups that are bounded next. The first three arguments are those of
+  /// [#similarityTo], and are 0 for the center.
+  ///
+  /// @param margin the distance between an estimate and its bound, in standard deviations of the
+  ///   error of the code
+  public void setAnchor(float dot, float squaredNorm, float dotCenter, float margin) {
+    slack = ROUNDING_SLACK * (Math.abs(centerEstimate) + selfEstimate + squaredNorm);
+    anchorEstimate = similarityTo(dot, squaredNorm, dotCenter) + slack;
+    float squaredDistance = squaredDistanceTo(dot, squaredNorm);
+    // Under IP, the error for an anchor that is much longer than the query hardly depends on the
+    // query, so a narrow margin would hide the same rows from every search.
+    boolean isLong = !isL2 && squaredDistance > 4 * selfEstimate;
+    float deviations = isLong ? Math.max(margin, SAFE_MARGIN) : margin;
+    float codeVariance = deviations * deviations * CODE_VARIANCE * squaredDistance;
+    // The table's error dominates in tight clusters, where every hit is barely among the best.
+    float tableVariance = SAFE_MARGIN * SAFE_MARGIN * table.roundingVariance();
+    marginPerScale = (float) Math.sqrt(codeVariance + tableVariance);
+    table.setMargin(marginPerScale);
+  }
+
+  /// Stores upper bounds of the similarities of a group; see [RaBitQKernels#estimate].
+  public int upperBounds(long group, float floor, float[] out, int pos) {
+    return KERNELS.estimate(group, table, anchorEstimate, floor, out, pos);
+  }
+
+  /// Returns the estimate that belongs to the upper bound of a lane.
+  public float estimateOf(long group, int lane, float upperBound) {
+    return upperBound - marginOf(group, lane);
+  }
+
+  /// Returns the lower bound that belongs to the upper bound of a lane, or NaN if it has none.
+  public float lowerBoundOf(long group, int lane, float upperBound) {
+    float bias = Float.intBitsToFloat(factorsAt(group, lane) & 0xFFFF0000);
+    return upperBound - 2 * (marginOf(group, lane) + slack) - BIAS_ROUNDING * Math.abs(bias);
+  }
+
+  private float marginOf(long group, int lane) {
+    return marginPerScale * Float.intBitsToFloat(factorsAt(group, lane) << 16);
+  }
+
+  private static int factorsAt(long group, int lane) {
+    return NativeMemory.intAt(group + (long) Integer.BYTES * lane);
   }
 
   /// Converts an exact similarity to the unit of estimates.
@@ -91,41 +159,14 @@ public final class RaBitQQuery {
     return similarity * unit;
   }
 
-  /// Returns the query's similarity to the center of the space, in the unit of estimates.
-  public float centerEstimate() {
-    return centerEstimate;
+  /// The inverse of [#toEstimate].
+  public float toSimilarity(float estimate) {
+    return estimate / unit;
   }
 
-  /// Returns the estimate of a row that is farther from the query than `row`, whose exact
-  /// similarity is given, by the fraction `slack` of its squared distance.
-  public float loosen(VectorRows rows, int row, float similarity, float slack) {
-    float estimate = toEstimate(similarity);
-    // Similarities are -d² for L2, and otherwise (|q|² + |row|² - d²) / 2.
-    float rowTerm = rows.metric() == MetricType.IP ? squaredNorm(rows, row) : selfEstimate;
-    return estimate - slack * Math.abs((selfEstimate + rowTerm) / 2 - estimate);
-  }
-
-  private float squaredNorm(VectorRows rows, int row) {
-    if (buffer.byteSize() < rows.queryBytes()) {
-      buffer = NativeMemory.allocate(rows.queryBytes());
-    }
-    long address = rows.asQuery(row, NativeMemory.addressOf(buffer));
-    return VectorKernels.BEST.dot(address, address, rows.dim());
-  }
-
-  /// Returns whether an anchor with this similarity is so close to the query that the rounding of
-  /// the lookup table, rather than the codes, would dominate the error of estimates. For IP, this
-  /// assumes that the anchor has the typical norm.
-  public boolean isTooCloseToEstimate(float anchorEstimate) {
-    float squaredDistance = (isL2 ? 1 : 2) * Math.abs(selfEstimate - anchorEstimate);
-    return CODE_VARIANCE * squaredDistance < 2 * table.roundingVariance();
-  }
-
-  /// Estimates the similarities of a group; see [RaBitQKernels#estimate].
-  ///
-  /// @param anchorEstimate the query's similarity to the group's anchor, in the unit of estimates
-  public int estimate(long group, float anchorEstimate, float floor, float[] out, int pos) {
-    return KERNELS.estimate(group, table, anchorEstimate, floor, out, pos);
+  /// Returns the length of the query in the unit of estimates, or 0 for L2.
+  public float length() {
+    return (float) Math.sqrt(selfEstimate);
   }
 
   /// Returns the size on the heap.

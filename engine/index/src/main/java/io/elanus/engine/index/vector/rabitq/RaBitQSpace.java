@@ -134,6 +134,11 @@ public final class RaBitQSpace {
     return Float.BYTES * (1L + paddedDim + (long) round * Integer.highestOneBit(paddedDim));
   }
 
+  /// Returns the number of dimensions including the padding.
+  public int dim() {
+    return dim;
+  }
+
   /// Returns the size of one group of codes; see [RaBitQKernels].
   public int groupBytes() {
     return RaBitQKernels.groupBytes(dim);

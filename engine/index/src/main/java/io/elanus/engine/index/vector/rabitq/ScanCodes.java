@@ -18,7 +18,6 @@ import io.elanus.engine.index.vector.util.ScoredId;
 import io.elanus.engine.index.vector.util.ScratchPool;
 import java.lang.foreign.MemorySegment;
 import java.lang.ref.Reference;
-import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /// The RaBitQ codes of consecutive rows, relative to the center of their space, and the scan over
@@ -38,12 +37,9 @@ public final class ScanCodes {
   /// Below this dimension, scoring a row costs about as much as estimating it.
   private static final int MIN_DIM = 32;
 
-  /// The distance between an estimate and its bound, in standard deviations of its error.
-  private static final float BOUND_DEVIATIONS = 3.5f;
-
   /// Codes are worth reading if a search accepts at least one in this many rows, and returns at
   /// most one in this many accepted rows.
-  public static final int MIN_SAVING = 16;
+  private static final int MIN_SAVING = 16;
 
   /// The number of rows whose bounds are held at a time.
   private static final int TILE_ROWS = 1 << 15;
@@ -81,12 +77,14 @@ public final class ScanCodes {
   }
 
   /// Encodes the rows of group number `group` that are below `rowCount`.
-  ///
-  /// @param encoder an encoder of this space whose anchor is the center
   public void encode(RaBitQEncoder encoder, int group, int rowCount) {
-    int[] ids = new int[GROUP];
-    Arrays.setAll(ids, lane -> group * GROUP + lane < rowCount ? group * GROUP + lane : -1);
-    encoder.encode(ids, groupAddress(group * GROUP));
+    for (int row = group * GROUP; row < (group + 1) * GROUP; row++) {
+      if (row < rowCount) {
+        encoder.encode(row, groups, row);
+      } else {
+        encoder.encodeEmpty(groups, row);
+      }
+    }
   }
 
   private long groupAddress(int row) {
@@ -165,7 +163,8 @@ public final class ScanCodes {
           query.prepare(target.codes.space, target.rows, queries.address(q), queries.factor(q));
       int estimatedRows = canEstimate ? encodedRows : 0;
       if (canEstimate) {
-        query.addMargin(BOUND_DEVIATIONS);
+        query.setAnchor(
+            /* dot= */ 0, /* squaredNorm= */ 0, /* dotCenter= */ 0, RaBitQQuery.SAFE_MARGIN);
       }
       for (int from = 0; from < estimatedRows; from += TILE_ROWS) {
         int to = Math.min(estimatedRows, from + TILE_ROWS);
@@ -197,7 +196,7 @@ public final class ScanCodes {
         if (lanes != 0) {
           scanned += Integer.bitCount(lanes);
           long group = target.codes.groupAddress(row);
-          lanes &= query.estimate(group, query.centerEstimate(), seedFloor, bounds, row - from);
+          lanes &= query.upperBounds(group, seedFloor, bounds, row - from);
         }
         for (; lanes != 0; lanes &= lanes - 1) {
           int i = row - from + Integer.numberOfTrailingZeros(lanes);

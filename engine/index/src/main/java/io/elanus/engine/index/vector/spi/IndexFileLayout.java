@@ -28,7 +28,7 @@ import java.util.zip.CRC32C;
 /// Thread-safe: stateless.
 final class IndexFileLayout {
   static final long MAGIC = 0x58444956_4E414C45L;
-  static final int LATEST_VERSION = 8;
+  static final int LATEST_VERSION = 9;
 
   /// The version that introduced indexes over embedding lists.
   static final int EMBEDDING_LIST_VERSION = 6;

@@ -1,19 +1,10 @@
-package io.elanus.engine.index.vector.qg;
+package io.elanus.engine.index.vector;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.IndexParams;
 import io.elanus.engine.index.VectorIndexBuilder;
-import io.elanus.engine.index.vector.BuildContext;
-import io.elanus.engine.index.vector.BuildParams;
-import io.elanus.engine.index.vector.HostileVectors;
-import io.elanus.engine.index.vector.IndexType;
-import io.elanus.engine.index.vector.RowSet;
-import io.elanus.engine.index.vector.SearchParams;
-import io.elanus.engine.index.vector.TestVectors;
-import io.elanus.engine.index.vector.TopK;
-import io.elanus.engine.index.vector.VectorIndex;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -21,13 +12,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Compares the graph indexes with brute force on [HostileVectors], population by population.
-/// `-Delanus.seed` selects other data.
+/// Compares AUTOINDEX and the graph indexes with brute force on [HostileVectors], population by
+/// population. `-Delanus.seed` selects other data.
 class HostileRecallProperties {
   private static final long SEED = Long.getLong("elanus.seed", 1);
 
-  /// Enough for AUTOINDEX to build a graph.
-  private static final int GRAPH_ROWS = 33_000;
+  /// Enough for AUTOINDEX to probe only some of its lists.
+  private static final int LARGE_ROWS = 33_000;
 
   private static VectorIndex build(IndexType type, MetricType metric, HostileVectors data) {
     BuildParams params =
@@ -63,14 +54,9 @@ class HostileRecallProperties {
     assertThat(missed).as("seed %d", SEED).isLessThanOrEqualTo(index.rows() / 2000);
   }
 
-  private static void assertUsesGraph(VectorIndex index) {
-    assertThat(((QuantizedGraphIndex) index).defaultEf())
-        .isBetween(1, SearchEffort.expansionsPerScan(index.rows()));
-  }
-
   @ParameterizedTest
   @EnumSource(names = {"L2", "COSINE", "IP"})
-  void autoIndexScanWithDefaults(MetricType metric) {
+  void smallAutoIndex(MetricType metric) {
     HostileVectors data = HostileVectors.mixed(SEED, 8000);
     assertRecall(data, build(IndexType.AUTOINDEX, metric, data), SearchParams.DEFAULT, 0.99);
   }
@@ -78,12 +64,11 @@ class HostileRecallProperties {
   @ParameterizedTest
   @EnumSource(names = {"L2", "COSINE", "IP"})
   @Tag("full")
-  void autoIndexGraphWithDefaults(MetricType metric) {
-    HostileVectors data = HostileVectors.mixed(SEED, GRAPH_ROWS);
+  void largeAutoIndex(MetricType metric) {
+    HostileVectors data = HostileVectors.mixed(SEED, LARGE_ROWS);
     VectorIndex index = build(IndexType.AUTOINDEX, metric, data);
     assertRecall(data, index, SearchParams.DEFAULT, 0.95);
     if (metric != MetricType.IP) {
-      assertUsesGraph(index);
       assertRowsFindThemselves(index, SearchParams.ofEf(64));
     }
   }
@@ -91,10 +76,9 @@ class HostileRecallProperties {
   @ParameterizedTest
   @ValueSource(doubles = {0, 0.02})
   @Tag("full")
-  void autoIndexGraphOfFamilies(double radius) {
-    HostileVectors data = HostileVectors.families(SEED, GRAPH_ROWS, radius);
+  void autoIndexOfFamilies(double radius) {
+    HostileVectors data = HostileVectors.families(SEED, LARGE_ROWS, radius);
     VectorIndex index = build(IndexType.AUTOINDEX, MetricType.COSINE, data);
-    assertUsesGraph(index);
     assertRecall(data, index, SearchParams.DEFAULT, 0.95);
     assertThat(data.recall(index, /* k= */ 100, SearchParams.ofEf(100), null).values())
         .allMatch(recall -> recall >= 0.95);

@@ -1,6 +1,5 @@
-package io.elanus.engine.index.vector.qg;
+package io.elanus.engine.index.vector.cluster;
 
-import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.column.Column;
@@ -24,7 +23,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.IntStream;
@@ -33,13 +34,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/// Tests AUTOINDEX on segments with and without a graph: files, ranges, element types and values at
-/// the limits of float32.
-class QuantizedGraphIndexTest {
+/// Tests AUTOINDEX on small and large segments: files, ranges, element types and values at the
+/// limits of float32.
+class ClusteredIndexTest {
   private static final HostileVectors FAMILIES =
       HostileVectors.families(/* seed= */ 2, 33_000, 0.02);
-  private static final VectorIndex GRAPH = build(MetricType.L2, FAMILIES.column());
+  private static final VectorIndex LARGE = build(MetricType.L2, FAMILIES.column());
 
   private static VectorIndex build(MetricType metric, Column vectors) {
     return VectorIndexBuilder.build(
@@ -71,39 +73,63 @@ class QuantizedGraphIndexTest {
   }
 
   @Test
-  void reopenedGraphReturnsSameHits() throws IOException {
+  void reopenedIndexReturnsSameHits() throws IOException {
     ByteArrayOutputStream file = new ByteArrayOutputStream();
-    VectorIndexFormat.write(GRAPH, file);
-    QuantizedGraphIndex opened =
-        (QuantizedGraphIndex)
-            VectorIndexFormat.open(
-                "index", MemorySegment.ofArray(file.toByteArray()), GRAPH.vectors());
+    VectorIndexFormat.write(LARGE, file);
+    VectorIndex opened =
+        VectorIndexFormat.open("index", MemorySegment.ofArray(file.toByteArray()), LARGE.vectors());
 
-    assertThat(opened.graph()).isNotNull();
-    assertThat(opened.defaultEf()).isEqualTo(((QuantizedGraphIndex) GRAPH).defaultEf());
     for (int row = 0; row < 100; row++) {
       assertThat(search(opened, row, 70, SearchParams.ofEf(70), null))
-          .isEqualTo(search(GRAPH, row, 70, SearchParams.ofEf(70), null));
+          .isEqualTo(search(LARGE, row, 70, SearchParams.ofEf(70), null));
     }
   }
 
   @Test
-  void rangeSearchFindsFollowersAndRowsBeyondThem() {
+  void rangeSearchFindsNearDuplicatesAndRowsBeyondThem() {
     // The first range excludes only the query's own row, and the second its whole family.
-    assertThat(recall(GRAPH, 20, SearchParams.DEFAULT.withRange(0.01f, 1e-9f), null)).isEqualTo(1);
-    assertThat(recall(GRAPH, 20, SearchParams.DEFAULT.withRange(5, 0.01f), null))
+    assertThat(recall(LARGE, 20, SearchParams.DEFAULT.withRange(0.01f, 1e-9f), null)).isEqualTo(1);
+    assertThat(recall(LARGE, 20, SearchParams.DEFAULT.withRange(5, 0.01f), null))
         .isGreaterThan(0.95);
   }
 
-  @Test
-  void findsFollowersOfDeletedLeaders() {
-    RowSet nodes = requireNonNull(((QuantizedGraphIndex) GRAPH).graph()).duplicates().nodes();
-    long[] words = RowSet.all(GRAPH.rows()).words();
-    Arrays.setAll(words, i -> words[i] & ~nodes.words()[i]);
+  /// The filter excludes the lists that the queries would otherwise probe.
+  @ParameterizedTest
+  @ValueSource(doubles = {0.001, 0.05, 0.3})
+  void findsRowsOfFilterThatIsFarFromTheQuery(double fraction) {
+    long[] words = new long[RowSet.all(LARGE.rows()).words().length];
+    int accepted = (int) (fraction * LARGE.rows());
+    for (int row : search(LARGE.exhaustive(), 1, accepted, SearchParams.DEFAULT, null)) {
+      words[row >> 6] |= 1L << row;
+    }
 
-    assertThat(nodes.cardinality()).isLessThan(GRAPH.rows() / 40);
-    assertThat(recall(GRAPH, 10, SearchParams.DEFAULT, RowSet.of(words, GRAPH.rows())))
-        .isEqualTo(1);
+    assertThat(recall(LARGE, 10, SearchParams.DEFAULT, RowSet.of(words, LARGE.rows())))
+        .isGreaterThan(0.95);
+  }
+
+  /// The lists say almost nothing about these rows, so the search must not stop early.
+  @Test
+  void findsNeighborsAmongRandomVectors() {
+    Column vectors = TestVectors.clustered(/* seed= */ 5, 33_000, 64, /* clusters= */ 1).column();
+
+    assertThat(recall(build(MetricType.L2, vectors), 10, SearchParams.DEFAULT, null))
+        .isGreaterThan(0.95);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {10, 100, 1000})
+  void offsetPagesRarelyRepeatHits(int pageSize) {
+    int repeated = 0;
+    for (int row = 0; row < 20; row++) {
+      Set<Integer> seen = new HashSet<>();
+      for (int end = pageSize; end <= 5 * pageSize; end += pageSize) {
+        seen.addAll(
+            search(LARGE, row, end, SearchParams.DEFAULT, null).subList(end - pageSize, end));
+      }
+      repeated += 5 * pageSize - seen.size();
+    }
+
+    assertThat(repeated).isLessThanOrEqualTo(20 * 5 * pageSize / 100);
   }
 
   @Test
@@ -158,7 +184,7 @@ class QuantizedGraphIndexTest {
   }
 
   @Test
-  void graphOfIdenticalRowsReturnsTheFirstAcceptedOnes() {
+  void indexOfIdenticalRowsReturnsTheFirstAcceptedOnes() {
     float[][] rows = new float[33_000][];
     Arrays.fill(rows, Arrays.copyOf(new float[] {1, 2, 3}, 32));
     VectorIndex index = build(MetricType.COSINE, TestVectors.column(rows));
@@ -167,12 +193,14 @@ class QuantizedGraphIndexTest {
     assertThat(recall(index, 10, SearchParams.DEFAULT, filter)).isEqualTo(1);
   }
 
-  /// The file has neighbor lists with product quantization codes, which AUTOINDEX used to build.
-  @Test
-  void opensIndexOfEarlierBuilds() throws IOException {
+  /// AUTOINDEX used to build a graph with product quantization codes (kind 4), and then one with
+  /// RaBitQ codes (kind 12).
+  @ParameterizedTest
+  @ValueSource(ints = {4, 12, 13})
+  void opensStoredIndex(int kind) throws IOException {
     Column vectors =
         TestVectors.clustered(/* seed= */ 4, 160, /* dim= */ 33, /* clusters= */ 4).column();
-    byte[] file = Files.readAllBytes(Path.of("src/test/golden/kind-4.index"));
+    byte[] file = Files.readAllBytes(Path.of("src/test/golden/kind-" + kind + ".index"));
     VectorIndex index = VectorIndexFormat.open("index", MemorySegment.ofArray(file), vectors);
 
     // With a larger ef, so few rows would be scanned and the graph never read.

@@ -1,0 +1,93 @@
+package io.elanus.engine.index.vector.cluster;
+
+import io.elanus.base.memory.IntArray;
+import io.elanus.engine.index.vector.VectorIndex;
+import io.elanus.engine.index.vector.dense.DenseSections;
+import io.elanus.engine.index.vector.dense.VectorRows;
+import io.elanus.engine.index.vector.kernel.RaBitQKernels;
+import io.elanus.engine.index.vector.rabitq.RaBitQSpace;
+import io.elanus.engine.index.vector.rabitq.ScanCodes;
+import io.elanus.engine.index.vector.rabitq.ScanIndex;
+import io.elanus.engine.index.vector.spi.IndexCodec;
+import io.elanus.engine.index.vector.spi.IndexFileReader;
+import io.elanus.engine.index.vector.spi.IndexFileWriter;
+import java.lang.foreign.MemorySegment;
+
+/// Stores a [ClusteredIndex] as kind 13. The header parameters are the numbers of lists and of
+/// groups.
+///
+/// | section | content |
+/// | --- | --- |
+/// | 60 | the center and the rotation; see [RaBitQSpace#toStored] |
+/// | 61 | the groups of codes |
+/// | 64, 65 | the points and the table of the [Centroids] |
+/// | 66 | the row at each position, as int32 |
+/// | 67 | the position of each row, as int32 |
+///
+/// The norms and the outliers are stored by [DenseSections].
+///
+/// The retired kind 12 has [ScanCodes] in section 61 and a graph in the sections 62 and 63. It is
+/// opened without the graph.
+final class ClusteredCodec implements IndexCodec {
+  private static final int KIND = 13;
+  private static final int VERSION = 9;
+  private static final int QUANTIZED_GRAPH_KIND = 12;
+
+  private static final int PARAM_LISTS = 0;
+  private static final int PARAM_GROUPS = 1;
+
+  private static final int SPACE = 60;
+  private static final int CODES = 61;
+  private static final int CENTROIDS = 64;
+  private static final int LISTS = 65;
+  private static final int ROW_IDS = 66;
+  private static final int POSITIONS = 67;
+
+  @Override
+  public boolean reads(int kind) {
+    return kind == KIND || kind == QUANTIZED_GRAPH_KIND;
+  }
+
+  @Override
+  public IndexFileWriter encode(VectorIndex built) {
+    ClusteredIndex index = (ClusteredIndex) built;
+    Centroids centroids = index.centroids();
+    int groups = index.rowIds().length() / RaBitQKernels.GROUP;
+    IndexFileWriter file = new IndexFileWriter(index, KIND, VERSION, centroids.count(), groups);
+    DenseSections.writeRows(index.vectorRows(), file);
+    file.addSection(SPACE, index.space().toStored());
+    file.addSection(CENTROIDS, centroids.points());
+    file.addSection(LISTS, centroids.storedTable());
+    file.addSection(CODES, index.codes());
+    file.addSection(ROW_IDS, index.rowIds().memory());
+    file.addSection(POSITIONS, index.positions().memory());
+    return file;
+  }
+
+  @Override
+  public VectorIndex decode(IndexFileReader file) {
+    VectorRows rows = DenseSections.readRows(file);
+    if (rows.isBinary()) {
+      throw file.unsupportedKind();
+    }
+    int dim = rows.dim();
+    RaBitQSpace space =
+        RaBitQSpace.fromStored(file.section(SPACE, RaBitQSpace.storedBytes(dim)), dim);
+    if (file.kind() == QUANTIZED_GRAPH_KIND) {
+      MemorySegment codes = file.section(CODES, ScanCodes.sizeBytes(rows.count(), dim));
+      return new ScanIndex(rows, new ScanCodes(space, codes));
+    }
+    long lists = file.param(PARAM_LISTS);
+    long groups = file.param(PARAM_GROUPS);
+    return new ClusteredIndex(
+        rows,
+        space,
+        Centroids.open(
+            file.section(CENTROIDS, lists * space.dim()),
+            file.section(LISTS, lists * Centroids.ENTRY_BYTES),
+            space.dim()),
+        file.section(CODES, groups * space.groupBytes()),
+        new IntArray(file.section(ROW_IDS, groups * RaBitQKernels.GROUP * Integer.BYTES)),
+        new IntArray(file.section(POSITIONS, (long) rows.count() * Integer.BYTES)));
+  }
+}

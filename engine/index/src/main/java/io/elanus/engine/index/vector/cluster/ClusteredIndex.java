@@ -1,0 +1,117 @@
+package io.elanus.engine.index.vector.cluster;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.memory.IntArray;
+import io.elanus.engine.index.vector.IndexType;
+import io.elanus.engine.index.vector.RowSet;
+import io.elanus.engine.index.vector.SearchParams;
+import io.elanus.engine.index.vector.TopK;
+import io.elanus.engine.index.vector.VectorIndex;
+import io.elanus.engine.index.vector.dense.DenseIndex;
+import io.elanus.engine.index.vector.dense.VectorRows;
+import io.elanus.engine.index.vector.flat.FlatIndex;
+import io.elanus.engine.index.vector.rabitq.RaBitQSpace;
+import java.lang.foreign.MemorySegment;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The inverted lists of one segment. A list is a range of groups of RaBitQ codes, relative to its
+/// centroid. The outliers of the vectors are in no list.
+///
+/// Immutable.
+public final class ClusteredIndex implements DenseIndex {
+  /// The row of a position that pads a list, and the position of an outlier.
+  static final int NONE = -1;
+
+  private final VectorRows rows;
+  private final RaBitQSpace space;
+  private final Centroids centroids;
+  private final MemorySegment codes;
+  private final IntArray rowIds;
+  private final IntArray positions;
+
+  ClusteredIndex(
+      VectorRows rows,
+      RaBitQSpace space,
+      Centroids centroids,
+      MemorySegment codes,
+      IntArray rowIds,
+      IntArray positions) {
+    this.rows = rows;
+    this.space = space;
+    this.centroids = centroids;
+    this.codes = codes;
+    this.rowIds = rowIds;
+    this.positions = positions;
+  }
+
+  @Override
+  public IndexType type() {
+    return IndexType.AUTOINDEX;
+  }
+
+  @Override
+  public VectorRows vectorRows() {
+    return rows;
+  }
+
+  RaBitQSpace space() {
+    return space;
+  }
+
+  Centroids centroids() {
+    return centroids;
+  }
+
+  MemorySegment codes() {
+    return codes;
+  }
+
+  /// Returns the row at each position.
+  IntArray rowIds() {
+    return rowIds;
+  }
+
+  /// Returns the position of each row. Only searches with a selective filter read it.
+  IntArray positions() {
+    return positions;
+  }
+
+  @Override
+  public long sizeBytes() {
+    return centroids.sizeBytes()
+        + codes.byteSize()
+        + rowIds.memory().byteSize()
+        + positions.memory().byteSize()
+        + exhaustive().sizeBytes();
+  }
+
+  @Override
+  public VectorIndex exhaustive() {
+    return new FlatIndex(rows);
+  }
+
+  @Override
+  public void search(
+      Column queries, int query, int k, SearchParams params, @Nullable RowSet filter, TopK out) {
+    try (var searcher = ClusteredSearcher.open(List.of(new ClusteredSearcher.Part(this, filter)))) {
+      searcher.search(queries, query, k, params, out);
+    }
+  }
+
+  @Override
+  public void searchAll(
+      Column queries,
+      int from,
+      int to,
+      int k,
+      SearchParams params,
+      @Nullable RowSet filter,
+      TopK[] outs) {
+    try (var searcher = ClusteredSearcher.open(List.of(new ClusteredSearcher.Part(this, filter)))) {
+      for (int q = from; q < to; q++) {
+        searcher.search(queries, q, k, params, outs[q]);
+      }
+    }
+  }
+}

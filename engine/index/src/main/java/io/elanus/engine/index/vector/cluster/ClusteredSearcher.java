@@ -1,0 +1,208 @@
+package io.elanus.engine.index.vector.cluster;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.work.WorkScope;
+import io.elanus.engine.index.vector.RowSet;
+import io.elanus.engine.index.vector.SearchParams;
+import io.elanus.engine.index.vector.TopK;
+import io.elanus.engine.index.vector.VectorIndex;
+import io.elanus.engine.index.vector.dense.QueryBatch;
+import io.elanus.engine.index.vector.dense.VectorRows;
+import io.elanus.engine.index.vector.kernel.NativeMemory;
+import io.elanus.engine.index.vector.rabitq.RaBitQQuery;
+import io.elanus.engine.index.vector.util.LongHeap;
+import io.elanus.engine.index.vector.util.ScoredId;
+import io.elanus.engine.index.vector.util.ScratchPool;
+import java.lang.foreign.MemorySegment;
+import java.lang.ref.Reference;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Searches the [ClusteredIndex]es of several segments as if they were one: their lists are probed
+/// from one queue, and their candidates compete for one result and are rescored together.
+///
+/// The rows of the indexes are numbered consecutively. Hits carry these *ids*, which [#partOf] and
+/// [#firstId] resolve.
+///
+/// Not thread-safe.
+public final class ClusteredSearcher implements AutoCloseable {
+  /// Up to this many rows are all scanned, with a safe margin. That takes about a tenth of a
+  /// millisecond and is almost exact.
+  private static final int MAX_SMALL_ROWS = 32_768;
+
+  /// The same holds if a filter accepts this few rows, as that of a typical tenant does.
+  private static final int MAX_SMALL_ACCEPTED_ROWS = 4096;
+
+  /// The `ef` that corresponds to the default effort, unless `k` is larger.
+  private static final int DEFAULT_EF = 64;
+
+  /// The distance between an estimate and its bound at the default effort, in standard deviations.
+  /// A bound fails for 2% of the rows, which loses only hits that are barely among the best: about
+  /// 0.3% of them.
+  private static final float MARGIN = 2;
+
+  private static final ScratchPool<Scratch> SCRATCH =
+      new ScratchPool<>(Scratch::new, Scratch::sizeBytes);
+
+  private final List<Part> parts;
+  private final Scratch scratch = SCRATCH.acquire();
+  private final ListScanner[] scanners;
+  private final int[] firstIds;
+
+  /// The number of the first list of each scanner among the lists of all.
+  private final int[] firstLists;
+
+  private final long reservedBytes;
+  private final boolean isSmall;
+
+  /// An index and its accepted rows, or null for all.
+  public record Part(ClusteredIndex index, @Nullable RowSet filter) {}
+
+  private static final class Scratch {
+    final Candidates candidates = new Candidates();
+    final ProbeCutoff cutoff = new ProbeCutoff();
+    final LongHeap lists = new LongHeap();
+    final List<RaBitQQuery> queries = new ArrayList<>();
+    MemorySegment point = MemorySegment.NULL;
+
+    long sizeBytes() {
+      long bytes = candidates.sizeBytes() + cutoff.sizeBytes() + lists.sizeBytes();
+      for (RaBitQQuery query : queries) {
+        bytes += query.sizeBytes();
+      }
+      return bytes;
+    }
+  }
+
+  private ClusteredSearcher(List<Part> parts, long reservedBytes) {
+    this.parts = parts;
+    this.reservedBytes = reservedBytes;
+    scanners = new ListScanner[parts.size()];
+    firstIds = new int[parts.size() + 1];
+    firstLists = new int[parts.size() + 1];
+    long accepted = 0;
+    List<VectorRows> rows = new ArrayList<>(parts.size());
+    for (int i = 0; i < scanners.length; i++) {
+      WorkScope.checkCancelled();
+      ClusteredIndex index = parts.get(i).index();
+      if (scratch.queries.size() == i) {
+        scratch.queries.add(new RaBitQQuery());
+      }
+      scanners[i] = new ListScanner(parts.get(i), firstIds[i], scratch.queries.get(i));
+      firstIds[i + 1] = Math.addExact(firstIds[i], index.rows());
+      firstLists[i + 1] = firstLists[i] + index.centroids().count();
+      rows.add(index.vectorRows());
+      RowSet filter = parts.get(i).filter();
+      accepted += filter == null ? index.rows() : filter.cardinality();
+    }
+    isSmall = firstIds[scanners.length] <= MAX_SMALL_ROWS || accepted <= MAX_SMALL_ACCEPTED_ROWS;
+    scratch.candidates.setParts(rows, firstIds);
+    long pointBytes = (long) Float.BYTES * parts.getFirst().index().space().dim();
+    if (scratch.point.byteSize() < pointBytes) {
+      scratch.point = NativeMemory.allocate(pointBytes);
+    }
+  }
+
+  /// Opens a searcher, and reserves its memory in the current [WorkScope].
+  ///
+  /// @param parts at least one; all with the same vector type, dimension and metric, and with fewer
+  ///   than 2^31 rows in total
+  public static ClusteredSearcher open(List<Part> parts) {
+    long bytes = 0;
+    for (Part part : parts) {
+      bytes += ListScanner.sizeBytes(part);
+    }
+    WorkScope.reserve(bytes);
+    return new ClusteredSearcher(parts, bytes);
+  }
+
+  /// Returns the index in the list of parts that has the row with this id.
+  public int partOf(int id) {
+    return Candidates.partOf(firstIds, id);
+  }
+
+  /// Returns the id of row 0 of a part.
+  public int firstId(int part) {
+    return firstIds[part];
+  }
+
+  /// Like [VectorIndex#search], over all parts.
+  ///
+  /// `ef` scales the effort by its ratio to the larger of 64 and `k`. More effort probes more
+  /// lists, and rescores with a wider margin.
+  public void search(Column queries, int query, int k, SearchParams params, TopK out) {
+    out.reset(k, parts.getFirst().index().metric());
+    try {
+      rankLists(scratch.candidates.start(queries, query, params, out));
+      float ratio = params.ef() == 0 ? 1 : (float) params.ef() / Math.max(DEFAULT_EF, k);
+      // Applications that were written for HNSW often pass an `ef` as small as `k`.
+      probe(k, Math.max(ratio, (float) Math.sqrt(ratio)));
+      scratch.candidates.rescoreAll();
+    } finally {
+      Reference.reachabilityFence(this);
+    }
+    out.finish();
+  }
+
+  private void rankLists(QueryBatch query) {
+    scratch.lists.clear();
+    for (int i = 0; i < scanners.length; i++) {
+      WorkScope.checkCancelled();
+      scanners[i].start(query, scratch.point, scratch.candidates);
+      for (int slot = 0; slot < scanners[i].slots(); slot++) {
+        scratch.lists.push(ScoredId.pack(scanners[i].priority(slot), firstLists[i] + slot));
+      }
+    }
+  }
+
+  private void probe(int k, float effort) {
+    float widest = RaBitQQuery.SAFE_MARGIN;
+    float margin = isSmall ? widest : Math.clamp(MARGIN + (float) Math.log(effort) / 2, 1, widest);
+    scratch.cutoff.reset(k, scratch.lists.size(), scratch.candidates.floor(), effort);
+    while (!scratch.lists.isEmpty()) {
+      WorkScope.checkCancelled();
+      int list = ScoredId.id(scratch.lists.pop());
+      int part = Candidates.partOf(firstLists, list);
+      int slot = list - firstLists[part];
+      scanners[part].scan(slot, margin, scratch.candidates, scratch.cutoff);
+      if (scratch.cutoff.endList() && !isSmall) {
+        probeWideLists(margin);
+        return;
+      }
+    }
+  }
+
+  /// Probes the remaining lists that are as likely to hold a hit as the average probed one. The
+  /// order of the lists assumes similar radii, so a list that is much wider than the probed ones
+  /// can reach the query although its centroid ranks last.
+  private void probeWideLists(float margin) {
+    ProbeCutoff cutoff = scratch.cutoff;
+    float sum = 0;
+    int count = 0;
+    for (ListScanner scanner : scanners) {
+      for (int slot = 0; slot < scanner.slots(); slot++) {
+        if (scanner.isScanned(slot)) {
+          sum += scanner.requiredCosine(slot, cutoff.floor());
+          count++;
+        }
+      }
+    }
+    float average = sum / count;
+    for (ListScanner scanner : scanners) {
+      WorkScope.checkCancelled();
+      for (int slot = 0; slot < scanner.slots(); slot++) {
+        if (!scanner.isScanned(slot) && scanner.requiredCosine(slot, cutoff.floor()) < average) {
+          scanner.scan(slot, margin, scratch.candidates, cutoff);
+        }
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    scratch.candidates.clear();
+    SCRATCH.release(scratch);
+    WorkScope.release(reservedBytes);
+  }
+}

@@ -1,0 +1,104 @@
+package io.elanus.engine.index.vector.cluster;
+
+import io.elanus.engine.index.vector.TopK;
+import io.elanus.engine.index.vector.util.LongHeap;
+import java.util.Arrays;
+
+/// Decides when a search has probed enough lists, from the rate at which it still finds good rows.
+///
+/// Lists are probed from the most to the least promising, so each doubling of their number finds
+/// fewer of the best rows than the one before. The search may end once the second half of its lists
+/// has contributed only a small share of the best estimates; about as many remain unfound. The rule
+/// observes the search itself, so it needs no calibration for the data, the query, the filter, the
+/// limit or the number of segments. If the lists say nothing about their rows, as for random
+/// vectors, it never ends a search.
+///
+/// Not thread-safe. Instances are reusable.
+final class ProbeCutoff {
+  /// A share of fewer estimates than this would be too noisy.
+  private static final int MIN_TRACKED = 64;
+
+  /// The share of the best estimates that the second half of the lists may have. On word vectors
+  /// and on mixtures of them, the recall is then between 0.97 and 0.99.
+  private static final float MAX_RECENT_SHARE = 0.05f;
+
+  /// The order of the first few lists says too little to extrapolate from.
+  private static final int MIN_LISTS = 24;
+
+  /// The best estimates, worst first, each with the rank of its list in its low half.
+  private final LongHeap best = new LongHeap();
+
+  /// The number of entries of `best` from the list of each rank.
+  private int[] found = new int[0];
+
+  /// The number of lists that have been scanned, and so the rank of the current one.
+  private int probed;
+
+  /// The number of entries of `best` from the ranks that are at least `probed / 2`.
+  private int recent;
+
+  private int maxTracked;
+  private float radius;
+  private float maxShare;
+  private float minLists;
+  private float floor;
+
+  /// Starts a search for `k` hits in up to `lists` lists.
+  ///
+  /// @param newRadius the lowest similarity of a hit, or negative infinity
+  /// @param effort 1 by default; a search with twice the effort continues until it finds good rows
+  ///   half as often
+  void reset(int k, int lists, float newRadius, float effort) {
+    best.clear();
+    if (found.length < lists) {
+      found = new int[lists];
+    }
+    Arrays.fill(found, 0, lists, 0);
+    maxTracked = Math.max(MIN_TRACKED, k);
+    radius = newRadius;
+    maxShare = MAX_RECENT_SHARE / effort;
+    minLists = MIN_LISTS * effort;
+    probed = 0;
+    recent = 0;
+    floor = Float.NEGATIVE_INFINITY;
+  }
+
+  /// Returns the similarity that an estimate must exceed to matter.
+  float floor() {
+    return floor;
+  }
+
+  /// Records the estimated similarity of an accepted row.
+  void offer(float estimate) {
+    if (!(estimate > floor)) {
+      return;
+    }
+    best.push((long) TopK.orderedBits(estimate) << 32 | probed);
+    found[probed]++;
+    recent++;
+    while (best.size() > maxTracked || (best.size() > MIN_TRACKED && worst() < radius)) {
+      int rank = (int) best.pop();
+      found[rank]--;
+      recent -= rank >= probed / 2 ? 1 : 0;
+    }
+    if (best.size() >= MIN_TRACKED) {
+      floor = best.size() == maxTracked ? worst() : Math.min(worst(), radius);
+    }
+  }
+
+  private float worst() {
+    return TopK.ofOrderedBits((int) (best.peek() >> 32));
+  }
+
+  /// Ends the current list, and returns whether the search may end.
+  boolean endList() {
+    if (++probed % 2 == 0) {
+      recent -= found[probed / 2 - 1];
+    }
+    return probed >= minLists && best.size() >= MIN_TRACKED && recent <= maxShare * best.size();
+  }
+
+  long sizeBytes() {
+    return best.sizeBytes() + 4L * found.length;
+  }
+}
