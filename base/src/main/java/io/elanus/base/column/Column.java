@@ -157,15 +157,19 @@ public final class Column {
 
   /// Returns `length` bytes of the values. Calls for consecutive ranges read ahead.
   public MemorySegment data(long offset, long length) {
-    MemorySegment range = data.asSlice(offset, length);
-    if (pages != null) {
-      pages.load(offset, length);
-    }
-    return range;
+    return loaded(offset, length).asSlice(offset, length);
   }
 
   /// Returns the values, of which only the given range may be accessed.
-  MemorySegment verified(long offset, long length) {
+  MemorySegment loaded(long offset, long length) {
+    if (pages != null) {
+      pages.load(offset, length);
+    }
+    return data;
+  }
+
+  /// Like [#loaded], but cheaper; see [PagedMemory#verify].
+  private MemorySegment verified(long offset, long length) {
     if (pages != null) {
       pages.verify(offset, length);
     }

@@ -243,7 +243,7 @@ public final class ColumnBuilder {
     }
     ensureCapacity(length);
     MemorySegment.copy(
-        source.verified(offset, length), ValueLayout.JAVA_BYTE, offset, data, size, length);
+        source.loaded(offset, length), ValueLayout.JAVA_BYTE, offset, data, size, length);
     size += length;
     endRow(true);
   }

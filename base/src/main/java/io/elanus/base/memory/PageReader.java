@@ -19,11 +19,11 @@ final class PageReader {
   /// The largest read of a scan.
   static final int MAX_WINDOW_BYTES = 2 << 20;
 
-  // A warm file probes once in this many ranges or pages. A prefetch is rare and announces a large
-  // batch, whereas a graph search loads a few rows every microsecond.
-  private static final int PREFETCH_SAMPLE = 64;
+  /// The most that one batch reads. Beyond it, a batch could evict its own pages.
+  static final int MAX_BATCH_BYTES = 64 << 20;
+
+  /// A warm file probes once in this many pages of single ranges.
   private static final int SCAN_SAMPLE = 256;
-  private static final int BATCH_SAMPLE = 1024;
 
   private static final int MAX_DEBT = 1 << 14;
 
@@ -31,6 +31,23 @@ final class PageReader {
   private static final int LENGTH_BITS = 28;
 
   private static final long LENGTH_MASK = (1L << LENGTH_BITS) - 1;
+
+  /// The kinds of batches.
+  enum Batch {
+    /// Announces the ranges of later loads, and does not wait.
+    PREFETCH(64),
+    /// Rows, of which a graph search loads a few every microsecond.
+    ROWS(1024),
+    /// Longer ranges, which a search loads once.
+    RANGES(16);
+
+    /// A warm file probes once in this many ranges.
+    final int sample;
+
+    Batch(int sample) {
+      this.sample = sample;
+    }
+  }
 
   private final PageCache cache;
   private final long address;
@@ -88,29 +105,34 @@ final class PageReader {
   /// Returns whether [#readAll] should be called for a batch. Usually false for a warm file.
   ///
   /// @param key varies from batch to batch
-  boolean wantsBatch(long key, int count, boolean isPrefetch) {
-    return !isWarm() || isSampled(key, count, isPrefetch ? PREFETCH_SAMPLE : BATCH_SAMPLE);
+  boolean wantsBatch(long key, int count, Batch kind) {
+    return !isWarm() || isSampled(key, count, kind.sample);
   }
 
   /// Requests the missing pages of the ranges `[from(i), to(i))` for all `i < count`, and waits for
   /// them unless this is a prefetch.
-  void readAll(int count, IntToLongFunction from, IntToLongFunction to, boolean isPrefetch) {
-    if (isWarm() && isSampleResident(count, from, to, isPrefetch)) {
+  void readAll(int count, IntToLongFunction from, IntToLongFunction to, Batch kind) {
+    if (isWarm() && isSampleResident(count, from, to, kind)) {
       return;
     }
     long[] spans = new long[count];
     Arrays.setAll(spans, i -> spanOf(from.applyAsLong(i), to.applyAsLong(i)));
     int merged = coalesce(spans);
     int missing = 0;
-    for (int i = 0; i < merged; i++) {
+    long pagesLeft = MAX_BATCH_BYTES >> pageShift;
+    for (int i = 0; i < merged && pagesLeft > 0; i++) {
       if (!contains(spans[i])) {
-        spans[missing++] = spans[i];
+        long first = spans[i] >>> LENGTH_BITS;
+        long pages = Math.min(pagesLeft, endOf(spans[i]) - first);
+        spans[missing++] = span(first, first + pages);
+        pagesLeft -= pages;
       }
     }
     if (missing == 0) {
       recordHits(count);
       return;
     }
+    boolean isPrefetch = kind == Batch.PREFETCH;
     hits = Math.max(-MAX_DEBT, Math.min(hits, 0) - (isPrefetch ? count : 0));
     read(Arrays.copyOf(spans, missing), isPrefetch);
   }
@@ -129,8 +151,8 @@ final class PageReader {
 
   /// Probes from the end, because the first ranges of a batch tend to be the most popular ones.
   private boolean isSampleResident(
-      int count, IntToLongFunction from, IntToLongFunction to, boolean isPrefetch) {
-    for (int i = count - 1; i >= 0; i -= isPrefetch ? PREFETCH_SAMPLE : BATCH_SAMPLE) {
+      int count, IntToLongFunction from, IntToLongFunction to, Batch kind) {
+    for (int i = count - 1; i >= 0; i -= kind.sample) {
       long span = spanOf(from.applyAsLong(i), to.applyAsLong(i));
       if (span != 0 && !contains(span)) {
         return false;

@@ -1,5 +1,6 @@
 package io.elanus.base.memory;
 
+import io.elanus.base.memory.PageReader.Batch;
 import java.lang.foreign.MemorySegment;
 import java.util.Objects;
 import java.util.function.IntToLongFunction;
@@ -112,8 +113,8 @@ public final class PagedMemory {
   /// Loads the first `count` rows in `ids` with one batch of parallel reads. Row `i` is the
   /// `rowBytes` at `i × rowBytes`.
   public void loadRows(int[] ids, int count, long rowBytes) {
-    if (count > 0 && reader != null && reader.wantsBatch(ids[0], count, /* isPrefetch= */ false)) {
-      readRows(ids, count, rowBytes, /* isPrefetch= */ false);
+    if (count > 0 && reader != null && reader.wantsBatch(ids[0], count, Batch.ROWS)) {
+      readRows(ids, count, rowBytes, Batch.ROWS);
     }
     BlockChecksums pending = checksums;
     for (int i = 0; pending != null && i < count; i++) {
@@ -126,13 +127,13 @@ public final class PagedMemory {
 
   /// Starts the reads of a later [#loadRows] without waiting for them.
   public void prefetchRows(int[] ids, int count, long rowBytes) {
-    if (count > 0 && reader != null && reader.wantsBatch(ids[0], count, /* isPrefetch= */ true)) {
-      readRows(ids, count, rowBytes, /* isPrefetch= */ true);
+    if (count > 0 && reader != null && reader.wantsBatch(ids[0], count, Batch.PREFETCH)) {
+      readRows(ids, count, rowBytes, Batch.PREFETCH);
     }
   }
 
-  private void readRows(int[] ids, int count, long rowBytes, boolean isPrefetch) {
-    read(count, i -> ids[i] * rowBytes, i -> (ids[i] + 1L) * rowBytes, isPrefetch);
+  private void readRows(int[] ids, int count, long rowBytes, Batch kind) {
+    read(count, i -> ids[i] * rowBytes, i -> (ids[i] + 1L) * rowBytes, kind);
   }
 
   /// Starts reading the ranges `[from(i), to(i))` for all `i < count` without waiting for them.
@@ -140,13 +141,25 @@ public final class PagedMemory {
   public void prefetch(int count, IntToLongFunction from, IntToLongFunction to) {
     if (count > 0
         && reader != null
-        && reader.wantsBatch(from.applyAsLong(0), count, /* isPrefetch= */ true)) {
-      read(count, from, to, /* isPrefetch= */ true);
+        && reader.wantsBatch(from.applyAsLong(0), count, Batch.PREFETCH)) {
+      read(count, from, to, Batch.PREFETCH);
+    }
+  }
+
+  /// Loads the ranges `[from(i), to(i))` for all `i < count` with one batch of parallel reads.
+  public void loadRanges(int count, IntToLongFunction from, IntToLongFunction to) {
+    if (count > 0
+        && reader != null
+        && reader.wantsBatch(from.applyAsLong(0), count, Batch.RANGES)) {
+      read(count, from, to, Batch.RANGES);
+    }
+    for (int i = 0; checksums != null && i < count; i++) {
+      verify(from.applyAsLong(i), to.applyAsLong(i) - from.applyAsLong(i));
     }
   }
 
   /// Extends the ranges that are not verified to whole blocks, which their verification reads.
-  private void read(int count, IntToLongFunction from, IntToLongFunction to, boolean isPrefetch) {
+  private void read(int count, IntToLongFunction from, IntToLongFunction to, Batch kind) {
     BlockChecksums pending = checksums;
     IntToLongFunction start = i -> base + from.applyAsLong(i);
     IntToLongFunction end = i -> base + to.applyAsLong(i);
@@ -161,6 +174,6 @@ public final class PagedMemory {
                 pending == null || pending.isVerified(start.applyAsLong(i), end.applyAsLong(i))
                     ? end.applyAsLong(i)
                     : pending.roundUp(end.applyAsLong(i)),
-            isPrefetch);
+            kind);
   }
 }

@@ -3,6 +3,7 @@ package io.elanus.base.work;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.loop.WorkPool;
+import io.elanus.base.memory.DiskWait;
 import io.elanus.base.time.Clock;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -18,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 /// Each key has its own bounded queue, and the queues are served round-robin. When all regular
 /// threads are busy, a key with no running task gets a spare thread, so the operating system gives
 /// it time slices however long the other tasks run.
+///
+/// While a task waits for the disk (see [DiskWait]), a *substitute* thread runs other tasks in its
+/// place. Without such waits, no substitute is ever started.
 ///
 /// Thread-safe.
 public final class FairPool implements AutoCloseable {
@@ -59,7 +63,37 @@ public final class FairPool implements AutoCloseable {
     }
   }
 
+  /// Counts the regular and substitute threads that wait for the disk.
+  private final class DiskWaits implements DiskWait.Listener {
+    @Override
+    public void onWaitStarted() {
+      synchronized (FairPool.this) {
+        blocked++;
+        if (waiting.isEmpty() || !needsSubstitute()) {
+          return;
+        }
+        substitutes.busy++;
+      }
+      try {
+        substitutes.pool.execute(() -> drain(substitutes, take(substitutes)));
+      } catch (RejectedExecutionException e) {
+        synchronized (FairPool.this) {
+          substitutes.busy--; // The pool is closed. The regular threads drain the queues.
+        }
+      }
+    }
+
+    @Override
+    public void onWaitEnded() {
+      synchronized (FairPool.this) {
+        blocked--;
+      }
+    }
+  }
+
   private final Workers regular;
+  private final Workers substitutes;
+  private final DiskWaits diskWaits = new DiskWaits();
   private final Workers spare;
   private final Threads source;
   private final int queueBound;
@@ -70,10 +104,16 @@ public final class FairPool implements AutoCloseable {
 
   private final AtomicInteger queued = new AtomicInteger();
 
+  /// The number of regular and substitute threads that wait for the disk.
+  private int blocked;
+
   /// Creates a pool of `size` regular threads that queues up to `queueBound` tasks per key.
   public FairPool(Threads threads, String name, int size, int queueBound) {
     this.regular = new Workers(threads.pool(name, size, size));
     this.spare = new Workers(threads.pool(name + "/spare", SPARE_THREADS, SPARE_THREADS));
+    int maxSubstitutes = Math.max(size, SPARE_THREADS);
+    this.substitutes =
+        new Workers(threads.pool(name + "/substitute", maxSubstitutes, maxSubstitutes));
     this.source = threads;
     this.queueBound = queueBound;
   }
@@ -88,7 +128,7 @@ public final class FairPool implements AutoCloseable {
     synchronized (this) {
       Lane lane = lanes.computeIfAbsent(key, Lane::new);
       task = new Task(lane, body);
-      workers = regular.idle() > 0 ? regular : lane.running == 0 && spare.idle() > 0 ? spare : null;
+      workers = workersFor(lane);
       if (workers != null) {
         workers.busy++;
         lane.running++;
@@ -111,6 +151,21 @@ public final class FairPool implements AutoCloseable {
             }
           });
     }
+  }
+
+  /// Returns the threads of which one can start a task of `lane` now, or null.
+  private @Nullable Workers workersFor(Lane lane) {
+    if (regular.idle() > 0) {
+      return regular;
+    }
+    if (waiting.isEmpty() && needsSubstitute()) {
+      return substitutes;
+    }
+    return lane.running == 0 && spare.idle() > 0 ? spare : null;
+  }
+
+  private boolean needsSubstitute() {
+    return substitutes.busy < blocked && substitutes.idle() > 0;
   }
 
   /// Runs `body` if a regular thread is idle, and returns whether one was.
@@ -146,7 +201,15 @@ public final class FairPool implements AutoCloseable {
   }
 
   /// Runs `first` and then queued tasks on the current thread until none is eligible.
-  private void drain(Workers workers, Task first) {
+  private void drain(Workers workers, @Nullable Task first) {
+    if (workers == spare) {
+      runAll(workers, first); // A spare thread has no core to give up.
+    } else {
+      DiskWait.observe(diskWaits, () -> runAll(workers, first));
+    }
+  }
+
+  private void runAll(Workers workers, @Nullable Task first) {
     Task task = first;
     try {
       while (task != null) {
@@ -172,8 +235,13 @@ public final class FairPool implements AutoCloseable {
   private synchronized @Nullable Task next(Workers workers, Lane finished) {
     finished.running--;
     removeIfUnused(finished);
+    return take(workers);
+  }
+
+  private synchronized @Nullable Task take(Workers workers) {
     Lane lane = findStarvedLane();
-    if (lane == null && workers == regular && !waiting.isEmpty()) {
+    boolean hasCore = workers == regular || (workers == substitutes && substitutes.busy <= blocked);
+    if (lane == null && hasCore && !waiting.isEmpty()) {
       lane = waiting.getFirst();
     }
     if (lane == null) {
@@ -227,7 +295,7 @@ public final class FairPool implements AutoCloseable {
 
   /// Returns the number of tasks that run or wait.
   public synchronized int pendingTasks() {
-    return regular.busy + spare.busy + queued();
+    return regular.busy + substitutes.busy + spare.busy + queued();
   }
 
   /// Returns the clock by which tasks measure their time slices.
@@ -243,6 +311,7 @@ public final class FairPool implements AutoCloseable {
   @Override
   public void close() {
     regular.pool.close();
+    substitutes.pool.close();
     spare.pool.close();
   }
 }

@@ -97,6 +97,16 @@ class PagedMemoryTest {
   }
 
   @Test
+  void loadsExactlyTheGivenRanges() {
+    long[] bounds = {10L * PAGE, 12L * PAGE + 1, 500, 500, 70L * PAGE - 1, 70L * PAGE};
+
+    checked(PAGE).loadRanges(3, i -> bounds[2 * i], i -> bounds[2 * i + 1]);
+
+    assertThat(cache.calls).startsWith("request 10-13", "request 69-70").hasSize(4);
+    assertThat(verifiedBlocks).containsExactly(10, 11, 12, 69);
+  }
+
+  @Test
   void rarelyProbesAResidentFileButNoticesItsEviction() {
     cache.resident.set(0, PAGES);
     memory.loadRows(randomRows(PageReader.WARM_HITS), PageReader.WARM_HITS, ROW);

@@ -7,6 +7,7 @@ import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.SystemThreads;
+import io.elanus.base.memory.DiskWait;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,6 +53,35 @@ class FairPoolTest {
       assertThat(submit("light", Cancellation.NONE)).succeedsWithin(TIMEOUT);
     }
     assertThat(pool.queued()).isEqualTo(3);
+  }
+
+  @Test
+  void runsOtherTasksOnlyWhileOneWaitsForTheDisk() {
+    CompletableFuture<Boolean> miss = new CompletableFuture<>();
+    CompletableFuture<Boolean> read = new CompletableFuture<>();
+    CompletableFuture<Boolean> resumed = new CompletableFuture<>();
+    pool.execute(
+        "a",
+        Cancellation.NONE,
+        () -> {
+          miss.join();
+          DiskWait.run(read::join);
+          resumed.complete(true);
+          end.join();
+        });
+    CompletableFuture<Boolean> queuedBefore = submit("a", Cancellation.NONE);
+    assertThat(pool.queued()).isOne();
+
+    miss.complete(true);
+    assertThat(queuedBefore).succeedsWithin(TIMEOUT);
+    assertThat(submit("a", Cancellation.NONE)).succeedsWithin(TIMEOUT);
+
+    read.complete(true);
+    assertThat(resumed).succeedsWithin(TIMEOUT);
+    CompletableFuture<Boolean> queuedAfter = submit("a", Cancellation.NONE);
+    assertThat(pool.queued()).isOne();
+    end.complete(true);
+    assertThat(queuedAfter).succeedsWithin(TIMEOUT);
   }
 
   @Test

@@ -1,8 +1,13 @@
 package io.elanus.engine.index;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.column.Column;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.memory.BlockChecksums;
+import io.elanus.base.memory.PagedMemory;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.work.WorkCounts;
@@ -15,6 +20,7 @@ import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.TypedVectors;
 import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.index.vector.VectorMetrics;
+import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.sparse.SparseTestVectors;
 import io.elanus.engine.index.vector.spi.IndexCodec;
 import io.elanus.engine.index.vector.spi.IndexFamily;
@@ -72,25 +78,8 @@ class IndexFamiliesTest {
   @EnumSource(IndexType.class)
   void countsTheWorkOfASearch(IndexType type) {
     IndexFamily family = IndexFamilies.of(type);
-    DataType dataType =
-        Stream.of(DataType.FLOAT_VECTOR, DataType.BINARY_VECTOR, DataType.SPARSE_FLOAT_VECTOR)
-            .filter(each -> family.supports(type, each))
-            .findFirst()
-            .orElseThrow();
-    MetricType metric =
-        Stream.of(MetricType.values())
-            .filter(
-                each -> VectorMetrics.supports(dataType, each) && family.supportsMetric(type, each))
-            .findFirst()
-            .orElseThrow();
-    // Enough rows that no index prefers an exact scan.
-    Column vectors = vectors(dataType, /* rows= */ 600);
-    VectorIndex index =
-        VectorIndexBuilder.build(
-            IndexParams.parseBuild(type, Map.of()),
-            metric,
-            vectors,
-            BuildContext.singleThreaded(/* seed= */ 1));
+    VectorIndex index = buildSearchable(type);
+    Column vectors = index.vectors();
 
     WorkCounts counts;
     try (var _ = WorkScope.detached()) {
@@ -110,6 +99,70 @@ class IndexFamiliesTest {
     } else {
       assertThat(counts.scannedCandidates()).isPositive();
     }
+  }
+
+  @ParameterizedTest
+  @EnumSource(IndexType.class)
+  void neitherOpensByReadingTheColumnNorSearchesItUnverified(IndexType type) throws IOException {
+    VectorIndex built = buildSearchable(type);
+    Column vectors = built.vectors();
+    MemorySegment file = MemorySegment.ofArray(serialize(built));
+    BlockChecksums corrupt =
+        new BlockChecksums(
+            NativeMemory.allocate(vectors.data().byteSize()),
+            /* blockBytes= */ 4096,
+            /* skewBytes= */ 0,
+            _ -> 1,
+            _ -> DbException.withMessageSuffix(ErrorCode.DATA_INTEGRITY, "corrupt column"));
+    Column stored =
+        Column.stored(
+            vectors.type(),
+            vectors.dim(),
+            vectors.rows(),
+            PagedMemory.of(corrupt),
+            vectors.offsets(),
+            /* validity= */ null);
+
+    if (type == IndexType.HNSW || type == IndexType.MINHASH_LSH) {
+      assertThatThrownBy(() -> VectorIndexFormat.open("index", file, stored))
+          .hasMessageContaining("corrupt column");
+      return;
+    }
+    VectorIndex opened = VectorIndexFormat.open("index", file, stored);
+    if (type == IndexType.IVF_FLAT || type == IndexType.BIN_IVF_FLAT || type == IndexType.DISKANN) {
+      // These files hold a copy of the vectors.
+      assertThat(bestScore(opened, vectors)).isEqualTo(bestScore(built, vectors));
+    } else {
+      assertThatThrownBy(() -> bestScore(opened, vectors)).hasMessageContaining("corrupt column");
+    }
+  }
+
+  private static float bestScore(VectorIndex index, Column queries) {
+    TopK out = new TopK();
+    index.search(
+        queries, /* query= */ 0, /* k= */ 1, SearchParams.ofEf(2), /* filter= */ null, out);
+    return out.scoreAt(0);
+  }
+
+  /// Builds an index over enough rows that it does not prefer an exact scan.
+  private static VectorIndex buildSearchable(IndexType type) {
+    IndexFamily family = IndexFamilies.of(type);
+    DataType dataType =
+        Stream.of(DataType.FLOAT_VECTOR, DataType.BINARY_VECTOR, DataType.SPARSE_FLOAT_VECTOR)
+            .filter(each -> family.supports(type, each))
+            .findFirst()
+            .orElseThrow();
+    MetricType metric =
+        Stream.of(MetricType.values())
+            .filter(
+                each -> VectorMetrics.supports(dataType, each) && family.supportsMetric(type, each))
+            .findFirst()
+            .orElseThrow();
+    return VectorIndexBuilder.build(
+        IndexParams.parseBuild(type, Map.of()),
+        metric,
+        vectors(dataType, /* rows= */ 600),
+        BuildContext.singleThreaded(/* seed= */ 1));
   }
 
   private static Column vectors(DataType dataType, int rows) {

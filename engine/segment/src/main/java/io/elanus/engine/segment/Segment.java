@@ -107,6 +107,9 @@ public interface Segment {
     /// Returns the bytes that [#copy] adds to a column's data.
     int dataBytes(int row);
 
+    /// Starts reading the values of `rows` from the disk, in parallel and without waiting.
+    default void prefetch(int[] rows) {}
+
     /// Returns a reader that yields the field's default value, or null, for every row.
     static FieldReader ofDefault(FieldSchema field) {
       return of(DefaultColumns.column(field, 1), _ -> 0);
@@ -114,7 +117,22 @@ public interface Segment {
 
     /// Returns a reader of the rows of `column`.
     static FieldReader of(Column column) {
-      return of(column, row -> row);
+      return new FieldReader() {
+        @Override
+        public void copy(int row, ColumnBuilder to) {
+          to.addFrom(column, row);
+        }
+
+        @Override
+        public int dataBytes(int row) {
+          return column.dataBytesAt(row);
+        }
+
+        @Override
+        public void prefetch(int[] rows) {
+          column.prefetch(rows, rows.length);
+        }
+      };
     }
 
     /// Returns a reader whose row `i` is row `index(i)` of `column`.
@@ -139,6 +157,7 @@ public interface Segment {
     for (FieldSchema field : fields) {
       ColumnBuilder builder = new ColumnBuilder(field.type(), field.dim(), rows.length);
       FieldReader reader = reader(field);
+      reader.prefetch(rows);
       for (int row : rows) {
         reader.copy(row, builder);
       }

@@ -191,14 +191,19 @@ public final class ChunkCursor {
 
   /// Returns `length` bytes of a variable-width column, starting at the chunk's first value.
   public MemorySegment dataOf(int slot, int length) {
-    return columns[slot].data().asSlice(columns[slot].offsetAt(start(slot)), length);
+    return columns[slot].data(columns[slot].offsetAt(start(slot)), length);
+  }
+
+  /// Returns the chunk's values in a fixed-width column.
+  private MemorySegment values(int slot, long widthBytes) {
+    return columns[slot].data(widthBytes * start(slot), widthBytes * rows);
   }
 
   /// Returns the values of an INT8 or BOOL column.
   public byte[] bytes(int slot) {
     byte[] buffer = bytes == null ? new byte[CHUNK_ROWS] : bytes;
     bytes = buffer;
-    MemorySegment.copy(columns[slot].data(), ValueLayout.JAVA_BYTE, start(slot), buffer, 0, rows);
+    MemorySegment.copy(values(slot, 1), ValueLayout.JAVA_BYTE, 0, buffer, 0, rows);
     return buffer;
   }
 
@@ -206,7 +211,7 @@ public final class ChunkCursor {
   public short[] shorts(int slot) {
     short[] buffer = shorts == null ? new short[CHUNK_ROWS] : shorts;
     shorts = buffer;
-    MemorySegment.copy(columns[slot].data(), SHORT, 2L * start(slot), buffer, 0, rows);
+    MemorySegment.copy(values(slot, 2), SHORT, 0, buffer, 0, rows);
     return buffer;
   }
 
@@ -214,7 +219,7 @@ public final class ChunkCursor {
   public int[] ints(int slot) {
     int[] buffer = ints == null ? new int[CHUNK_ROWS] : ints;
     ints = buffer;
-    MemorySegment.copy(columns[slot].data(), INT, 4L * start(slot), buffer, 0, rows);
+    MemorySegment.copy(values(slot, 4), INT, 0, buffer, 0, rows);
     return buffer;
   }
 
@@ -222,7 +227,7 @@ public final class ChunkCursor {
   public float[] floats(int slot) {
     float[] buffer = floats == null ? new float[CHUNK_ROWS] : floats;
     floats = buffer;
-    MemorySegment.copy(columns[slot].data(), FLOAT, 4L * start(slot), buffer, 0, rows);
+    MemorySegment.copy(values(slot, 4), FLOAT, 0, buffer, 0, rows);
     return buffer;
   }
 
@@ -259,7 +264,7 @@ public final class ChunkCursor {
           buffer[i] = values[i];
         }
       }
-      default -> MemorySegment.copy(columns[slot].data(), LONG, 8L * start(slot), buffer, 0, rows);
+      default -> MemorySegment.copy(values(slot, 8), LONG, 0, buffer, 0, rows);
     }
     return buffer;
   }
@@ -284,7 +289,7 @@ public final class ChunkCursor {
         buffer[i] = values[i];
       }
     } else {
-      MemorySegment.copy(columns[slot].data(), DOUBLE, 8L * start(slot), buffer, 0, rows);
+      MemorySegment.copy(values(slot, 8), DOUBLE, 0, buffer, 0, rows);
     }
     return buffer;
   }

@@ -15,7 +15,7 @@ public final class VariableWidthReader {
       ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
   private static final int READ_AHEAD_BYTES = 16 << 10;
 
-  private final MemorySegment data;
+  private final Column column;
   private final MemorySegment offsetData;
   private final int[] offsets = new int[ChunkCursor.CHUNK_ROWS + 1];
   private byte[] window = new byte[READ_AHEAD_BYTES];
@@ -28,7 +28,7 @@ public final class VariableWidthReader {
   private boolean positioned;
 
   VariableWidthReader(Column column) {
-    this.data = column.data();
+    this.column = column;
     this.offsetData = Objects.requireNonNull(column.offsets());
   }
 
@@ -68,7 +68,8 @@ public final class VariableWidthReader {
     if (byteCount > window.length) {
       window = new byte[Math.max(byteCount, 2 * window.length)];
     }
-    MemorySegment.copy(data, ValueLayout.JAVA_BYTE, start, window, 0, byteCount);
+    MemorySegment.copy(
+        column.data(start, byteCount), ValueLayout.JAVA_BYTE, 0, window, 0, byteCount);
     windowFrom = start;
     windowTo = start + byteCount;
   }

@@ -98,7 +98,8 @@ public final class TermFile {
   private static void writeSections(List<PackedTerms> blocks, SectionSink out) throws IOException {
     out.begin(SegmentManifest.DATA);
     for (PackedTerms block : blocks) {
-      out.sink().bytes(block.postings(), 0, block.postings().byteSize());
+      MemorySegment postings = block.postings().verifyAll();
+      out.sink().bytes(postings, 0, postings.byteSize());
     }
     out.end(SegmentManifest.DATA);
     out.begin(STARTS);
@@ -114,7 +115,7 @@ public final class TermFile {
     out.begin(BLOCKS);
     for (PackedTerms block : blocks) {
       out.sink().i32(block.count());
-      out.sink().i32((int) block.postings().byteSize());
+      out.sink().i32((int) block.postings().verifyAll().byteSize());
     }
     out.end(BLOCKS);
   }
@@ -141,7 +142,7 @@ public final class TermFile {
     return MappedFile.open(key, files.getFirst(), object.asSlice(0, end - length), rows);
   }
 
-  /// Returns a zero-copy view of one block.
+  /// Returns a zero-copy view of one block, whose postings are verified term by term.
   public static PackedTerms read(MappedFile file, int block) {
     MemorySegment sizes = file.sectionOrFail(BLOCKS);
     // Sums the term counts and postings sizes of the preceding blocks.
@@ -155,8 +156,8 @@ public final class TermFile {
     int postingsBytes = sizes.get(INT, 8L * block + 4);
     // Each block has one more start than terms, so its starts begin at index term + block.
     return new PackedTerms(
-        file.sectionOrFail(TERMS).asSlice(8 * term, 8L * terms),
-        file.sectionOrFail(STARTS).asSlice(4 * (term + block), 4L * (terms + 1)),
-        file.sectionOrFail(SegmentManifest.DATA).asSlice(postingsOffset, postingsBytes));
+        file.pagesOf(TERMS).slice(8 * term, 8L * terms).verifyAll(),
+        file.pagesOf(STARTS).slice(4 * (term + block), 4L * (terms + 1)).verifyAll(),
+        file.pagesOf(SegmentManifest.DATA).slice(postingsOffset, postingsBytes));
   }
 }

@@ -462,6 +462,7 @@ public final class SealedSegment implements Segment {
   @Override
   public PrimaryKeys keysAt(int[] rows) {
     Column keys = columns.columnOrFail(manifest.keyField());
+    keys.prefetch(rows, rows.length);
     if (keys.offsets() == null) {
       long[] values = new long[rows.length];
       for (int i = 0; i < rows.length; i++) {

@@ -77,6 +77,21 @@ class TermFileTest {
   }
 
   @Test
+  void rejectsCorruptPostingsOnFirstUse() {
+    SegmentWriter writer = new SegmentWriter(store, "segment", SCHEMA);
+    writer.add(rareAt(7), TS);
+    writer.finish();
+    SealedSegment segment = SealedSegment.open(store, "segment");
+    byte[] object = termsOf(rareAt(7)).toArray(ValueLayout.JAVA_BYTE);
+    object[SegmentFormat.BLOCK_BYTES] ^= 1; // Within the 8 KB of the first block's "common".
+    segment.attachTerms(TermFile.open("terms", MemorySegment.ofArray(object), ROWS));
+
+    assertThatThrownBy(
+            () -> segment.select(TS, SegmentFilter.compile("text_match(text, 'common')", SCHEMA)))
+        .hasMessageContainingAll("object terms", "block 1");
+  }
+
+  @Test
   void detectsEveryCorruptByteAndTruncation() {
     byte[] intact = termsOf(rareAt(7)).toArray(ValueLayout.JAVA_BYTE);
     for (int i = 0; i < intact.length; i += i < intact.length - 100 ? 97 : 1) {

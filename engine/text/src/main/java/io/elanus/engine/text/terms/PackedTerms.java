@@ -1,5 +1,6 @@
 package io.elanus.engine.text.terms;
 
+import io.elanus.base.memory.PagedMemory;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.SegmentAllocator;
 import java.lang.foreign.ValueLayout;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// @param starts int32 offsets; the postings of term `i` are the bytes from `starts[i]` to
 ///   `starts[i + 1]`
 /// @param postings the concatenated postings, encoded by [PositionPostings]
-public record PackedTerms(MemorySegment terms, MemorySegment starts, MemorySegment postings) {
+public record PackedTerms(MemorySegment terms, MemorySegment starts, PagedMemory postings) {
   /// The analysis version. Stored postings of another version are ignored and the values are
   /// analyzed again. Increment it whenever an analyzer's output changes.
   public static final int VERSION = 1;
@@ -34,12 +35,14 @@ public record PackedTerms(MemorySegment terms, MemorySegment starts, MemorySegme
   }
 
   long sizeBytes() {
-    return terms.byteSize() + starts.byteSize() + postings.byteSize();
+    return terms.byteSize() + starts.byteSize() + postings.unverified().byteSize();
   }
 
   private PositionPostings.Reader read(int index) {
-    return new PositionPostings.Reader(
-        postings, starts.getAtIndex(INT, index), starts.getAtIndex(INT, index + 1L));
+    int from = starts.getAtIndex(INT, index);
+    int to = starts.getAtIndex(INT, index + 1L);
+    postings.load(from, to - from);
+    return new PositionPostings.Reader(postings.unverified(), from, to);
   }
 
   /// Returns the postings of a term hash, or null if the block does not contain it.
@@ -66,7 +69,7 @@ public record PackedTerms(MemorySegment terms, MemorySegment starts, MemorySegme
     Builder out =
         new Builder(
             runs.stream().mapToLong(PackedTerms::count).sum(),
-            runs.stream().mapToLong(run -> run.postings.byteSize()).sum(),
+            runs.stream().mapToLong(run -> run.postings.unverified().byteSize()).sum(),
             allocator);
     PriorityQueue<Head> heads =
         new PriorityQueue<>(Comparator.comparingLong(Head::term).thenComparingInt(Head::run));
@@ -104,11 +107,11 @@ public record PackedTerms(MemorySegment terms, MemorySegment starts, MemorySegme
           new PackedTerms(
               allocator.allocate(LONG, maxTerms),
               allocator.allocate(INT, maxTerms + 1),
-              allocator.allocate(maxPostingBytes));
+              PagedMemory.of(allocator.allocate(maxPostingBytes)));
     }
 
     void drain(PositionPostings source) {
-      postingBytes += source.drainTo(buffers.postings, postingBytes);
+      postingBytes += source.drainTo(buffers.postings.unverified(), postingBytes);
     }
 
     void endTerm(long term) {
@@ -120,7 +123,7 @@ public record PackedTerms(MemorySegment terms, MemorySegment starts, MemorySegme
       return new PackedTerms(
           buffers.terms.asSlice(0, 8L * count),
           buffers.starts.asSlice(0, 4L * (count + 1)),
-          buffers.postings.asSlice(0, postingBytes));
+          buffers.postings.slice(0, postingBytes));
     }
   }
 }

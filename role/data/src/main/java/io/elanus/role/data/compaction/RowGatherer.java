@@ -5,6 +5,7 @@ import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
+import io.elanus.base.memory.PageAdvice;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
@@ -26,6 +27,9 @@ import org.jspecify.annotations.Nullable;
 final class RowGatherer {
   private static final ValueLayout.OfInt INT =
       ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
+
+  /// A buffer of this size has a spill file, and thus a mapping, of its own.
+  private static final long MIN_ADVISED_BYTES = 32 << 20;
 
   private final Workspace workspace;
 
@@ -82,6 +86,9 @@ final class RowGatherer {
     int[] starts = isVariable || hasGaps ? starts(columns, sources, positions) : null;
     int units = starts == null ? positions.length : starts[positions.length];
     MemorySegment data = workspace.allocate(Math.max(1, unit * units));
+    if (data.byteSize() >= MIN_ADVISED_BYTES) {
+      PageAdvice.adviseReadOnce(data); // If it has spilled, it must not displace searched pages.
+    }
     byte[] validityBits = new byte[(positions.length + 7) / 8];
     int i = 0;
     for (int source = 0; source < columns.size(); source++) {

@@ -67,7 +67,7 @@ public record LoadDefaults(Mapped mapped, Warmups warmups) {
               defaultValue = AUTO,
               doc =
                   "Warm-up policy of mapped vector fields: sync, async, disable or auto. Opening an"
-                      + " HNSW, sparse or MinHash index also warms up its field.")
+                      + " HNSW or MinHash index also warms up its field.")
           String vectorField,
       @Key(
               value = "queryNode.segcore.tieredStorage.warmup.vectorIndex",

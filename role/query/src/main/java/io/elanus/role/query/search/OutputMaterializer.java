@@ -16,6 +16,7 @@ import io.elanus.engine.segment.Segment;
 import io.elanus.engine.segment.Segment.FieldReader;
 import io.elanus.wire.service.OutputLimit;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -143,8 +144,32 @@ public final class OutputMaterializer {
     return reader;
   }
 
+  /// Requests the values of all fields and sources, so that the disk reads them in one batch.
+  private void prefetch() {
+    int[] counts = new int[rowSources.size()];
+    for (int i = 0; i < rows.length; i++) {
+      counts[sources[i]]++;
+    }
+    int[][] bySource = new int[counts.length][];
+    Arrays.setAll(bySource, source -> new int[counts[source]]);
+    for (int i = rows.length - 1; i >= 0; i--) {
+      bySource[sources[i]][--counts[sources[i]]] = rows[i];
+    }
+    for (FieldSchema field : fields) {
+      WorkScope.checkCancelled();
+      for (int source = 0; source < bySource.length; source++) {
+        if (bySource[source].length > 0) {
+          rowSources.get(source).reader(field).prefetch(bySource[source]);
+        }
+      }
+    }
+  }
+
   /// Copies the fields to the heap, one column each.
   public ColumnBatch fetch() {
+    if (!fields.isEmpty()) {
+      prefetch();
+    }
     Cancellation cancellation = WorkScope.cancellation();
     Map<FieldId, Column> columns = new TreeMap<>();
     for (int f = 0; f < dataBytes.length; f++) {

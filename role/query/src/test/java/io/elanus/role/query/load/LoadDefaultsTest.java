@@ -3,6 +3,7 @@ package io.elanus.role.query.load;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.List;
 import io.elanus.base.config.Settings;
 import io.elanus.role.query.load.LoadDefaults.DataKind;
 import io.elanus.role.query.load.LoadDefaults.FileMode;
@@ -20,6 +21,17 @@ class LoadDefaultsTest {
       assertThat(defaults.resolve(kind, LoadMode.UNSPECIFIED))
           .as(kind.name())
           .isEqualTo(new FileMode(/* isMapped= */ true, WarmupPolicy.SYNC));
+    }
+  }
+
+  @Test
+  void warmsUpLargeFieldsOnlyOnRequest() {
+    LoadDefaults defaults = LoadDefaults.bind(Settings.EMPTY);
+    LoadMode sync = new LoadMode(/* isMapped= */ true, WarmupPolicy.SYNC);
+    for (DataKind kind : List.of(DataKind.SCALAR_FIELD, DataKind.VECTOR_FIELD)) {
+      assertThat(defaults.resolve(kind, LoadMode.UNSPECIFIED, 2 << 20).warmup())
+          .isEqualTo(WarmupPolicy.DISABLE);
+      assertThat(defaults.resolve(kind, sync, 2 << 20).warmup()).isEqualTo(WarmupPolicy.SYNC);
     }
   }
 

@@ -64,6 +64,16 @@ public final class FastScanVectors extends QuantizedVectors {
   }
 
   @Override
+  long startOf(int position) {
+    return (long) (position & -LANES) * codeBytes;
+  }
+
+  @Override
+  long endOf(int position) {
+    return startOf(position + LANES - 1);
+  }
+
+  @Override
   public void prepareQuery(long query, QuantizedQuery out) {
     super.prepareQuery(query, out);
     out.prepareFastScan(codeBytes);

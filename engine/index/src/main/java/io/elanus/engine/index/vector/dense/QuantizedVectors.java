@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector.dense;
 
+import io.elanus.base.memory.PagedMemory;
 import io.elanus.base.memory.Workspace;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.SearchParams;
@@ -8,6 +9,7 @@ import io.elanus.engine.index.vector.quantize.Quantization;
 import io.elanus.engine.index.vector.quantize.QuantizedQuery;
 import io.elanus.engine.index.vector.quantize.Quantizer;
 import java.lang.foreign.MemorySegment;
+import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// The quantized form of a vector column. A search ranks candidates by these codes and then
@@ -24,6 +26,7 @@ public abstract sealed class QuantizedVectors permits RowMajorVectors, FastScanV
   final Quantization quantization;
   final Quantizer quantizer;
   final MemorySegment codes;
+  private final PagedMemory pages;
   final int rows;
   final boolean isL2;
   final boolean isScaled;
@@ -39,6 +42,7 @@ public abstract sealed class QuantizedVectors permits RowMajorVectors, FastScanV
     this.quantization = quantization;
     this.quantizer = quantizer;
     this.codes = codes;
+    this.pages = PagedMemory.of(codes);
     this.rows = rows.count();
     this.isL2 = rows.isL2();
     this.isScaled = quantizer.isScaled();
@@ -98,6 +102,17 @@ public abstract sealed class QuantizedVectors permits RowMajorVectors, FastScanV
   ///   4
   public abstract void estimate(
       QuantizedQuery query, float base, int @Nullable [] ids, int from, int count, float[] out);
+
+  /// Reads the codes at the positions `[from(i), to(i))` for all `i < count` in one batch.
+  public void load(int count, IntUnaryOperator from, IntUnaryOperator to) {
+    pages.loadRanges(count, i -> startOf(from.applyAsInt(i)), i -> endOf(to.applyAsInt(i)));
+  }
+
+  /// Returns the offset in `codes` of the first byte that the positions from `position` on need.
+  abstract long startOf(int position);
+
+  /// Returns the offset in `codes` after the codes of the positions before `position`.
+  abstract long endOf(int position);
 
   /// Stores the code, of `codeBytes` bytes, and the scale factor of one vector.
   abstract void write(int position, MemorySegment code, float factor);

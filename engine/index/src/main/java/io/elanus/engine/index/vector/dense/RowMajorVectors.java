@@ -46,6 +46,16 @@ public final class RowMajorVectors extends QuantizedVectors {
   }
 
   @Override
+  long startOf(int position) {
+    return position * matrix.strideBytes();
+  }
+
+  @Override
+  long endOf(int position) {
+    return startOf(position);
+  }
+
+  @Override
   public void estimate(
       QuantizedQuery query, float base, int @Nullable [] ids, int from, int count, float[] out) {
     if (count == 0) {

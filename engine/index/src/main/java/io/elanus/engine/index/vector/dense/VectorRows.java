@@ -111,10 +111,7 @@ public final class VectorRows {
         metric,
         column.type());
     long stride = column.type().widthBytes(column.dim());
-    PagedMemory pages = column.pages();
-    if (pages == null || !pages.unverified().isNative()) {
-      pages = PagedMemory.of(NativeMemory.toNative(column.data()));
-    }
+    PagedMemory pages = NativeMemory.valuesOf(column);
     MemorySegment data = pages.unverified();
     Invariant.check(
         data.byteSize() >= stride * column.rows(),

@@ -20,6 +20,7 @@ import io.elanus.engine.index.vector.util.ScoredId;
 import java.lang.foreign.MemorySegment;
 import java.lang.ref.Reference;
 import java.util.Arrays;
+import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// An inverted file index: a search scores the rows of the `nprobe` lists whose centroids are
@@ -209,6 +210,9 @@ public final class IvfIndex implements DenseIndex {
       }
     }
     Arrays.sort(probes);
+    if (accepted == null) {
+      loadLists(probes.length, i -> (int) (probes[i] >> 32));
+    }
     int next = 0;
     while (next < probes.length) {
       int first = next;
@@ -240,6 +244,9 @@ public final class IvfIndex implements DenseIndex {
   private void probe(
       SearchScratch scratch, SearchParams params, @Nullable RowSet accepted, int nprobe, TopK out) {
     LongHeap order = rankLists(scratch, 0);
+    if (codes == null && accepted == null) { // Otherwise rows are gathered a batch at a time.
+      loadNearest(order, nprobe);
+    }
     // Ignore range_filter here: lists that are too near, such as those that earlier pages of an
     // iterator consumed, must not end the search.
     SearchParams radius = params.withRange(params.radius(), Float.NaN);
@@ -279,6 +286,7 @@ public final class IvfIndex implements DenseIndex {
       int nprobe,
       TopK out) {
     LongHeap order = rankLists(scratch, 0);
+    loadNearest(order, nprobe);
     StableRescorer rescorer = StableRescorer.of(quantized.isRefined(), params);
     scratch.reservoir.reset(rescorer.candidateCount(out.k()));
     int missingRows = minProbedRows(out.k());
@@ -329,6 +337,26 @@ public final class IvfIndex implements DenseIndex {
     WorkScope.checkCancelled();
     QueryBatch queries = scratch.queries;
     rows.scoreRows(queries.address(0), queries.factor(0), scratch.ids, n, scratch.similarities);
+  }
+
+  /// Reads the first `nprobe` lists of `order` in one batch.
+  private void loadNearest(LongHeap order, int nprobe) {
+    long[] nearest = new long[nprobe];
+    Arrays.setAll(nearest, _ -> order.pop());
+    for (long key : nearest) {
+      order.push(key);
+    }
+    loadLists(nprobe, i -> ScoredId.id(nearest[i]));
+  }
+
+  private void loadLists(int count, IntUnaryOperator listAt) {
+    IntUnaryOperator from = i -> lists.start(listAt.applyAsInt(i));
+    IntUnaryOperator to = i -> lists.start(listAt.applyAsInt(i) + 1);
+    if (codes == null) {
+      lists.load(count, from, to);
+    } else {
+      codes.load(count, from, to);
+    }
   }
 
   /// Returns a heap of all lists, with the one nearest to the query on top.

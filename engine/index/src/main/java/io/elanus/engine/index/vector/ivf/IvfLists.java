@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector.ivf;
 
+import io.elanus.base.memory.PagedMemory;
 import io.elanus.engine.index.vector.dense.CoarseClustering;
 import io.elanus.engine.index.vector.dense.VectorRows;
 import io.elanus.engine.index.vector.kernel.NarrowKernels;
@@ -7,6 +8,7 @@ import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.kernel.RowMatrix;
 import io.elanus.engine.index.vector.kernel.VectorKernels;
 import java.lang.foreign.MemorySegment;
+import java.util.function.IntUnaryOperator;
 
 /// The inverted lists of an IVF index, in native or mapped memory.
 ///
@@ -33,6 +35,7 @@ final class IvfLists implements CoarseClustering {
   final MemorySegment vectors;
   private final RowMatrix centroidMatrix;
   private final RowMatrix listVectors;
+  private final PagedMemory vectorPages;
   private final VectorRows rows;
   private final boolean isL2;
   private final long startsAddress;
@@ -46,6 +49,7 @@ final class IvfLists implements CoarseClustering {
     starts = sections[1];
     rowIds = sections[2];
     vectors = sections[3];
+    vectorPages = PagedMemory.of(vectors);
     isL2 = rows.isL2();
     centroidMatrix =
         new RowMatrix(NativeMemory.addressOf(centroids), rows.queryBytes(), rows.dim(), nlist);
@@ -98,6 +102,12 @@ final class IvfLists implements CoarseClustering {
     }
   }
 
+  /// Reads the vectors at the positions `[from(i), to(i))` for all `i < count` in one batch.
+  void load(int count, IntUnaryOperator from, IntUnaryOperator to) {
+    long stride = listVectors.strideBytes();
+    vectorPages.loadRanges(count, i -> stride * from.applyAsInt(i), i -> stride * to.applyAsInt(i));
+  }
+
   /// Computes the similarities (see [VectorRows]) at the positions `[from, from + count)`.
   void scoreRange(long query, float factor, int from, int count, float[] out) {
     if (!rows.isFloat32()) {
@@ -114,6 +124,7 @@ final class IvfLists implements CoarseClustering {
 
   /// Computes the similarities at the first `count` entries of `positions`.
   void scorePositions(long query, float factor, int[] positions, int count, float[] out) {
+    vectorPages.loadRows(positions, count, listVectors.strideBytes());
     if (!rows.isFloat32()) {
       scoreNonFloat32(query, factor, new NarrowKernels.Rows(listVectors, positions, 0, count), out);
       return;

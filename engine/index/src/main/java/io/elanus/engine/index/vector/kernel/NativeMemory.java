@@ -1,5 +1,7 @@
 package io.elanus.engine.index.vector.kernel;
 
+import io.elanus.base.column.Column;
+import io.elanus.base.memory.PagedMemory;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -151,6 +153,15 @@ public final class NativeMemory {
   /// Allocates zeroed, 64-byte aligned native memory that is freed by the garbage collector.
   public static MemorySegment allocate(long sizeBytes) {
     return Arena.ofAuto().allocate(Math.max(64, sizeBytes), 64).asSlice(0, sizeBytes);
+  }
+
+  /// Returns the values of a column without reading them if they are native or mapped, otherwise a
+  /// copy.
+  public static PagedMemory valuesOf(Column column) {
+    PagedMemory pages = column.pages();
+    return pages != null && pages.unverified().isNative()
+        ? pages
+        : PagedMemory.of(toNative(column.data()));
   }
 
   /// Returns `bytes` if it is native or mapped, otherwise a copy in memory from [#allocate].

@@ -30,8 +30,8 @@ final class MaxScoreSearcher {
   /// A safety factor for thresholds that covers summation order and rounding to float32.
   private static final double ROUNDING_SLACK = 1 + 1e-6;
 
-  /// The heap size of a [PostingsCursor] and its slot in `terms`.
-  private static final int CURSOR_BYTES = 88;
+  /// The heap size of a [PostingsCursor] and its slots in the arrays of terms.
+  private static final int CURSOR_BYTES = 96;
 
   private final SparseRows rows;
   private final SearchParams params;
@@ -67,12 +67,17 @@ final class MaxScoreSearcher {
     candidateSums = scratch.candidateSums;
     WorkScope.reserve((long) CURSOR_BYTES * query.count);
     terms = new PostingsCursor[query.count];
+    int[] ordinals = new int[query.count];
+    float[] weights = new float[query.count];
     for (int i = 0; i < query.count; i++) {
-      int ordinal = postings.ordinalOf(query.terms[i]);
-      if (ordinal >= 0) {
-        terms[termCount++] =
-            new PostingsCursor(postings, ordinal, rows.count(), query.weights[i], params.sparse());
-      }
+      ordinals[termCount] = postings.ordinalOf(query.terms[i]);
+      weights[termCount] = query.weights[i];
+      termCount += ordinals[termCount] >= 0 ? 1 : 0;
+    }
+    postings.load(ordinals, termCount);
+    for (int t = 0; t < termCount; t++) {
+      terms[t] =
+          new PostingsCursor(postings, ordinals[t], rows.count(), weights[t], params.sparse());
     }
   }
 

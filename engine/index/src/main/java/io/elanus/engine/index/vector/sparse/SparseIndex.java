@@ -79,12 +79,15 @@ public final class SparseIndex implements VectorIndex {
     long total = sumTotalTermFreq;
     if (total < 0) {
       total = 0;
+      // The stored lengths spare the first search a scan of the column.
+      boolean hasLengths = postings != null && metric == MetricType.BM25;
       try {
         for (int row = 0; row < rows.count(); row++) {
-          total += (long) rows.length(row);
+          total += (long) (hasLengths ? postings().lengthOf(row) : rows.length(row));
         }
       } finally {
         rows.keepAlive();
+        Reference.reachabilityFence(postings);
       }
       sumTotalTermFreq = total;
     }

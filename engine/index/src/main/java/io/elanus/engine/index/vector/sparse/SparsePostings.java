@@ -1,8 +1,10 @@
 package io.elanus.engine.index.vector.sparse;
 
+import io.elanus.base.memory.PagedMemory;
 import io.elanus.engine.index.vector.SparseParams;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import java.lang.foreign.MemorySegment;
+import java.util.function.IntToLongFunction;
 
 /// The postings lists of a sparse column, in native or mapped memory.
 ///
@@ -48,6 +50,9 @@ final class SparsePostings {
   private final long skipStarts;
   private final long skipData;
   private final long lengths;
+  private final PagedMemory rowPages;
+  private final PagedMemory valuePages;
+  private final PagedMemory skipPages;
 
   /// Creates the postings from their sections, in the order of the table above.
   SparsePostings(MemorySegment[] sections) {
@@ -60,6 +65,9 @@ final class SparsePostings {
     skipStarts = NativeMemory.addressOf(sections[4]);
     skipData = NativeMemory.addressOf(sections[5]);
     lengths = NativeMemory.addressOf(sections[6]);
+    rowPages = PagedMemory.of(sections[2]);
+    valuePages = PagedMemory.of(sections[3]);
+    skipPages = PagedMemory.of(sections[5]);
   }
 
   /// Returns the number of blocks of a term that occurs in `postings` out of `rows` rows.
@@ -106,6 +114,20 @@ final class SparsePostings {
     return -1;
   }
 
+  /// Reads the skip data, the rows and the values of the first `count` of `ordinals`, in one batch
+  /// each.
+  void load(int[] ordinals, int count) {
+    skipPages.loadRanges(count, i -> skipOffset(ordinals[i]), i -> skipOffset(ordinals[i] + 1));
+    IntToLongFunction from = i -> 4L * start(ordinals[i]);
+    IntToLongFunction to = i -> 4L * start(ordinals[i] + 1);
+    rowPages.loadRanges(count, from, to);
+    valuePages.loadRanges(count, from, to);
+  }
+
+  private long skipOffset(int ordinal) {
+    return 4L * NativeMemory.intAt(skipStarts + 4L * ordinal);
+  }
+
   int start(int ordinal) {
     return NativeMemory.intAt(starts + 4L * ordinal);
   }
@@ -133,7 +155,7 @@ final class SparsePostings {
 
   /// Returns the address of a term's skip data.
   long skipDataAddress(int ordinal) {
-    return skipData + 4L * NativeMemory.intAt(skipStarts + 4L * ordinal);
+    return skipData + skipOffset(ordinal);
   }
 
   /// Returns the maximum impact that the bound at `address` allows.

@@ -35,8 +35,8 @@ final class SparsePostingsBuilder {
   }
 
   private SparsePostings build(Workspace temporary) {
-    long first = rows.entriesAddress(0);
-    int postings = (int) ((rows.entriesAddress(rows.count()) - first) / SparseRows.ENTRY_BYTES);
+    long first = rows.allEntriesAddress();
+    int postings = rows.entryCount();
     for (long i = 0; i < postings; i++) {
       workspace.checkCancelled();
       terms.add(NativeMemory.intAt(first + SparseRows.ENTRY_BYTES * i));
@@ -129,7 +129,7 @@ final class SparsePostingsBuilder {
       if (hasLengths) {
         lengthBits.set(row, Float.floatToRawIntBits(rows.length(row)));
       }
-      long end = rows.entriesAddress(row + 1);
+      long end = rows.endAddress(row);
       for (long address = rows.entriesAddress(row);
           address < end;
           address += SparseRows.ENTRY_BYTES) {

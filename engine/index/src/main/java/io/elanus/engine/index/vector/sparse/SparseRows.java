@@ -3,6 +3,7 @@ package io.elanus.engine.index.vector.sparse;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.error.Invariant;
+import io.elanus.base.memory.PagedMemory;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.schema.Scores;
@@ -25,10 +26,10 @@ public final class SparseRows {
   static final int ENTRY_BYTES = 8;
 
   final Column column;
-  private final MemorySegment data;
+  private final PagedMemory data;
   private final MemorySegment offsets;
 
-  private SparseRows(Column column, MemorySegment data, MemorySegment offsets) {
+  private SparseRows(Column column, PagedMemory data, MemorySegment offsets) {
     this.column = column;
     this.data = data;
     this.offsets = offsets;
@@ -41,24 +42,42 @@ public final class SparseRows {
         "expected a sparse column, got %s",
         column.type());
     MemorySegment offsets = Objects.requireNonNull(column.offsets());
-    return new SparseRows(
-        column, NativeMemory.toNative(column.data()), NativeMemory.toNative(offsets));
+    return new SparseRows(column, NativeMemory.valuesOf(column), NativeMemory.toNative(offsets));
   }
 
   int count() {
     return column.rows();
   }
 
-  /// Returns the address of a row's first entry. The row ends where the next one starts.
+  /// Loads a row and returns the address of its first entry.
   long entriesAddress(int row) {
-    return NativeMemory.addressOf(data)
-        + NativeMemory.intAt(NativeMemory.addressOf(offsets) + 4L * row);
+    int from = offsetOf(row);
+    data.load(from, offsetOf(row + 1) - from);
+    return NativeMemory.addressOf(data.unverified()) + from;
+  }
+
+  /// Returns the address after the last entry of a row.
+  long endAddress(int row) {
+    return NativeMemory.addressOf(data.unverified()) + offsetOf(row + 1);
+  }
+
+  /// Loads all rows and returns the address of the first entry.
+  long allEntriesAddress() {
+    return NativeMemory.addressOf(data.verifyAll()) + offsetOf(0);
+  }
+
+  int entryCount() {
+    return (offsetOf(count()) - offsetOf(0)) / ENTRY_BYTES;
+  }
+
+  private int offsetOf(int row) {
+    return NativeMemory.intAt(NativeMemory.addressOf(offsets) + 4L * row);
   }
 
   /// Returns the sum of a row's values, which for term frequencies is the document length.
   float length(int row) {
     double sum = 0;
-    long end = entriesAddress(row + 1);
+    long end = endAddress(row);
     for (long address = entriesAddress(row); address < end; address += ENTRY_BYTES) {
       sum += NativeMemory.floatAt(address + 4);
     }
@@ -70,7 +89,7 @@ public final class SparseRows {
   float score(int row, SparseQuery query, SparseParams scoring) {
     float length = scoring.isBm25() ? length(row) : 0;
     double sum = 0;
-    long end = entriesAddress(row + 1);
+    long end = endAddress(row);
     for (long address = entriesAddress(row); address < end; address += ENTRY_BYTES) {
       float weight = query.weightOf(NativeMemory.intAt(address));
       if (weight > 0) {

@@ -164,7 +164,7 @@ public final class TermStatistics {
   private void count(SparseRows source, int row, int sign) {
     docCount += sign;
     sumTotalTermFreq += sign * (long) source.length(row);
-    long end = source.entriesAddress(row + 1);
+    long end = source.endAddress(row);
     for (long pos = source.entriesAddress(row); pos < end; pos += SparseRows.ENTRY_BYTES) {
       int term = NativeMemory.intAt(pos);
       if ((termMask >>> term & 1) != 0) {
