@@ -11,6 +11,7 @@ import io.elanus.base.trace.Tracer;
 import io.elanus.base.work.FairPool;
 import io.elanus.common.inference.InferenceRuntime;
 import io.elanus.engine.segment.growing.GrowingRowStore;
+import io.elanus.engine.segment.search.HitWindowCache;
 import io.elanus.engine.text.file.FileResourceCache;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.role.data.DataNode;
@@ -238,11 +239,12 @@ public final class ClusterProcess implements AutoCloseable {
             Runtime.getRuntime().availableProcessors(),
             SEARCH_QUEUE_CAPACITY);
     FilterCache filters = new FilterCache(settings.workers().query().filterCacheSize());
+    HitWindowCache windows = HitWindowCache.of(host.memory());
     QueryMetrics metrics = new QueryMetrics(host.metrics());
     if (roles.contains(Role.QUERY_NODE)) {
       SegmentLoader loader =
           settings.workers().segmentLoader(storage.objects(), host.memory(), metrics);
-      QueryNode node = register(new QueryNode(loader, threads, pool, filters, metrics));
+      QueryNode node = register(new QueryNode(loader, threads, pool, filters, windows, metrics));
       serve(QueryNodeService.class, node);
       queryNode = node;
     }
@@ -273,6 +275,7 @@ public final class ClusterProcess implements AutoCloseable {
                     threads,
                     pool,
                     filters,
+                    windows,
                     settings.workers().query(),
                     metrics,
                     growingRows)));

@@ -9,6 +9,7 @@ import io.elanus.base.trace.Tracer;
 import io.elanus.base.work.FairPool;
 import io.elanus.common.inference.InferenceRuntime;
 import io.elanus.engine.segment.growing.GrowingRowStore;
+import io.elanus.engine.segment.search.HitWindowCache;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.text.file.FileResourceCache;
 import io.elanus.role.coord.Coordinator;
@@ -119,12 +120,14 @@ public final class StandaloneRoles implements AutoCloseable {
 
     FairPool searchPool = searchPool(threads);
     FilterCache filters = new FilterCache(settings.workers().query().filterCacheSize());
+    HitWindowCache windows = HitWindowCache.of(growingRows.budget());
     QueryMetrics queryMetrics = new QueryMetrics(host.metrics());
     SegmentLoader loader =
         settings.workers().segmentLoader(storage.objects(), host.memory(), queryMetrics);
     for (int i = 0; i < settings.frontend().server().queryNodes(); i++) {
       addQueryNode(
-          new QueryNode(loader, threads, searchPool, filters, queryMetrics), queryRegistry);
+          new QueryNode(loader, threads, searchPool, filters, windows, queryMetrics),
+          queryRegistry);
     }
     delegators =
         new Delegators(
@@ -134,6 +137,7 @@ public final class StandaloneRoles implements AutoCloseable {
                 threads,
                 searchPool,
                 filters,
+                windows,
                 settings.workers().query(),
                 queryMetrics,
                 growingRows));

@@ -13,6 +13,7 @@ import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.VectorIndex;
 import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// Specifies a vector search that runs on many segments. The client's parameters are parsed once
@@ -104,6 +105,13 @@ public final class SearchSpec {
   public SearchSpec exhaustive() {
     Limits exact = new Limits(limits.k, limits.requestedK, limits.minEf, /* exhaustive= */ true);
     return new SearchSpec(field, metric, queries, exact, params, elementType, elementFilter);
+  }
+
+  /// Returns a copy of a range search whose range continues to the worst score.
+  public SearchSpec withoutRadius() {
+    Map<String, String> widened = new TreeMap<>(params);
+    widened.put("radius", metric.isLargerBetter() ? "-Infinity" : "Infinity");
+    return new SearchSpec(field, metric, queries, limits, widened, elementType, elementFilter);
   }
 
   public boolean isExhaustive() {

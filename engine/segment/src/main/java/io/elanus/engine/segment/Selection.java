@@ -79,6 +79,29 @@ public final class Selection {
         : RowSet.of(ordinals.toOrdinalBits(rows.words(), 0), ordinals.count());
   }
 
+  /// Returns the selected rows that `other` lacks.
+  public Selection without(Selection other) {
+    if (other.cardinality() == other.bound && other.bound >= bound) {
+      return ofList(bound, new int[0]);
+    }
+    long[] words = words().clone();
+    long[] removed = other.words();
+    for (int w = 0; w < Math.min(words.length, removed.length); w++) {
+      words[w] &= ~removed[w];
+    }
+    return of(RowSet.of(words, bound));
+  }
+
+  private long[] words() {
+    RowSet bits = asSet();
+    return (bits == null ? RowSet.all(bound) : bits).words();
+  }
+
+  /// Returns the size of the bit set or list on the heap.
+  public long sizeBytes() {
+    return list != null ? 4L * list.length : set == null ? 0 : 8L * set.words().length;
+  }
+
   public boolean contains(int row) {
     if (list != null) {
       return Arrays.binarySearch(list, row) >= 0;

@@ -28,6 +28,7 @@ import io.elanus.engine.segment.format.SegmentWriter;
 import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.engine.segment.search.DistinctSearch;
 import io.elanus.engine.segment.search.GroupSearch;
+import io.elanus.engine.segment.search.HitWindowCache;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.testkit.TestThreads;
 import java.nio.charset.StandardCharsets;
@@ -138,7 +139,7 @@ class SegmentSearchTest {
   void searchReturnsDistinctKeysAndCanBeCancelled(String type) {
     attachIndex(type);
 
-    DistinctSearch.search(segment, spec(700), all, 0, 1, outs);
+    DistinctSearch.search(segment, spec(700), all, 0, 1, outs, HitWindowCache.NONE);
 
     assertThat(((PrimaryKeys.Longs) segment.keysAt(hits())).values())
         .hasSize(700)

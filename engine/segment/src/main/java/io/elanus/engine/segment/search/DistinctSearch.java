@@ -38,8 +38,9 @@ public final class DistinctSearch {
       Selection selection,
       int fromQuery,
       int toQuery,
-      TopK[] outs) {
-    segment.search(spec, selection, fromQuery, toQuery, outs);
+      TopK[] outs,
+      HitWindowCache windows) {
+    windows.search(segment, spec, selection, fromQuery, toQuery, outs);
     if (spec.k() == 1 || selection.isEmpty()) {
       return;
     }
@@ -53,7 +54,7 @@ public final class DistinctSearch {
         boolean mayHaveMore = outs[q].size() == depth;
         while (keepDistinct(segment, spec, mapping, outs[q]) < spec.k() && mayHaveMore) {
           depth = (int) Math.min((long) GROWTH_FACTOR * depth, MAX_DEPTH);
-          segment.search(spec.withK(depth), selection, q, q + 1, outs);
+          windows.search(segment, spec.withK(depth), selection, q, q + 1, outs);
           mayHaveMore = outs[q].size() == depth && depth < MAX_DEPTH;
         }
         outs[q].trim();

@@ -4,6 +4,7 @@ import io.elanus.base.loop.Threads;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.work.FairPool;
 import io.elanus.engine.segment.growing.GrowingRowStore;
+import io.elanus.engine.segment.search.HitWindowCache;
 import io.elanus.role.query.QueryConfig;
 import io.elanus.role.query.QueryMetrics;
 import io.elanus.role.query.search.FilterCache;
@@ -23,6 +24,7 @@ public record DelegatorDeps(
     Threads threads,
     FairPool pool,
     FilterCache filters,
+    HitWindowCache windows,
     QueryConfig config,
     QueryMetrics metrics,
     GrowingRowStore rows) {

@@ -78,7 +78,8 @@ final class SearchRead extends ShardRead {
     SearchStrategy strategy =
         SearchStrategy.of(
             search,
-            text -> shard().deps().filters().get(schema.collection(), schema.schema(), text));
+            text -> shard().deps().filters().get(schema.collection(), schema.schema(), text),
+            shard().deps().windows());
     int threads = shard().deps().pool().threads();
     work =
         new SegmentSearch(

@@ -18,6 +18,7 @@ import io.elanus.engine.segment.ReadPoint;
 import io.elanus.engine.segment.SearchSpec;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.engine.segment.memory.ReadEpochs;
+import io.elanus.engine.segment.search.HitWindowCache;
 import io.elanus.role.query.QueryMetrics;
 import io.elanus.role.query.reduce.MergedHits;
 import io.elanus.role.query.reduce.RowMerge;
@@ -62,17 +63,20 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
   private final FairPool pool;
   private final FilterCache filters;
   private final QueryMetrics metrics;
+  private final HitWindowCache windows;
 
   public QueryNode(
       SegmentLoader loader,
       Threads threads,
       FairPool pool,
       FilterCache filters,
+      HitWindowCache windows,
       QueryMetrics metrics) {
     this.segments = new SealedSegmentManager(loader, threads, metrics);
     this.pool = pool;
     this.filters = filters;
     this.metrics = metrics;
+    this.windows = windows;
   }
 
   @Override
@@ -209,7 +213,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
       SearchSpec spec = SearchStrategy.spec(search);
       List<LoadedSegment> all = acquired;
       SearchStrategy strategy =
-          SearchStrategy.of(search, text -> filter(all, request.snapshot(), text));
+          SearchStrategy.of(search, text -> filter(all, request.snapshot(), text), windows);
       SegmentFilter filter = filter(acquired, request.snapshot(), search.filter());
       acquired = keepMatching(acquired, filter);
       List<SegmentTarget> targets =

@@ -11,6 +11,7 @@ import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.engine.segment.Selection;
 import io.elanus.engine.segment.search.DistinctSearch;
 import io.elanus.engine.segment.search.GroupSearch;
+import io.elanus.engine.segment.search.HitWindowCache;
 import io.elanus.engine.segment.search.ScoreBooster;
 import io.elanus.role.query.reduce.MergedHits;
 import io.elanus.wire.service.OutputLimit;
@@ -35,20 +36,31 @@ public final class SearchStrategy {
   private final @Nullable GroupSearch groups;
   private final @Nullable ScoreBooster boosting;
   private final OutputLimit limit;
+  private final HitWindowCache windows;
 
-  SearchStrategy(@Nullable GroupSearch groups, @Nullable ScoreBooster boosting, OutputLimit limit) {
+  SearchStrategy(
+      @Nullable GroupSearch groups,
+      @Nullable ScoreBooster boosting,
+      OutputLimit limit,
+      HitWindowCache windows) {
     this.groups = groups;
     this.boosting = boosting;
     this.limit = limit;
+    this.windows = windows;
   }
 
   /// Creates the strategy for a request.
   ///
   /// @param filters compiles the filter of a boost; returns null if it matches all rows
   public static SearchStrategy of(
-      ReadRequest.Search search, Function<String, @Nullable SegmentFilter> filters) {
+      ReadRequest.Search search,
+      Function<String, @Nullable SegmentFilter> filters,
+      HitWindowCache windows) {
     return new SearchStrategy(
-        groups(search.grouping()), boosting(search.boosting(), filters), search.outputLimit());
+        groups(search.grouping()),
+        boosting(search.boosting(), filters),
+        search.outputLimit(),
+        windows);
   }
 
   /// Converts a request to the specification that segments and indexes search with.
@@ -158,7 +170,7 @@ public final class SearchStrategy {
       int toQuery,
       TopK[] topKs) {
     if (groups == null) {
-      DistinctSearch.search(segment, spec, selection, fromQuery, toQuery, topKs);
+      DistinctSearch.search(segment, spec, selection, fromQuery, toQuery, topKs, windows);
     } else {
       groups.search(segment, spec, selection, fromQuery, toQuery, topKs);
     }

@@ -30,6 +30,7 @@ import io.elanus.base.work.FairPool;
 import io.elanus.engine.segment.format.DeltaLog;
 import io.elanus.engine.segment.format.SegmentWriter;
 import io.elanus.engine.segment.growing.GrowingRowStore;
+import io.elanus.engine.segment.search.HitWindowCache;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.role.query.QueryConfig;
 import io.elanus.role.query.QueryMetrics;
@@ -148,16 +149,25 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
     QueryMetrics metrics = new QueryMetrics(meters);
     FairPool pool = new FairPool(threads, "query/read", /* size= */ 2, /* queueBound= */ 1000);
     FilterCache filters = new FilterCache(100);
+    HitWindowCache windows = HitWindowCache.of(memory);
     SegmentLoader loader =
         new SegmentLoader(
             store, LoadDefaults.bind(Settings.EMPTY), new LoadedDataMemory(memory, metrics));
-    this.nodeFactory = () -> new QueryNode(loader, threads, pool, filters, metrics);
+    this.nodeFactory = () -> new QueryNode(loader, threads, pool, filters, windows, metrics);
     this.node = nodeFactory.get();
     nodes.put(NODE, node);
     this.delegators =
         new Delegators(
             new DelegatorDeps(
-                tail, this, threads, pool, filters, config, metrics, new GrowingRowStore(memory)));
+                tail,
+                this,
+                threads,
+                pool,
+                filters,
+                windows,
+                config,
+                metrics,
+                new GrowingRowStore(memory)));
   }
 
   /// Creates a QueryNode that loads its own copies of segments.

@@ -33,6 +33,7 @@ import io.elanus.engine.index.vector.BuildParams;
 import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.segment.format.SegmentWriter;
 import io.elanus.engine.segment.sealed.SealedSegment;
+import io.elanus.engine.segment.search.HitWindowCache;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.role.query.QueryMetrics;
 import io.elanus.role.query.search.FilterCache;
@@ -94,6 +95,7 @@ final class QueryNodeFixture {
             threads,
             new FairPool(threads, "query/read", /* size= */ 2, /* queueBound= */ 100),
             new FilterCache(10),
+            HitWindowCache.of(budget),
             metrics);
   }
 

@@ -1,0 +1,189 @@
+package io.elanus.engine.segment.search;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.elanus.base.column.Column;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.MemoryUse;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.MetricType;
+import io.elanus.base.work.WorkScope;
+import io.elanus.engine.index.vector.IndexType;
+import io.elanus.engine.index.vector.SearchParams;
+import io.elanus.engine.index.vector.TopK;
+import io.elanus.engine.segment.HitIdMapping;
+import io.elanus.engine.segment.HitTieBreaker;
+import io.elanus.engine.segment.SearchSpec;
+import io.elanus.engine.segment.Segment;
+import io.elanus.engine.segment.Selection;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.SequencedMap;
+import org.jspecify.annotations.Nullable;
+
+/// Spares search iterators a scan for every page. A page that has to scan a segment collects the
+/// hits of many pages in a [HitWindow], from which the following pages are served (decision 0014).
+/// Results are the same with and without the cache.
+///
+/// The least recently used windows are evicted. Caffeine would keep those of finished iterators,
+/// because they were used often.
+///
+/// Thread-safe.
+public final class HitWindowCache {
+  /// Caches nothing.
+  public static final HitWindowCache NONE = new HitWindowCache(0);
+
+  /// The number of pages in an iterator's first window, and the growth of each later one.
+  private static final int FIRST_PAGES = 32;
+
+  private static final int GROWTH_FACTOR = 4;
+
+  /// Bounds the memory that a page needs while it collects a window.
+  private static final int MAX_DEPTH = 1 << 17;
+
+  /// The number of the largest windows that fit, so that an iterator over many segments does not
+  /// evict its own.
+  private static final int MIN_WINDOWS = 32;
+
+  /// Iterators can share a query vector and differ in their filters or positions.
+  private static final int MAX_WINDOWS_PER_QUERY = 8;
+
+  /// A window is used if it has scored all but one in this many of the selected rows.
+  private static final int UNSCANNED_RATIO = 16;
+
+  /// Segments whose identity hashes collide share a key; their windows tell them apart.
+  private record Key(
+      int segmentHash, FieldId field, MetricType metric, DataType type, ByteBuffer query) {
+    static Key of(Segment segment, SearchSpec spec) {
+      Column query = spec.queries();
+      long bytes = query.type().widthBytes(query.dim());
+      return new Key(
+          System.identityHashCode(segment),
+          spec.field(),
+          spec.metric(),
+          query.type(),
+          ByteBuffer.wrap(query.data().asSlice(0, bytes).toArray(ValueLayout.JAVA_BYTE)));
+    }
+  }
+
+  private final long capacityBytes;
+  private final int maxDepth;
+
+  /// The lists are immutable, and have the newest window first.
+  @GuardedBy("this")
+  private final SequencedMap<Key, List<HitWindow>> windows =
+      new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true);
+
+  @GuardedBy("this")
+  private long sizeBytes;
+
+  HitWindowCache(long capacityBytes) {
+    this.capacityBytes = capacityBytes;
+    this.maxDepth = (int) Math.min(MAX_DEPTH, capacityBytes / MIN_WINDOWS / Long.BYTES);
+  }
+
+  /// Creates a cache of a quarter of the heap that `budget` guarantees to caches and metadata.
+  public static HitWindowCache of(MemoryBudget budget) {
+    return new HitWindowCache(budget.pool(MemoryUse.METADATA).guaranteedBytes() / 4);
+  }
+
+  /// Returns the same hits as [Segment#search].
+  void search(
+      Segment segment, SearchSpec spec, Selection selection, int from, int to, TopK[] outs) {
+    if (!isLaterPage(segment, spec, selection)) {
+      segment.search(spec, selection, from, to, outs);
+      return;
+    }
+    SearchParams range = spec.paramsFor(IndexType.FLAT);
+    Key key = Key.of(segment, spec);
+    TopK out = outs[0];
+    HitWindow exhausted = null;
+    for (HitWindow window : get(key)) {
+      if (!window.containsStartOf(segment, range)) {
+        continue;
+      }
+      // These are rows that were inserted since, or that the filter of an earlier page excluded.
+      Selection unscanned = selection.without(window.scanned());
+      if (unscanned.cardinality() > selection.cardinality() / UNSCANNED_RATIO) {
+        continue;
+      }
+      out.reset(spec.k(), spec.metric());
+      if (window.offerTo(out, range, selection)) {
+        finish(
+            segment, spec, unscanned.isEmpty() ? TopK.NONE : scan(segment, spec, unscanned), out);
+        return;
+      }
+      exhausted = window;
+    }
+    long wanted = exhausted == null ? 0 : (long) GROWTH_FACTOR * exhausted.depth();
+    int depth = (int) Math.min(maxDepth, Math.max(wanted, (long) FIRST_PAGES * spec.k()));
+    if (depth / 2 < spec.k()) {
+      segment.search(spec, selection, from, to, outs);
+      return;
+    }
+    TopK hits = scan(segment, spec.withoutRadius().withK(depth), selection);
+    WorkScope.reserve(TopK.sizeBytes(hits.size()));
+    put(key, new HitWindow(segment, spec, selection, range.rangeFilter(), hits), exhausted);
+    out.reset(spec.k(), spec.metric());
+    finish(segment, spec, hits, out);
+  }
+
+  /// Returns whether the search is an iterator's page other than the first, which often is the only
+  /// one. Sparse vectors are left out, because their indexes do not scan.
+  private static boolean isLaterPage(Segment segment, SearchSpec spec, Selection selection) {
+    return spec.isExhaustive()
+        && spec.nq() == 1
+        && !spec.queries().type().isVariableWidth()
+        && selection.cardinality() > spec.k()
+        && spec.paramsFor(IndexType.FLAT).isRange()
+        && !segment.hitMapping(spec).areElements();
+  }
+
+  private static TopK scan(Segment segment, SearchSpec spec, Selection selection) {
+    TopK[] hits = {new TopK()};
+    segment.search(spec, selection, 0, 1, hits);
+    return hits[0];
+  }
+
+  /// Adds the first `k` hits of a scan that are within the range, and finishes `out`.
+  private static void finish(Segment segment, SearchSpec spec, TopK scanned, TopK out) {
+    SearchParams range = spec.paramsFor(IndexType.FLAT);
+    for (int i = 0; i < Math.min(spec.k(), scanned.size()); i++) {
+      if (range.inRange(scanned.scoreAt(i), spec.metric())) {
+        out.offer(scanned.rowAt(i), scanned.scoreAt(i));
+      }
+    }
+    out.finish();
+    HitTieBreaker.breakTies(segment, HitIdMapping.ROWS, out);
+  }
+
+  private synchronized List<HitWindow> get(Key key) {
+    return windows.getOrDefault(key, List.of());
+  }
+
+  private synchronized void put(Key key, HitWindow added, @Nullable HitWindow replaced) {
+    List<HitWindow> old = get(key);
+    List<HitWindow> kept = new ArrayList<>(List.of(added));
+    old.stream()
+        .filter(window -> !window.equals(replaced))
+        .limit(MAX_WINDOWS_PER_QUERY - 1)
+        .forEach(kept::add);
+    windows.put(key, List.copyOf(kept));
+    sizeBytes += sizeBytes(key, kept) - sizeBytes(key, old);
+    while (sizeBytes > capacityBytes) {
+      var eldest = windows.pollFirstEntry();
+      sizeBytes -= sizeBytes(eldest.getKey(), eldest.getValue());
+    }
+  }
+
+  private static long sizeBytes(Key key, List<HitWindow> windows) {
+    return windows.stream().mapToLong(window -> window.sizeBytes() + key.query.capacity()).sum();
+  }
+
+  synchronized long sizeBytes() {
+    return sizeBytes;
+  }
+}
