@@ -8,62 +8,74 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
 
-/// Writes the concatenation of several columns of one type as the sections of a column file.
+/// Writes the rows of several columns of one type as the sections of a column file.
 ///
 /// Not thread-safe.
 final class ColumnFileWriter {
   private final DataType type;
   private final List<Column> columns;
   private final int rows;
+  private final RowOrder order;
 
-  ColumnFileWriter(DataType type, List<Column> columns, int rows) {
+  /// The bytes of variable-width values, or the rows, that the current section has covered.
+  private long position;
+
+  ColumnFileWriter(DataType type, List<Column> columns, int rows, RowOrder order) {
     this.type = type;
     this.columns = columns;
     this.rows = rows;
+    this.order = order;
   }
 
-  void write(SectionSink out) throws IOException {
+  /// Writes all sections.
+  ///
+  /// @param isSortKey whether the rows are ordered by this column
+  void write(SectionSink out, boolean isSortKey) throws IOException {
     out.begin(SegmentManifest.DATA);
+    order.forEachRun(columns, (column, from, to) -> writeValues(column, from, to, out.sink()));
+    out.end(SegmentManifest.DATA);
     if (type.isVariableWidth()) {
-      for (Column column : columns) {
-        long from = column.offsetAt(0);
-        out.sink().bytes(column.data(), from, column.offsetAt(column.rows()) - from);
-      }
-      out.end(SegmentManifest.DATA);
       out.begin(SegmentManifest.OFFSETS);
       writeOffsets(out.sink());
       out.end(SegmentManifest.OFFSETS);
-    } else {
-      for (Column column : columns) {
-        long width = type.widthBytes(column.dim());
-        // ordinalAt(rows) is the number of stored values; null vectors take no space.
-        out.sink().bytes(column.data(), 0, width * column.ordinalAt(column.rows()));
-      }
-      out.end(SegmentManifest.DATA);
     }
     writeValidity(out);
     if (ZoneMap.supports(type)) {
       out.begin(SegmentManifest.ZONES);
-      new ZoneMap.Builder(type).write(columns, out.sink());
+      new ZoneMap.Builder(type, isSortKey).write(columns, order, out.sink());
       out.end(SegmentManifest.ZONES);
     }
   }
 
-  /// Writes `rows + 1` int32 offsets, rebased to the concatenated data.
+  private void writeValues(Column column, int from, int to, BlockSink sink) throws IOException {
+    long start = byteOffset(column, from);
+    sink.bytes(column.data(), start, byteOffset(column, to) - start);
+  }
+
+  /// Counts stored values rather than rows, because null vectors take no space.
+  private long byteOffset(Column column, int row) {
+    return type.isVariableWidth()
+        ? column.offsetAt(row)
+        : (long) type.widthBytes(column.dim()) * column.ordinalAt(row);
+  }
+
+  /// Writes `rows + 1` int32 offsets, rebased to the written data.
   private void writeOffsets(BlockSink sink) throws IOException {
-    long base = 0;
-    for (Column column : columns) {
-      int from = column.offsetAt(0);
-      if (base + column.offsetAt(column.rows()) - from > Integer.MAX_VALUE) {
-        throw DbException.withMessageSuffix(
-            ErrorCode.SERVICE_INTERNAL, "a segment's column holds 2 GiB or more");
-      }
-      for (int i = 0; i < column.rows(); i++) {
-        sink.i32((int) (base + column.offsetAt(i) - from));
-      }
-      base += column.offsetAt(column.rows()) - from;
-    }
-    sink.i32((int) base);
+    position = 0;
+    order.forEachRun(
+        columns,
+        (column, from, to) -> {
+          long base = position - column.offsetAt(from);
+          position = base + column.offsetAt(to);
+          if (position > Integer.MAX_VALUE) {
+            throw DbException.withMessageSuffix(
+                ErrorCode.SERVICE_INTERNAL, "a segment's column holds 2 GiB or more");
+          }
+          for (int i = from; i < to; i++) {
+            sink.i32((int) (base + column.offsetAt(i)));
+          }
+        });
+    sink.i32((int) position);
   }
 
   /// Writes one bit per row, set unless the row is null. Omits the section if there are no nulls.
@@ -76,14 +88,16 @@ final class ColumnFileWriter {
       return;
     }
     byte[] bits = new byte[(rows + 7) / 8];
-    int position = 0;
-    for (Column column : columns) {
-      for (int i = 0; i < column.rows(); i++, position++) {
-        if (!column.isNull(i)) {
-          bits[position >> 3] |= (byte) (1 << (position & 7));
-        }
-      }
-    }
+    position = 0;
+    order.forEachRun(
+        columns,
+        (column, from, to) -> {
+          for (int i = from; i < to; i++, position++) {
+            if (!column.isNull(i)) {
+              bits[(int) (position >> 3)] |= (byte) (1 << (position & 7));
+            }
+          }
+        });
     out.begin(SegmentManifest.VALIDITY);
     out.sink().bytes(MemorySegment.ofArray(bits), 0, bits.length);
     out.end(SegmentManifest.VALIDITY);

@@ -43,6 +43,13 @@ public final class RowSorter {
     entries.set(size++, (columns.size() - 1L) << 32 | row);
   }
 
+  /// Adds the rows `[from, to)`.
+  void addAll(Column column, int from, int to) {
+    for (int row = from; row < to; row++) {
+      add(column, row);
+    }
+  }
+
   /// Returns a number that sorts like the row's value; integers map to themselves.
   public static long numericKey(Column column, int row) {
     if (column.isNull(row)) {

@@ -22,6 +22,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 
 /// Writes one sealed segment as a compound object and a manifest. Writing the same directory again
 /// replaces them.
@@ -29,6 +30,9 @@ import java.util.stream.LongStream;
 /// Batches are retained without copying, so their memory must stay valid and unchanged until
 /// [#finish]. A field that a batch lacks is written as its function output, its default or null.
 /// Text is not analyzed for term indexes, which are built separately ([TermFile]).
+///
+/// Rows are stored in the order of addition, or sorted by the partition key if the schema has one
+/// and no other clustering key, so that the rows of a tenant share pages and zones.
 ///
 /// Not thread-safe.
 public final class SegmentWriter {
@@ -38,7 +42,9 @@ public final class SegmentWriter {
   private final List<ColumnBatch> batches = new ArrayList<>();
   private final List<long[]> timestamps = new ArrayList<>();
   private final List<FileEntry> files = new ArrayList<>();
+  private final @Nullable FieldSchema sortKey;
   private Workspace workspace = Workspace.UNTRACKED;
+  private RowOrder order = RowOrder.AS_ADDED;
   private int rows;
   private long pendingBytes;
 
@@ -47,6 +53,19 @@ public final class SegmentWriter {
     this.store = store;
     this.path = path;
     this.schema = schema;
+    this.sortKey = sortKey(schema);
+  }
+
+  private static @Nullable FieldSchema sortKey(CollectionSchema schema) {
+    FieldSchema key = null;
+    for (FieldSchema field : schema.fields()) {
+      if (field.flags().partitionKey()) {
+        key = field;
+      } else if (field.flags().clusteringKey()) {
+        return null; // Sorting would undo a clustering compaction.
+      }
+    }
+    return key;
   }
 
   /// Adds rows that all have the timestamp `ts`.
@@ -89,6 +108,9 @@ public final class SegmentWriter {
   public SegmentStats finish(Workspace task) {
     try (Workspace scratch = task.phase()) {
       workspace = scratch;
+      if (sortKey != null) {
+        order = RowOrder.sortedBy(columnsOf(sortKey), rows, workspace);
+      }
       return writeSegment();
     }
   }
@@ -170,7 +192,8 @@ public final class SegmentWriter {
     write(store, path, SegmentManifest.read(store, path).withTimestamp(ts));
   }
 
-  /// Returns the field's columns in row order, with defaults for the batches that lack it.
+  /// Returns the field's columns in the order of addition, with defaults for the batches that lack
+  /// it.
   private List<Column> columnsOf(FieldSchema field) {
     List<Column> columns = new ArrayList<>();
     int missing = 0;
@@ -201,7 +224,9 @@ public final class SegmentWriter {
         field.id(),
         field.type().number(),
         field.dim(),
-        sections -> new ColumnFileWriter(field.type(), columns, rows).write(sections));
+        sections ->
+            new ColumnFileWriter(field.type(), columns, rows, order)
+                .write(sections, field.equals(sortKey)));
   }
 
   private FileEntry writeTimestamps(BlockSink sink) throws IOException {
@@ -214,24 +239,23 @@ public final class SegmentWriter {
         /* dim= */ 0,
         sections -> {
           sections.begin(SegmentManifest.DATA);
-          for (long[] batchTimestamps : timestamps) {
-            for (long ts : batchTimestamps) {
-              sections.sink().i64(ts);
-            }
-          }
+          order.forEachRun(
+              timestamps,
+              batch -> batch.length,
+              (batch, from, to) -> {
+                for (int row = from; row < to; row++) {
+                  sections.sink().i64(batch[row]);
+                }
+              });
           sections.end(SegmentManifest.DATA);
         });
   }
 
   private FileEntry writeKeys(BlockSink sink, FieldSchema key) throws IOException {
-    RowSorter order = new RowSorter(workspace, rows);
-    for (Column column : columnsOf(key)) {
-      for (int row = 0; row < column.rows(); row++) {
-        order.add(column, row);
-      }
-    }
+    RowSorter sorter = new RowSorter(workspace, rows);
+    order.forEachRun(columnsOf(key), sorter::addAll);
     return write(
-        sink, SegmentFormat.KEYS, key.id(), /* type= */ 0, /* dim= */ 0, order::writeKeyFile);
+        sink, SegmentFormat.KEYS, key.id(), /* type= */ 0, /* dim= */ 0, sorter::writeKeyFile);
   }
 
   /// Writes the sections of one file.

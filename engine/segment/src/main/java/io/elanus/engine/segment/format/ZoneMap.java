@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 /// an int32 zero. A minimum above the maximum means that all rows are null. BOOL is stored as 0 or
 /// 1, and a string as its [#prefixKey]. Strings often share long prefixes, so the zones of a
 /// VARCHAR column are followed by the segment's minimum and maximum string, truncated to
-/// [#MAX_BOUND_BYTES].
+/// [#MAX_BOUND_BYTES]. If the rows are sorted by the column and fill several zones, the minimum and
+/// maximum string of each zone follow.
 ///
 /// Immutable.
 public final class ZoneMap {
@@ -29,24 +31,19 @@ public final class ZoneMap {
   private static final int MAX_BOUND_BYTES = 64;
 
   private final MemorySegment bytes;
-  private final byte @Nullable [] smallest;
-  private final byte @Nullable [] largest;
+
+  /// The minimum and the maximum string of the segment and then of each zone, as far as stored.
+  private final List<byte[]> bounds = new ArrayList<>();
 
   /// Wraps a section that holds `count` zones, optionally followed by the string bounds.
   public ZoneMap(MemorySegment bytes, int count) {
     this.bytes = bytes;
     long position = (long) count * SegmentFormat.ZONE_BYTES;
-    this.smallest = readString(bytes, position);
-    this.largest =
-        smallest == null ? null : readString(bytes, position + Integer.BYTES + smallest.length);
-  }
-
-  private static byte @Nullable [] readString(MemorySegment bytes, long position) {
-    return position >= bytes.byteSize()
-        ? null
-        : bytes
-            .asSlice(position + Integer.BYTES, bytes.get(INT, position))
-            .toArray(ValueLayout.JAVA_BYTE);
+    while (position < bytes.byteSize()) {
+      int length = bytes.get(INT, position);
+      bounds.add(bytes.asSlice(position + Integer.BYTES, length).toArray(ValueLayout.JAVA_BYTE));
+      position += Integer.BYTES + length;
+    }
   }
 
   /// Truncates a string to the stored length. Truncation never reverses the order of two strings.
@@ -54,12 +51,12 @@ public final class ZoneMap {
     return utf8.length <= MAX_BOUND_BYTES ? utf8 : Arrays.copyOf(utf8, MAX_BOUND_BYTES);
   }
 
-  /// Returns whether the segment may contain a string in `[low, high]`. A null bound is unlimited.
-  boolean mayOverlap(byte @Nullable [] low, byte @Nullable [] high) {
-    return smallest == null
-        || largest == null
-        || ((low == null || Arrays.compareUnsigned(truncate(low), largest) <= 0)
-            && (high == null || Arrays.compareUnsigned(truncate(high), smallest) >= 0));
+  /// Returns whether the zone may contain a string in `[low, high]`. A null bound is unlimited.
+  boolean mayOverlap(int zone, byte @Nullable [] low, byte @Nullable [] high) {
+    int min = bounds.size() > 2 ? 2 + 2 * zone : 0;
+    return bounds.isEmpty()
+        || ((low == null || Arrays.compareUnsigned(truncate(low), bounds.get(min + 1)) <= 0)
+            && (high == null || Arrays.compareUnsigned(truncate(high), bounds.get(min)) >= 0));
   }
 
   /// Returns whether columns of this type have a zone map.
@@ -109,8 +106,14 @@ public final class ZoneMap {
     private byte @Nullable [] smallest;
     private byte @Nullable [] largest;
 
-    Builder(DataType type) {
+    /// Whether the strings ascend, so that a zone's first and last are its bounds.
+    private final boolean hasSortedStrings;
+
+    private final List<byte[]> zoneBounds = new ArrayList<>();
+
+    Builder(DataType type, boolean isSorted) {
       this.type = type;
+      this.hasSortedStrings = isSorted && type == DataType.VARCHAR;
       reset();
     }
 
@@ -123,21 +126,26 @@ public final class ZoneMap {
       rowsInZone = 0;
     }
 
-    void write(List<Column> columns, BlockSink sink) throws IOException {
-      for (Column column : columns) {
-        for (int row = 0; row < column.rows(); row++) {
-          add(column, row);
-          if (++rowsInZone == SegmentFormat.ZONE_ROWS) {
-            writeZone(sink);
-          }
-        }
-      }
+    void write(List<Column> columns, RowOrder order, BlockSink sink) throws IOException {
+      order.forEachRun(
+          columns,
+          (column, from, to) -> {
+            for (int row = from; row < to; row++) {
+              add(column, row);
+              if (++rowsInZone == SegmentFormat.ZONE_ROWS) {
+                writeZone(sink);
+              }
+            }
+          });
       if (rowsInZone > 0) {
         writeZone(sink);
       }
       if (smallest != null && largest != null) {
         writeString(truncate(smallest), sink);
         writeString(truncate(largest), sink);
+        for (int i = 0; zoneBounds.size() > 2 && i < zoneBounds.size(); i++) {
+          writeString(zoneBounds.get(i), sink);
+        }
       }
     }
 
@@ -157,6 +165,9 @@ public final class ZoneMap {
     }
 
     private void add(Column column, int row) {
+      if (hasSortedStrings && rowsInZone == 0) {
+        zoneBounds.add(column.isNull(row) ? new byte[0] : truncate(column.bytesAt(row)));
+      }
       if (column.isNull(row)) {
         nulls++;
       } else if (type.isFloating()) {
@@ -186,6 +197,9 @@ public final class ZoneMap {
       sink.i64(type.isFloating() ? Double.doubleToRawLongBits(maxDouble) : maxLong);
       sink.i32(nulls);
       sink.i32(0);
+      if (hasSortedStrings) {
+        zoneBounds.add(largest == null ? new byte[0] : truncate(largest));
+      }
       reset();
     }
   }

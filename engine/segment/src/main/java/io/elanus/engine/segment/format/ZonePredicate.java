@@ -65,13 +65,13 @@ public sealed interface ZonePredicate {
     }
   }
 
-  /// Requires a string in `[low, high]`. It is tested against the bounds of the whole segment.
+  /// Requires a string in `[low, high]`. Most columns have such bounds only for the whole segment.
   @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
   record StringRange(FieldId field, byte @Nullable [] low, byte @Nullable [] high)
       implements ZonePredicate {
     @Override
     public boolean mayMatch(ZoneMap zones, int zone) {
-      return zones.mayOverlap(low, high);
+      return zones.mayOverlap(zone, low, high);
     }
   }
 
