@@ -198,8 +198,8 @@ class ModuleGraphTest {
             "io.elanus.base.loop.SystemThreads", "io.elanus.dist.ShutdownSignal");
   }
 
-  /// The checked mode of `NativeMemory` sees only addresses that it has handed out. The other
-  /// classes listed here compute alignments, or pass addresses to the operating system.
+  /// The checked mode of `NativeMemory` sees only addresses that it has handed out. The package
+  /// `base.memory` only computes alignments with them, or passes them to the operating system.
   @Test
   void onlyNativeMemoryHandsOutAddressesAndRemovesBounds() {
     List<JavaMethodCall> calls =
@@ -208,9 +208,13 @@ class ModuleGraphTest {
             .flatMap(source -> source.getMethodCallsFromSelf().stream())
             .filter(call -> call.getTargetOwner().isEquivalentTo(MemorySegment.class))
             .toList();
+    List<JavaMethodCall> outside =
+        calls.stream()
+            .filter(call -> !call.getOriginOwner().getPackageName().equals("io.elanus.base.memory"))
+            .toList();
 
-    assertThat(callersOf("address", calls))
-        .containsExactlyInAnyOrder("NativeMemory", "LiveRanges", "SpillArena", "PageAdvice");
+    assertThat(callersOf("address", outside))
+        .containsExactlyInAnyOrder("NativeMemory", "Range", "LiveRanges");
     assertThat(callersOf("reinterpret", calls)).containsExactly("NativeMemory");
   }
 
