@@ -34,6 +34,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import io.elanus.engine.segment.search.HitWindowCache;
 
 /// Compares joint searches of several segments with exhaustive ones. There are so few rows that
 /// AUTOINDEX is exact.
@@ -125,7 +126,7 @@ class SegmentSearchTest {
     SegmentSearch search =
         new SegmentSearch(
             spec,
-            new SearchStrategy(/* groups= */ null, /* boosting= */ null, OutputLimit.LARGEST),
+            new SearchStrategy(/* groups= */ null, /* boosting= */ null, OutputLimit.LARGEST, HitWindowCache.NONE),
             filter.isEmpty() ? null : SegmentFilter.compile(filter, SCHEMA),
             targets,
             /* threads= */ 2,
