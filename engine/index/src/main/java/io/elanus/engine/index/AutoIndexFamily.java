@@ -74,8 +74,7 @@ final class AutoIndexFamily implements IndexFamily {
     return VectorMetrics.isStructure(metric) ? FlatFamily.INSTANCE : HnswFamily.INSTANCE;
   }
 
-  /// Returns the codec of the clustered index, which is the only index that reports the type
-  /// AUTOINDEX. The other delegates report their own types.
+  /// Returns the codec of the clustered index. The other delegates report their own types.
   @Override
   public IndexCodec codec() {
     return ClusteredFamily.INSTANCE.codec();

@@ -1,6 +1,7 @@
 package io.elanus.engine.index;
 
 import io.elanus.engine.index.vector.IndexType;
+import io.elanus.engine.index.vector.cluster.ClusteredFamily;
 import io.elanus.engine.index.vector.flat.FlatFamily;
 import io.elanus.engine.index.vector.hnsw.HnswFamily;
 import io.elanus.engine.index.vector.ivf.IvfFamily;
@@ -20,7 +21,8 @@ public final class IndexFamilies {
     return switch (type) {
       case FLAT, BIN_FLAT -> FlatFamily.INSTANCE;
       case HNSW, HNSW_SQ, HNSW_PQ, HNSW_PRQ, DISKANN -> HnswFamily.INSTANCE;
-      case IVF_FLAT, BIN_IVF_FLAT, IVF_SQ8, IVF_PQ, IVF_RABITQ, SCANN -> IvfFamily.INSTANCE;
+      case IVF_FLAT, BIN_IVF_FLAT, IVF_SQ8, IVF_PQ, SCANN -> IvfFamily.INSTANCE;
+      case IVF_RABITQ -> ClusteredFamily.INSTANCE;
       case SPARSE_INVERTED_INDEX, SPARSE_WAND -> SparseFamily.INSTANCE;
       case MINHASH_LSH -> MinHashFamily.INSTANCE;
       case AUTOINDEX -> AutoIndexFamily.INSTANCE;

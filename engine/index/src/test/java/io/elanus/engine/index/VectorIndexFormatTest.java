@@ -50,7 +50,8 @@ class VectorIndexFormatTest {
           quantized(IndexType.HNSW_PRQ),
           quantized(IndexType.DISKANN),
           quantized(IndexType.IVF_PQ),
-          quantized(IndexType.IVF_RABITQ));
+          quantized(IndexType.IVF_RABITQ),
+          IndexParams.parseBuild(IndexType.SCANN, Map.of("nlist", "8", "sub_dim", "3")));
 
   /// Returns small parameters for a quantized type. `m = 11` subspaces divide the 33 dimensions.
   private static BuildParams quantized(IndexType type) {
@@ -238,9 +239,9 @@ class VectorIndexFormatTest {
     for (BuildParams buildParams : INDEX_PARAMS) {
       ByteBuffer header = ByteBuffer.wrap(bytesOf(buildParams, MetricType.L2));
       int version = header.order(ByteOrder.LITTLE_ENDIAN).getInt(VERSION_OFFSET);
-      boolean isFastScan =
-          List.of(IndexType.IVF_RABITQ, IndexType.SCANN).contains(buildParams.type());
-      int unquantized = buildParams.type() == IndexType.AUTOINDEX ? 9 : 1;
+      boolean isFastScan = buildParams.type() == IndexType.SCANN;
+      int unquantized =
+          List.of(IndexType.AUTOINDEX, IndexType.IVF_RABITQ).contains(buildParams.type()) ? 9 : 1;
       assertThat(version)
           .as("%s", buildParams)
           .isEqualTo(isFastScan ? 3 : buildParams.quantization() != null ? 2 : unquantized);

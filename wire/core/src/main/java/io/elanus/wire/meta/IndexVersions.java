@@ -25,6 +25,7 @@ public final class IndexVersions {
     }
     return switch (IndexParamKeys.indexType(index.buildParams()).toUpperCase(Locale.ROOT)) {
       case "AUTOINDEX" -> field.dim() >= MIN_CLUSTERED_DIM ? 1 : 0;
+      case "IVF_RABITQ" -> 1;
       default -> 0;
     };
   }

@@ -39,9 +39,8 @@ public enum IndexType {
   SPARSE_WAND,
   /// Locality-sensitive hashing of MinHash signatures.
   MINHASH_LSH,
-  /// Lets the server choose. Dense vectors get an HNSW graph (M=16, efConstruction=240) that stores
-  /// 4-bit codes with each neighbor list. It is about twice as fast as [#HNSW] at equal recall and
-  /// needs several times the memory. Vectors that the codes do not suit get a plain graph.
+  /// Lets the server choose. Dense vectors get the structure of [#IVF_RABITQ], with a search effort
+  /// that adapts to each query. Binary and low-dimensional vectors get an HNSW graph.
   AUTOINDEX;
 
   /// Returns the type with this case-sensitive name, or null if there is none.

@@ -58,7 +58,7 @@ class QuantizedIndexProperties {
     }
     // IVF_PQ and DISKANN ignore refine_k, so their two thresholds are equal.
     cases.add(new IndexCase(IndexType.IVF_PQ, Map.of("m", "16"), 0.7, 0.7));
-    cases.add(new IndexCase(IndexType.IVF_RABITQ, Map.of(), 0.15, 0.4));
+    cases.add(new IndexCase(IndexType.IVF_RABITQ, Map.of(), 0.98, 0.98));
     cases.add(new IndexCase(IndexType.SCANN, Map.of(), 0.35, 0.65));
     cases.add(new IndexCase(IndexType.HNSW_PQ, Map.of("m", "16", "nbits", "6"), 0.45, 0.8));
     cases.add(new IndexCase(IndexType.HNSW_PQ, Map.of("m", "8", "nbits", "12"), 0.5, 0.85));

@@ -4,7 +4,6 @@ import io.elanus.base.column.Column;
 import io.elanus.base.column.VectorOrdinals;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.work.WorkScope;
-import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TopK;
@@ -85,7 +84,7 @@ public final class JointSearch {
   }
 
   private void search(int query) {
-    SearchParams params = spec.paramsFor(IndexType.AUTOINDEX);
+    SearchParams params = spec.paramsFor(members.getFirst().index.type());
     int depth = spec.k();
     while (true) {
       searcher.search(spec.queries(), query, depth, params, hits);

@@ -1,6 +1,7 @@
 package io.elanus.engine.index.vector.cluster;
 
 import io.elanus.base.memory.IntArray;
+import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.index.vector.dense.DenseSections;
 import io.elanus.engine.index.vector.dense.VectorRows;
@@ -14,7 +15,7 @@ import io.elanus.engine.index.vector.spi.IndexFileWriter;
 import java.lang.foreign.MemorySegment;
 
 /// Stores a [ClusteredIndex] as kind 13. The header parameters are the numbers of lists and of
-/// groups.
+/// groups, and the index type: 0 for AUTOINDEX and 1 for IVF_RABITQ.
 ///
 /// | section | content |
 /// | --- | --- |
@@ -35,6 +36,7 @@ final class ClusteredCodec implements IndexCodec {
 
   private static final int PARAM_LISTS = 0;
   private static final int PARAM_GROUPS = 1;
+  private static final int PARAM_TYPE = 2;
 
   private static final int SPACE = 60;
   private static final int CODES = 61;
@@ -53,7 +55,9 @@ final class ClusteredCodec implements IndexCodec {
     ClusteredIndex index = (ClusteredIndex) built;
     Centroids centroids = index.centroids();
     int groups = index.rowIds().length() / RaBitQKernels.GROUP;
-    IndexFileWriter file = new IndexFileWriter(index, KIND, VERSION, centroids.count(), groups);
+    int type = index.type() == IndexType.AUTOINDEX ? 0 : 1;
+    IndexFileWriter file =
+        new IndexFileWriter(index, KIND, VERSION, centroids.count(), groups, type);
     DenseSections.writeRows(index.vectorRows(), file);
     file.addSection(SPACE, index.space().toStored());
     file.addSection(CENTROIDS, centroids.points());
@@ -80,6 +84,7 @@ final class ClusteredCodec implements IndexCodec {
     long lists = file.param(PARAM_LISTS);
     long groups = file.param(PARAM_GROUPS);
     return new ClusteredIndex(
+        file.param(PARAM_TYPE) == 0 ? IndexType.AUTOINDEX : IndexType.IVF_RABITQ,
         rows,
         space,
         Centroids.open(

@@ -23,6 +23,7 @@ public final class ClusteredIndex implements DenseIndex {
   /// The row of a position that pads a list, and the position of an outlier.
   static final int NONE = -1;
 
+  private final IndexType type;
   private final VectorRows rows;
   private final RaBitQSpace space;
   private final Centroids centroids;
@@ -31,12 +32,14 @@ public final class ClusteredIndex implements DenseIndex {
   private final IntArray positions;
 
   ClusteredIndex(
+      IndexType type,
       VectorRows rows,
       RaBitQSpace space,
       Centroids centroids,
       MemorySegment codes,
       IntArray rowIds,
       IntArray positions) {
+    this.type = type;
     this.rows = rows;
     this.space = space;
     this.centroids = centroids;
@@ -47,7 +50,7 @@ public final class ClusteredIndex implements DenseIndex {
 
   @Override
   public IndexType type() {
-    return IndexType.AUTOINDEX;
+    return type;
   }
 
   @Override

@@ -4,7 +4,9 @@ import io.elanus.base.memory.IntArray;
 import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.memory.Workspace;
 import io.elanus.engine.index.vector.BuildContext;
+import io.elanus.engine.index.vector.BuildParams;
 import io.elanus.engine.index.vector.dense.VectorRows;
+import io.elanus.engine.index.vector.ivf.IvfIndex;
 import io.elanus.engine.index.vector.kernel.RaBitQKernels;
 import io.elanus.engine.index.vector.rabitq.RaBitQEncoder;
 import io.elanus.engine.index.vector.rabitq.RaBitQSpace;
@@ -23,19 +25,21 @@ final class ClusteredIndexBuilder {
   private static final int HEAP_SHARE = 4;
 
   private final VectorRows rows;
+  private final BuildParams params;
   private final RaBitQSpace space;
   private final BuildContext context;
 
-  private ClusteredIndexBuilder(VectorRows rows, BuildContext context) {
+  private ClusteredIndexBuilder(VectorRows rows, BuildParams params, BuildContext context) {
     this.rows = rows;
+    this.params = params;
     this.space = RaBitQSpace.of(rows);
     this.context = context;
   }
 
   /// Builds the index of `rows`, of which at least one is not an outlier.
-  static ClusteredIndex build(VectorRows rows, BuildContext context) {
+  static ClusteredIndex build(VectorRows rows, BuildParams params, BuildContext context) {
     try (Workspace temporary = context.workspace().phase()) {
-      return new ClusteredIndexBuilder(rows, context).build(temporary);
+      return new ClusteredIndexBuilder(rows, params, context).build(temporary);
     } finally {
       rows.keepAlive();
     }
@@ -61,11 +65,15 @@ final class ClusteredIndexBuilder {
     return index;
   }
 
-  /// Returns the square root of the row count, which balances the centroids that a search scores
-  /// against the codes that it scans, or fewer if they would not fit in the heap.
+  /// Returns `nlist`, or else the square root of the row count, which balances the centroids that a
+  /// search scores against the codes that it scans. Returns fewer if they would not fit in the
+  /// heap.
   private int listCount() {
     int ordinary = rows.count() - rows.outliers().count();
-    int lists = Math.max(1, Math.min((int) Math.sqrt(ordinary), ordinary / MIN_ROWS_PER_LIST));
+    int lists =
+        params.nlist() > 0
+            ? IvfIndex.effectiveNlist(params.nlist(), ordinary)
+            : Math.clamp(ordinary / MIN_ROWS_PER_LIST, 1, (int) Math.sqrt(ordinary));
     long limit = context.workspace().budget().pool(MemoryUse.TASKS).limitBytes() / HEAP_SHARE;
     while (lists > 1
         && CentroidTrainer.heapBytes(lists, space.dim(), context.parallelism()) > limit) {
@@ -102,7 +110,7 @@ final class ClusteredIndexBuilder {
         encoder.encodeEmpty(codes, position);
       }
     }
-    return new ClusteredIndex(rows, space, centroids, codes, rowIds, positions);
+    return new ClusteredIndex(params.type(), rows, space, centroids, codes, rowIds, positions);
   }
 
   private static int[] sizesOf(IntArray lists, int count) {

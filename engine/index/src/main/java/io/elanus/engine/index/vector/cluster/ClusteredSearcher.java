@@ -2,12 +2,14 @@ package io.elanus.engine.index.vector.cluster;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.work.WorkScope;
+import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.index.vector.dense.QueryBatch;
 import io.elanus.engine.index.vector.dense.VectorRows;
+import io.elanus.engine.index.vector.ivf.IvfIndex;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.rabitq.RaBitQQuery;
 import io.elanus.engine.index.vector.util.LongHeap;
@@ -54,6 +56,7 @@ public final class ClusteredSearcher implements AutoCloseable {
   private final int[] firstLists;
 
   private final long reservedBytes;
+  private final boolean isSelective;
   private final boolean isSmall;
 
   /// An index and its accepted rows, or null for all.
@@ -96,7 +99,8 @@ public final class ClusteredSearcher implements AutoCloseable {
       RowSet filter = parts.get(i).filter();
       accepted += filter == null ? index.rows() : filter.cardinality();
     }
-    isSmall = firstIds[scanners.length] <= MAX_SMALL_ROWS || accepted <= MAX_SMALL_ACCEPTED_ROWS;
+    isSelective = accepted <= MAX_SMALL_ACCEPTED_ROWS && accepted < firstIds[scanners.length];
+    isSmall = isSelective || firstIds[scanners.length] <= MAX_SMALL_ROWS;
     scratch.candidates.setParts(rows, firstIds);
     long pointBytes = (long) Float.BYTES * parts.getFirst().index().space().dim();
     if (scratch.point.byteSize() < pointBytes) {
@@ -129,15 +133,20 @@ public final class ClusteredSearcher implements AutoCloseable {
 
   /// Like [VectorIndex#search], over all parts.
   ///
-  /// `ef` scales the effort by its ratio to the larger of 64 and `k`. More effort probes more
-  /// lists, and rescores with a wider margin.
+  /// For AUTOINDEX, `ef` scales the effort by its ratio to the larger of 64 and `k`. More effort
+  /// probes more lists, and rescores with a wider margin. IVF_RABITQ probes `nprobe` lists per
+  /// part.
   public void search(Column queries, int query, int k, SearchParams params, TopK out) {
     out.reset(k, parts.getFirst().index().metric());
     try {
       rankLists(scratch.candidates.start(queries, query, params, out));
-      float ratio = params.ef() == 0 ? 1 : (float) params.ef() / Math.max(DEFAULT_EF, k);
-      // Applications that were written for HNSW often pass an `ef` as small as `k`.
-      probe(k, Math.max(ratio, (float) Math.sqrt(ratio)));
+      if (parts.getFirst().index().type() == IndexType.IVF_RABITQ) {
+        probeFixed(k, params);
+      } else {
+        float ratio = params.ef() == 0 ? 1 : (float) params.ef() / Math.max(DEFAULT_EF, k);
+        // Applications that were written for HNSW often pass an `ef` as small as `k`.
+        probe(k, Math.max(ratio, (float) Math.sqrt(ratio)));
+      }
       scratch.candidates.rescoreAll();
     } finally {
       Reference.reachabilityFence(this);
@@ -153,6 +162,26 @@ public final class ClusteredSearcher implements AutoCloseable {
       for (int slot = 0; slot < scanners[i].slots(); slot++) {
         scratch.lists.push(ScoredId.pack(scanners[i].priority(slot), firstLists[i] + slot));
       }
+    }
+  }
+
+  /// Probes lists by the rules of [IvfIndex]. They hardly depend on `k`, and the margin is safe, so
+  /// that a result is a prefix of a longer one.
+  private void probeFixed(int k, SearchParams params) {
+    long lists =
+        (long) parts.size() * (params.nprobe() > 0 ? params.nprobe() : IvfIndex.DEFAULT_NPROBE);
+    int missingRows = IvfIndex.minProbedRows(k);
+    boolean isRangeCovered = !params.isRange();
+    scratch.cutoff.reset(k, scratch.lists.size(), scratch.candidates.floor(), /* effort= */ 1);
+    while (!scratch.lists.isEmpty()
+        && (lists-- > 0 || missingRows > 0 || !isRangeCovered || isSelective)) {
+      WorkScope.checkCancelled();
+      int list = ScoredId.id(scratch.lists.pop());
+      int part = Candidates.partOf(firstLists, list);
+      int slot = list - firstLists[part];
+      scanners[part].scan(slot, RaBitQQuery.SAFE_MARGIN, scratch.candidates, scratch.cutoff);
+      missingRows -= missingRows > 0 ? scanners[part].acceptedRows(slot) : 0;
+      isRangeCovered |= scratch.cutoff.endList();
     }
   }
 

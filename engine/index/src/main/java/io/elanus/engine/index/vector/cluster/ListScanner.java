@@ -180,6 +180,17 @@ final class ListScanner {
     return cosine > 0 ? Math.min(cosine, 1) : 0;
   }
 
+  /// Counts the accepted rows of a list.
+  int acceptedRows(int slot) {
+    int count = 0;
+    int end = GROUP * centroids.endGroup(lists[slot]);
+    for (int position = GROUP * centroids.firstGroup(lists[slot]); position < end; position++) {
+      int row = index.rowIds().get(position);
+      count += row != ClusteredIndex.NONE && (filter == null || filter.contains(row)) ? 1 : 0;
+    }
+    return count;
+  }
+
   boolean isScanned(int slot) {
     return isScanned[slot];
   }

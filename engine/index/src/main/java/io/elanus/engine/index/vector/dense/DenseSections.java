@@ -47,7 +47,7 @@ public final class DenseSections {
           IndexType.HNSW_PRQ,
           IndexType.DISKANN);
 
-  /// Quantizers by persistent id: append only.
+  /// Quantizers by persistent id.
   private static final List<Quantization.Kind> QUANTIZERS =
       List.of(
           Quantization.Kind.SQ4U,
@@ -55,8 +55,10 @@ public final class DenseSections {
           Quantization.Kind.SQ8,
           Quantization.Kind.FP16,
           Quantization.Kind.BF16,
-          Quantization.Kind.PQ,
-          Quantization.Kind.RABITQ);
+          Quantization.Kind.PQ);
+
+  /// The id after those of [#QUANTIZERS], which IVF_RABITQ used in earlier builds.
+  private static final int RETIRED_QUANTIZER = 6;
 
   private DenseSections() {}
 
@@ -97,6 +99,11 @@ public final class DenseSections {
     file.addSection(QUANTIZATION, descriptor);
     file.addSection(QUANTIZER_PARAMETERS, NativeMemory.toNative(vectors.quantizer.parameters()));
     file.addSection(CODES, vectors.codes);
+  }
+
+  /// Returns whether the file has codes that can no longer be searched.
+  public static boolean hasRetiredQuantizer(IndexFileReader file) {
+    return file.section(QUANTIZATION, QUANTIZATION_BYTES).getAtIndex(INT, 1) == RETIRED_QUANTIZER;
   }
 
   /// Opens quantized vectors in place.

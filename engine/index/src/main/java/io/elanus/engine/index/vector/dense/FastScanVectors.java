@@ -15,21 +15,18 @@ import org.jspecify.annotations.Nullable;
 /// and Le Scouarnec, "Cache Locality Is Not Enough: High-Performance Nearest Neighbor Search with
 /// Product Quantization Fast Scan" (2015).
 ///
-/// A *position* is an index in IVF list order. [QuantizedVectors] defines factors and corrections.
+/// A *position* is an index in IVF list order. [QuantizedVectors] defines corrections.
 ///
 /// | region | content |
 /// | --- | --- |
 /// | codes | one [FastScanKernels] group per 16 positions |
-/// | factors | RaBitQ only: one float32 per position, padded to whole groups |
 /// | corrections | L2 only: one float32 per position, padded to whole groups |
 ///
 /// Immutable once built.
 public final class FastScanVectors extends QuantizedVectors {
   private static final int LANES = 16;
 
-  /// The native address of the factors region; `corrections` is that of the next region.
-  private final long factors;
-
+  /// The native address of the corrections region.
   private final long corrections;
 
   FastScanVectors(
@@ -39,18 +36,15 @@ public final class FastScanVectors extends QuantizedVectors {
       VectorRows rows,
       MemorySegment codes) {
     super(type, quantization, quantizer, rows, codes);
-    long padded = padded(rows);
-    factors = NativeMemory.addressOf(codes) + padded * codeBytes;
-    corrections = factors + (isScaled ? 4 * padded : 0);
+    corrections = NativeMemory.addressOf(codes) + padded(rows) * codeBytes;
   }
 
   /// Returns whether each nibble contributes to the dot product independently, and is coarse enough
   /// that the rounding in [QuantizedQuery#prepareFastScan] costs no recall.
   static boolean supports(Quantization quantization) {
-    return quantization.kind() == Quantization.Kind.RABITQ
-        || (quantization.kind() == Quantization.Kind.PQ
-            && quantization.bits() == 4
-            && quantization.isRefined());
+    return quantization.kind() == Quantization.Kind.PQ
+        && quantization.bits() == 4
+        && quantization.isRefined();
   }
 
   private static long padded(VectorRows rows) {
@@ -58,8 +52,7 @@ public final class FastScanVectors extends QuantizedVectors {
   }
 
   static long requiredBytes(Quantization quantization, VectorRows rows) {
-    int extraBytes =
-        (quantization.kind() == Quantization.Kind.RABITQ ? 4 : 0) + (rows.isL2() ? 4 : 0);
+    int extraBytes = rows.isL2() ? 4 : 0;
     return padded(rows) * (Quantizer.codeBytes(quantization, rows.dim()) + extraBytes);
   }
 
@@ -90,12 +83,6 @@ public final class FastScanVectors extends QuantizedVectors {
     int n = (ids == null ? from + count : ids[count - 1] + 1) - first;
     float[] products =
         query.dotProducts(NativeMemory.addressOf(codes) + (long) codeBytes * first, codeBytes, n);
-    if (isScaled) {
-      float[] rowFactors = query.copyFloats(factors + 4L * first, n);
-      for (int i = 0; i < n; i++) {
-        products[i] *= rowFactors[i];
-      }
-    }
     // -|q - x|² = 2 q·x - |x|² - |q|²; the other terms are in the correction and in `base`.
     if (isL2) {
       float[] rowCorrections = query.copyFloats(corrections + 4L * first, n);
@@ -109,15 +96,12 @@ public final class FastScanVectors extends QuantizedVectors {
   }
 
   @Override
-  void write(int position, MemorySegment code, float factor) {
+  void write(int position, MemorySegment code) {
     long group = NativeMemory.addressOf(codes) + (long) codeBytes * LANES * (position / LANES);
     long lane = group + FastScanKernels.laneOf(position % LANES);
     for (int i = 0; i < codeBytes; i++) {
       byte nibbles = code.get(ValueLayout.JAVA_BYTE, i);
       NativeMemory.putByte(lane + (long) LANES * i, nibbles);
-    }
-    if (isScaled) {
-      NativeMemory.putFloat(factors + 4L * position, factor);
     }
   }
 

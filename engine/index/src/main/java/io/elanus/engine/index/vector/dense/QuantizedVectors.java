@@ -16,9 +16,8 @@ import org.jspecify.annotations.Nullable;
 /// rescores the best ones with the original vectors. HNSW encodes vectors in row order; IVF encodes
 /// their residuals in list order.
 ///
-/// In addition to its [Quantizer] code, a vector has a float32 scale factor for RaBitQ, and for L2
-/// a float32 *correction*: the part of the negated squared distance that is independent of the
-/// query.
+/// For L2, a vector has a float32 *correction* in addition to its [Quantizer] code: the part of the
+/// negated squared distance that is independent of the query.
 ///
 /// Immutable once built.
 public abstract sealed class QuantizedVectors permits RowMajorVectors, FastScanVectors {
@@ -29,7 +28,6 @@ public abstract sealed class QuantizedVectors permits RowMajorVectors, FastScanV
   private final PagedMemory pages;
   final int rows;
   final boolean isL2;
-  final boolean isScaled;
   final int codeBytes;
 
   QuantizedVectors(
@@ -45,7 +43,6 @@ public abstract sealed class QuantizedVectors permits RowMajorVectors, FastScanV
     this.pages = PagedMemory.of(codes);
     this.rows = rows.count();
     this.isL2 = rows.isL2();
-    this.isScaled = quantizer.isScaled();
     this.codeBytes = Quantizer.codeBytes(quantization, rows.dim());
   }
 
@@ -114,20 +111,20 @@ public abstract sealed class QuantizedVectors permits RowMajorVectors, FastScanV
   /// Returns the offset in `codes` after the codes of the positions before `position`.
   abstract long endOf(int position);
 
-  /// Stores the code, of `codeBytes` bytes, and the scale factor of one vector.
-  abstract void write(int position, MemorySegment code, float factor);
+  /// Stores the code, of `codeBytes` bytes, of one vector.
+  abstract void write(int position, MemorySegment code);
 
   /// Returns the address of a vector's L2 correction.
   abstract long correctionAddress(int position);
 
   /// Encodes and stores one vector.
   ///
-  /// @param vector [Quantizer#paddedDim] values; overwritten
+  /// @param vector overwritten
   /// @param code a scratch buffer of `codeBytes` bytes
   void encode(int position, float[] vector, MemorySegment code) {
     code.fill((byte) 0);
     float squaredNorm = quantizer.encode(vector, NativeMemory.addressOf(code));
-    write(position, code, quantizer.scale(squaredNorm, vector));
+    write(position, code);
     if (isL2) {
       NativeMemory.putFloat(correctionAddress(position), -squaredNorm);
     }

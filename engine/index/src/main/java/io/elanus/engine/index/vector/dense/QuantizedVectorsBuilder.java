@@ -12,7 +12,6 @@ import io.elanus.engine.index.vector.quantize.Quantizer;
 import io.elanus.engine.index.vector.util.ParallelRows;
 import java.lang.foreign.MemorySegment;
 import java.lang.ref.Reference;
-import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -72,7 +71,7 @@ public final class QuantizedVectorsBuilder {
         ordinaryCount(),
         context,
         () -> {
-          float[] vector = new float[Quantizer.paddedDim(rows.dim())];
+          float[] vector = new float[rows.dim()];
           MemorySegment buffer = context.allocate(rows.queryBytes());
           MemorySegment code = context.allocate(quantized.codeBytes);
           return index -> {
@@ -119,7 +118,6 @@ public final class QuantizedVectorsBuilder {
   private void readResidual(int position, MemorySegment buffer, float[] vector) {
     int row = lists == null ? position : lists.rowIdAt(position);
     float factor = rows.rowFactor(row);
-    Arrays.fill(vector, 0);
     try {
       long address = rows.asQuery(row, NativeMemory.addressOf(buffer));
       long centroid = lists == null ? 0 : lists.centroidAddress(listOfPosition.get(position));

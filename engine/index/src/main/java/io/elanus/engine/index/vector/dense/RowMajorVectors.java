@@ -9,11 +9,11 @@ import io.elanus.engine.index.vector.quantize.Quantizer;
 import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
 
-/// Stores the code, scale factor and correction of each vector contiguously, which suits the random
-/// access of a graph search.
+/// Stores the code and the correction of each vector contiguously, which suits the random access of
+/// a graph search.
 ///
-/// The code is followed by a float32 scale factor for RaBitQ only, and a float32 correction for L2
-/// only. The correction is the query-independent part of `-|q - x|² = 2 q·x - |x|² - |q|²`.
+/// The code is followed by a float32 correction for L2 only. The correction is the
+/// query-independent part of `-|q - x|² = 2 q·x - |x|² - |q|²`.
 ///
 /// Immutable once built.
 public final class RowMajorVectors extends QuantizedVectors {
@@ -35,10 +35,7 @@ public final class RowMajorVectors extends QuantizedVectors {
   }
 
   private static int strideBytes(Quantization quantization, VectorRows rows) {
-    boolean isScaled = quantization.kind() == Quantization.Kind.RABITQ;
-    return Quantizer.codeBytes(quantization, rows.dim())
-        + (isScaled ? 4 : 0)
-        + (rows.isL2() ? 4 : 0);
+    return Quantizer.codeBytes(quantization, rows.dim()) + (rows.isL2() ? 4 : 0);
   }
 
   static long requiredBytes(Quantization quantization, VectorRows rows) {
@@ -62,34 +59,25 @@ public final class RowMajorVectors extends QuantizedVectors {
       return;
     }
     quantizer.dotProducts(query, matrix, ids, from, count, out);
-    if (!isL2 && !isScaled) {
+    if (!isL2) {
       for (int i = 0; i < count; i++) {
         out[i] += base;
       }
       return;
     }
     for (int i = 0; i < count; i++) {
-      long extra = matrix.addressOf(ids == null ? from + i : ids[i]) + codeBytes;
-      float product = out[i];
-      if (isScaled) {
-        product *= NativeMemory.floatAt(extra);
-        extra += 4;
-      }
-      out[i] = base + (isL2 ? 2 * product + NativeMemory.floatAt(extra) : product);
+      long correction = correctionAddress(ids == null ? from + i : ids[i]);
+      out[i] = base + (2 * out[i] + NativeMemory.floatAt(correction));
     }
   }
 
   @Override
-  void write(int position, MemorySegment code, float factor) {
-    long address = matrix.addressOf(position);
-    NativeMemory.copy(code, 0, address, codeBytes);
-    if (isScaled) {
-      NativeMemory.putFloat(address + codeBytes, factor);
-    }
+  void write(int position, MemorySegment code) {
+    NativeMemory.copy(code, 0, matrix.addressOf(position), codeBytes);
   }
 
   @Override
   long correctionAddress(int position) {
-    return matrix.addressOf(position) + codeBytes + (isScaled ? 4 : 0);
+    return matrix.addressOf(position) + codeBytes;
   }
 }

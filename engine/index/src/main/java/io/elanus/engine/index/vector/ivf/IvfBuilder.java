@@ -21,7 +21,7 @@ final class IvfBuilder {
 
   /// Builds the lists. They hold copies of the vectors unless `params` specifies a quantization.
   static IvfLists build(VectorRows rows, BuildParams params, BuildContext context) {
-    int nlist = IvfLists.effectiveNlist(params.nlist(), rows.count());
+    int nlist = IvfIndex.effectiveNlist(params.nlist(), rows.count());
     int sampled = nlist * SAMPLE_ROWS_PER_LIST;
     if (rows.isBinary()) {
       BinaryKMeans means = new BinaryKMeans(rows.matrix(), nlist, context);

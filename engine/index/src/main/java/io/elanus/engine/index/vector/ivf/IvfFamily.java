@@ -18,7 +18,7 @@ import io.elanus.engine.index.vector.spi.IndexParamParser;
 import io.elanus.engine.index.vector.spi.InvalidParamException;
 import java.util.Map;
 
-/// Implements the index types IVF_FLAT, BIN_IVF_FLAT, IVF_SQ8, IVF_PQ, IVF_RABITQ and SCANN.
+/// Implements the index types IVF_FLAT, BIN_IVF_FLAT, IVF_SQ8, IVF_PQ and SCANN.
 ///
 /// Thread-safe: stateless.
 public final class IvfFamily extends DenseIndexFamily {
@@ -64,10 +64,6 @@ public final class IvfFamily extends DenseIndexFamily {
           Quantization.of(
               QuantizationParams.parseScalarKind(params),
               QuantizationParams.parseRefine(params, /* allowSq4= */ false));
-      case IVF_RABITQ ->
-          Quantization.of(
-              Quantization.Kind.RABITQ,
-              QuantizationParams.parseRefine(params, /* allowSq4= */ false));
       case IVF_PQ ->
           QuantizationParams.parseProduct(
               params, DEFAULT_PQ_SUBSPACES, /* stages= */ 1, /* isRefined= */ false);
@@ -104,16 +100,7 @@ public final class IvfFamily extends DenseIndexFamily {
   @Override
   public float parseRefineK(IndexType type, int k, int minEf, Map<String, String> params)
       throws InvalidParamException {
-    return switch (type) {
-      case IVF_RABITQ -> {
-        // Validated for compatibility only: the query vector itself is not quantized.
-        IndexParamParser.searchInt(
-            params, "rbq_bits_query", /* defaultValue= */ 0, /* min= */ 0, /* max= */ 8);
-        yield QuantizationParams.parseRefineK(params);
-      }
-      case IVF_SQ8 -> QuantizationParams.parseRefineK(params);
-      default -> 1;
-    };
+    return type == IndexType.IVF_SQ8 ? QuantizationParams.parseRefineK(params) : 1;
   }
 
   @Override

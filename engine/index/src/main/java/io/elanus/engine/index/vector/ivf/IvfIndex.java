@@ -37,7 +37,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable.
 public final class IvfIndex implements DenseIndex {
-  static final int DEFAULT_NPROBE = 8;
+  public static final int DEFAULT_NPROBE = 8;
+
+  /// The minimum average list size. Milvus uses the same value.
+  private static final int MIN_ROWS_PER_LIST = 39;
 
   private static final int MAX_LISTS_OUT_OF_RANGE = 2;
 
@@ -137,7 +140,13 @@ public final class IvfIndex implements DenseIndex {
     return accepted == null ? rows.count() : accepted.cardinality();
   }
 
-  private static int minProbedRows(int k) {
+  /// Returns `nlist`, reduced if there are too few rows to train that many centroids.
+  public static int effectiveNlist(int nlist, int rows) {
+    return Math.clamp(rows / MIN_ROWS_PER_LIST, 1, nlist);
+  }
+
+  /// Returns the number of accepted rows that the probed lists must hold.
+  public static int minProbedRows(int k) {
     return Math.max(k, MIN_PROBED_ROWS);
   }
 

@@ -25,9 +25,6 @@ import java.util.function.IntUnaryOperator;
 ///
 /// Immutable.
 final class IvfLists implements CoarseClustering {
-  /// The minimum average list size. Milvus uses the same value.
-  private static final int MIN_ROWS_PER_LIST = 39;
-
   final int nlist;
   final MemorySegment centroids;
   final MemorySegment starts;
@@ -57,11 +54,6 @@ final class IvfLists implements CoarseClustering {
     listVectors = new RowMatrix(NativeMemory.addressOf(vectors), stride, rows.dim(), rows.count());
     startsAddress = NativeMemory.addressOf(starts);
     rowIdsAddress = NativeMemory.addressOf(rowIds);
-  }
-
-  /// Returns `nlist`, reduced if there are too few rows to train that many centroids.
-  static int effectiveNlist(int nlist, int rows) {
-    return Math.clamp(rows / MIN_ROWS_PER_LIST, 1, nlist);
   }
 
   @Override

@@ -23,9 +23,7 @@ public record Quantization(Kind kind, int subspaces, int bits, int stages, boole
     /// The bfloat16 format: the upper half of a float32.
     BF16,
     /// Product quantization, optionally with residual stages.
-    PQ,
-    /// One bit per dimension after a random rotation (Gao and Long, 2024).
-    RABITQ
+    PQ
   }
 
   /// The largest accepted `nbits`.

@@ -22,7 +22,6 @@ public abstract sealed class Quantizer permits BitQuantizer, ScalarQuantizer, Pr
       case SQ8, FP16, BF16 ->
           ScalarQuantizer.train(quantization.kind(), sample, workspace.cancellation());
       case PQ -> ProductQuantizer.create(quantization, sample, seed, workspace);
-      case RABITQ -> BitQuantizer.rabitq(sample.dim(), seed);
     };
   }
 
@@ -30,7 +29,7 @@ public abstract sealed class Quantizer permits BitQuantizer, ScalarQuantizer, Pr
   public static long queryTableBytes(Quantization quantization, int dim) {
     return switch (quantization.kind()) {
       case SQ8, FP16, BF16 -> 0;
-      case SQ4U, SQ6, PQ, RABITQ -> 256L * Float.BYTES * codeBytes(quantization, dim);
+      case SQ4U, SQ6, PQ -> 256L * Float.BYTES * codeBytes(quantization, dim);
     };
   }
 
@@ -39,7 +38,7 @@ public abstract sealed class Quantizer permits BitQuantizer, ScalarQuantizer, Pr
   public static Quantizer of(Quantization quantization, int dim, MemorySegment parameters) {
 
     return switch (quantization.kind()) {
-      case SQ4U, SQ6, RABITQ ->
+      case SQ4U, SQ6 ->
           new BitQuantizer(
               quantization.kind(), dim, parameters.toArray(ValueLayout.JAVA_FLOAT_UNALIGNED));
       case SQ8, FP16, BF16 ->
@@ -54,7 +53,6 @@ public abstract sealed class Quantizer permits BitQuantizer, ScalarQuantizer, Pr
     return switch (quantization.kind()) {
       case SQ4U, SQ6, SQ8, FP16, BF16 -> 2L * dim;
       case PQ -> ProductQuantizer.codebookFloats(quantization, dim);
-      case RABITQ -> HadamardRotation.signCount(dim);
     };
   }
 
@@ -67,41 +65,24 @@ public abstract sealed class Quantizer permits BitQuantizer, ScalarQuantizer, Pr
           case SQ8 -> 8 * dim;
           case FP16, BF16 -> 16 * dim;
           case PQ -> 8 * ProductQuantizer.bytesUsed(quantization);
-          case RABITQ -> HadamardRotation.padded(dim);
         };
     return (bits + 31) / 32 * 4;
-  }
-
-  /// Returns the length to which the input of [#encode] must be padded with zeros.
-  public static int paddedDim(int dim) {
-    return HadamardRotation.padded(dim);
   }
 
   /// Returns the trained parameters as float32 values, for persisting.
   public abstract MemorySegment parameters();
 
-  /// Returns whether estimates must be multiplied by a per-vector [#scale].
-  public boolean isScaled() {
-    return false;
-  }
-
   /// Encodes one vector.
   ///
-  /// @param vector [#paddedDim] values; overwritten
+  /// @param vector overwritten
   /// @param to the address of [#codeBytes] zeroed bytes
-  /// @return the squared norm of the decoded vector; for RaBitQ, of the original vector
+  /// @return the squared norm of the decoded vector
   public abstract float encode(float[] vector, long to);
-
-  /// Returns the factor that makes a vector's estimates unbiased. The arguments are the result of
-  /// [#encode] and the array as it left it.
-  public float scale(float squaredNorm, float[] vector) {
-    return 1;
-  }
 
   /// Prepares `out` for scoring against the float32 vector at address `query`.
   public abstract void prepareQuery(long query, QuantizedQuery out);
 
-  /// Estimates the dot products of the query with `count` codes, without applying scale factors.
+  /// Estimates the dot products of the query with `count` codes.
   ///
   /// @param ids the rows of `codes` to score, or null for consecutive rows starting at `from`
   /// @param out receives the estimates; its length is at least `count` rounded up to a multiple of
