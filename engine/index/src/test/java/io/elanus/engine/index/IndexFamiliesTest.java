@@ -27,6 +27,7 @@ import io.elanus.engine.index.vector.spi.IndexFamily;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -129,7 +130,8 @@ class IndexFamiliesTest {
       return;
     }
     VectorIndex opened = VectorIndexFormat.open("index", file, stored);
-    if (type == IndexType.IVF_FLAT || type == IndexType.BIN_IVF_FLAT || type == IndexType.DISKANN) {
+    if (vectors.type() == DataType.SPARSE_FLOAT_VECTOR
+        || List.of(IndexType.IVF_FLAT, IndexType.BIN_IVF_FLAT, IndexType.DISKANN).contains(type)) {
       // These files hold a copy of the vectors.
       assertThat(bestScore(opened, vectors)).isEqualTo(bestScore(built, vectors));
     } else {

@@ -36,7 +36,8 @@ public final class SearchSpec {
   /// @param requestedK the client's limit, against which the parameters are validated
   /// @param minEf the smallest valid `ef`
   /// @param exhaustive whether approximate indexes are bypassed
-  private record Limits(int k, int requestedK, int minEf, boolean exhaustive) {}
+  /// @param pageSize see [SearchParams#pageSize]
+  private record Limits(int k, int requestedK, int minEf, boolean exhaustive, int pageSize) {}
 
   /// A node in the linked list of parameters parsed per index type.
   private record Parsed(IndexType type, SearchParams params, @Nullable Parsed next) {}
@@ -52,7 +53,7 @@ public final class SearchSpec {
         field,
         metric,
         queries,
-        new Limits(k, k, k, /* exhaustive= */ false),
+        new Limits(k, k, k, /* exhaustive= */ false, /* pageSize= */ 0),
         params,
         DataType.FLOAT_VECTOR,
         null);
@@ -82,10 +83,17 @@ public final class SearchSpec {
         field,
         metric,
         queries,
-        new Limits(newK, limits.requestedK, limits.minEf, limits.exhaustive),
+        new Limits(newK, limits.requestedK, limits.minEf, limits.exhaustive, /* pageSize= */ 0),
         params,
         elementType,
         elementFilter);
+  }
+
+  /// Returns a copy for an offset page that consists of the last `pageSize` of the `k` hits.
+  public SearchSpec withPageSize(int pageSize) {
+    Limits page =
+        new Limits(limits.k, limits.requestedK, limits.minEf, limits.exhaustive, pageSize);
+    return new SearchSpec(field, metric, queries, page, params, elementType, elementFilter);
   }
 
   /// Returns a copy in which `k` counts groups. A grouping search repeats until it has enough
@@ -95,7 +103,8 @@ public final class SearchSpec {
         field,
         metric,
         queries,
-        new Limits(limits.k, limits.requestedK, /* minEf= */ 1, limits.exhaustive),
+        new Limits(
+            limits.k, limits.requestedK, /* minEf= */ 1, limits.exhaustive, /* pageSize= */ 0),
         params,
         elementType,
         elementFilter);
@@ -103,7 +112,9 @@ public final class SearchSpec {
 
   /// Returns a copy that bypasses approximate indexes and computes reproducible scores.
   public SearchSpec exhaustive() {
-    Limits exact = new Limits(limits.k, limits.requestedK, limits.minEf, /* exhaustive= */ true);
+    Limits exact =
+        new Limits(
+            limits.k, limits.requestedK, limits.minEf, /* exhaustive= */ true, /* pageSize= */ 0);
     return new SearchSpec(field, metric, queries, exact, params, elementType, elementFilter);
   }
 
@@ -196,7 +207,8 @@ public final class SearchSpec {
       }
     }
     SearchParams params =
-        IndexParams.parseSearch(type, metric, limits.requestedK, limits.minEf, this.params);
+        IndexParams.parseSearch(type, metric, limits.requestedK, limits.minEf, this.params)
+            .withPageSize(limits.pageSize);
     if (params.ef() > 0 && params.ef() < limits.k) {
       params = params.withEf(limits.k);
     }

@@ -141,6 +141,9 @@ public sealed interface ReadRequest {
       /// A parameter `i/n` that restricts the search to part `i` of `n` disjoint parts of the rows.
       /// Such a search measures recall, so it tolerates a compaction after its read timestamp.
       public static final String SLICE = "elanus.slice";
+
+      /// A parameter with the limit of a search that has an offset, which `k` includes.
+      public static final String PAGE_SIZE = "elanus.page_size";
     }
 
     public Search {

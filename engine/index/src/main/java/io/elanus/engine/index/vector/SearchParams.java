@@ -18,6 +18,7 @@ import io.elanus.base.schema.MetricType;
 /// @param refineK the multiple of `k` candidates that a quantized index rescores. For MAX_SIM, the
 ///   multiple of `k` neighbors to retrieve per query vector, or 0 to choose adaptively.
 /// @param reproducible whether a scan must compute bit-identical scores in every process
+/// @param pageSize the number of hits that remain after the client's offset, or 0 without one
 public record SearchParams(
     int ef,
     int nprobe,
@@ -26,7 +27,8 @@ public record SearchParams(
     float refineK,
     SparseParams sparse,
     MinHashParams minHash,
-    boolean reproducible) {
+    boolean reproducible,
+    int pageSize) {
   /// A top-k search with the index's defaults.
   public static final SearchParams DEFAULT =
       new SearchParams(/* ef= */ 0, /* nprobe= */ 0, Float.NaN, Float.NaN);
@@ -39,7 +41,16 @@ public record SearchParams(
       float refineK,
       SparseParams sparse,
       MinHashParams minHash) {
-    this(ef, nprobe, radius, rangeFilter, refineK, sparse, minHash, /* reproducible= */ false);
+    this(
+        ef,
+        nprobe,
+        radius,
+        rangeFilter,
+        refineK,
+        sparse,
+        minHash,
+        /* reproducible= */ false,
+        /* pageSize= */ 0);
   }
 
   /// Creates parameters for dense vectors, without refinement.
@@ -69,22 +80,35 @@ public record SearchParams(
 
   public SearchParams withRange(float newRadius, float newRangeFilter) {
     return new SearchParams(
-        ef, nprobe, newRadius, newRangeFilter, refineK, sparse, minHash, reproducible);
+        ef, nprobe, newRadius, newRangeFilter, refineK, sparse, minHash, reproducible, pageSize);
   }
 
   public SearchParams withEf(int newEf) {
     return new SearchParams(
-        newEf, nprobe, radius, rangeFilter, refineK, sparse, minHash, reproducible);
+        newEf, nprobe, radius, rangeFilter, refineK, sparse, minHash, reproducible, pageSize);
   }
 
   public SearchParams withRefineK(float newRefineK) {
     return new SearchParams(
-        ef, nprobe, radius, rangeFilter, newRefineK, sparse, minHash, reproducible);
+        ef, nprobe, radius, rangeFilter, newRefineK, sparse, minHash, reproducible, pageSize);
   }
 
   public SearchParams withReproducibleScores() {
     return new SearchParams(
-        ef, nprobe, radius, rangeFilter, refineK, sparse, minHash, /* reproducible= */ true);
+        ef,
+        nprobe,
+        radius,
+        rangeFilter,
+        refineK,
+        sparse,
+        minHash,
+        /* reproducible= */ true,
+        pageSize);
+  }
+
+  public SearchParams withPageSize(int newPageSize) {
+    return new SearchParams(
+        ef, nprobe, radius, rangeFilter, refineK, sparse, minHash, reproducible, newPageSize);
   }
 
   public boolean isRange() {

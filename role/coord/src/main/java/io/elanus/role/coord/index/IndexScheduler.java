@@ -180,10 +180,10 @@ public final class IndexScheduler {
       SegmentMeta segment = record.meta();
       Stream<IndexMeta> missing =
           indexes.stream()
-              .filter(index ->
-                  IndexFilePolicy.isMissing(segment, index, collection, config.minRows()))
-              .filter(index ->
-                  attempts.delayNanos(record, index.id().value()) != AttemptTracker.NEVER)
+              .filter(
+                  index -> IndexFilePolicy.isMissing(segment, index, collection, config.minRows()))
+              .filter(
+                  index -> attempts.delayNanos(record, index.id().value()) != AttemptTracker.NEVER)
               .limit(Math.max(0, maxFiles - segment.indexes().size()));
       Stream<IndexMeta> retired =
           indexes.stream().filter(index -> IndexFilePolicy.isRetired(segment, index, collection));

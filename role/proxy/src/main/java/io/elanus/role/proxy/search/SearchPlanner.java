@@ -117,6 +117,9 @@ public final class SearchPlanner {
           "nq does not match the number of query vectors", declared, queryCount);
     }
     Map<String, String> searchParams = indexParams(params);
+    if (window.offset() > 0 && grouping == null) {
+      searchParams.put(ReadRequest.Search.Target.PAGE_SIZE, Integer.toString(window.topK()));
+    }
     return new SearchPlan(
             field,
             queries,
@@ -140,6 +143,7 @@ public final class SearchPlanner {
         new TreeMap<>(paramsCache.parse(RequestParams.getString(params, "params")));
     UnsupportedOptionValidator.checkSearch(searchParams);
     searchParams.remove(ReadRequest.Search.Target.SLICE);
+    searchParams.remove(ReadRequest.Search.Target.PAGE_SIZE);
     if (!UnsupportedOptionValidator.asksForRecall(searchParams)) {
       searchParams.remove(UnsupportedOptionValidator.CALCULATE_RECALL);
     }

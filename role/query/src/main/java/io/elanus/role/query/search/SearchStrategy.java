@@ -72,6 +72,10 @@ public final class SearchStrategy {
     if (target.params().containsKey(ReadRequest.Search.Target.EXHAUSTIVE)) {
       spec = spec.exhaustive();
     }
+    String pageSize = target.params().get(ReadRequest.Search.Target.PAGE_SIZE);
+    if (pageSize != null) {
+      spec = spec.withPageSize(Integer.parseInt(pageSize));
+    }
     return search.grouping() == null ? spec : spec.forGrouping();
   }
 

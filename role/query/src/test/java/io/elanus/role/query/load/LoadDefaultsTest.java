@@ -3,12 +3,12 @@ package io.elanus.role.query.load;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.util.List;
 import io.elanus.base.config.Settings;
 import io.elanus.role.query.load.LoadDefaults.DataKind;
 import io.elanus.role.query.load.LoadDefaults.FileMode;
 import io.elanus.wire.meta.LoadMode;
 import io.elanus.wire.meta.WarmupPolicy;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 

@@ -21,6 +21,7 @@ import io.elanus.engine.segment.SearchSpec;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.engine.segment.format.SegmentWriter;
 import io.elanus.engine.segment.sealed.SealedSegment;
+import io.elanus.engine.segment.search.HitWindowCache;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.role.query.reduce.MergedHits;
 import io.elanus.wire.service.OutputLimit;
@@ -34,7 +35,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import io.elanus.engine.segment.search.HitWindowCache;
 
 /// Compares joint searches of several segments with exhaustive ones. There are so few rows that
 /// AUTOINDEX is exact.
@@ -126,7 +126,8 @@ class SegmentSearchTest {
     SegmentSearch search =
         new SegmentSearch(
             spec,
-            new SearchStrategy(/* groups= */ null, /* boosting= */ null, OutputLimit.LARGEST, HitWindowCache.NONE),
+            new SearchStrategy(
+                /* groups= */ null, /* boosting= */ null, OutputLimit.LARGEST, HitWindowCache.NONE),
             filter.isEmpty() ? null : SegmentFilter.compile(filter, SCHEMA),
             targets,
             /* threads= */ 2,

@@ -75,6 +75,13 @@ final class Candidates {
     return ceiling;
   }
 
+  /// Returns whether there are enough hits and candidates for a result, which may be short only in
+  /// a range search.
+  boolean canFillResult() {
+    TopK out = queries.out(0);
+    return params.isRange() || (long) out.size() + queue.size() >= out.k();
+  }
+
   /// Queues a row unless its bound is below the floor.
   void add(int id, float upperBound) {
     if (upperBound < floor) {

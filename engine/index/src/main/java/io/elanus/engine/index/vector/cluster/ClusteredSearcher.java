@@ -44,6 +44,9 @@ public final class ClusteredSearcher implements AutoCloseable {
   /// 0.3% of them.
   private static final float MARGIN = 2;
 
+  /// The number of offset pages that probe the lists of the first one.
+  private static final int FIRST_PAGES = 8;
+
   private static final ScratchPool<Scratch> SCRATCH =
       new ScratchPool<>(Scratch::new, Scratch::sizeBytes);
 
@@ -143,9 +146,7 @@ public final class ClusteredSearcher implements AutoCloseable {
       if (parts.getFirst().index().type() == IndexType.IVF_RABITQ) {
         probeFixed(k, params);
       } else {
-        float ratio = params.ef() == 0 ? 1 : (float) params.ef() / Math.max(DEFAULT_EF, k);
-        // Applications that were written for HNSW often pass an `ef` as small as `k`.
-        probe(k, Math.max(ratio, (float) Math.sqrt(ratio)));
+        probe(k, params);
       }
       scratch.candidates.rescoreAll();
     } finally {
@@ -185,17 +186,33 @@ public final class ClusteredSearcher implements AutoCloseable {
     }
   }
 
-  private void probe(int k, float effort) {
+  /// Returns the number of hits whose recall decides when a search ends. Neighboring offset pages
+  /// get the same number, so that they probe the same lists and do not repeat each other's hits.
+  private static int trackedHits(int k, int pageSize) {
+    if (pageSize == 0) {
+      return k;
+    }
+    int pages = Math.ceilDiv(k, pageSize);
+    return pageSize * (pages <= FIRST_PAGES ? 1 : Integer.highestOneBit(pages - 1));
+  }
+
+  private void probe(int k, SearchParams params) {
+    int tracked = trackedHits(k, params.pageSize());
+    float ratio = params.ef() == 0 ? 1 : (float) params.ef() / Math.max(DEFAULT_EF, tracked);
+    // Applications that were written for HNSW often pass an `ef` as small as `k`.
+    float effort = Math.max(ratio, (float) Math.sqrt(ratio));
+    // A hit that one page loses and the next one finds shifts a row across their boundary.
+    float wanted = MARGIN + (float) Math.log(effort) / 2 + (params.pageSize() == 0 ? 0 : 0.5f);
     float widest = RaBitQQuery.SAFE_MARGIN;
-    float margin = isSmall ? widest : Math.clamp(MARGIN + (float) Math.log(effort) / 2, 1, widest);
-    scratch.cutoff.reset(k, scratch.lists.size(), scratch.candidates.floor(), effort);
+    float margin = isSmall ? widest : Math.clamp(wanted, 1, widest);
+    scratch.cutoff.reset(tracked, scratch.lists.size(), scratch.candidates.floor(), effort);
     while (!scratch.lists.isEmpty()) {
       WorkScope.checkCancelled();
       int list = ScoredId.id(scratch.lists.pop());
       int part = Candidates.partOf(firstLists, list);
       int slot = list - firstLists[part];
       scanners[part].scan(slot, margin, scratch.candidates, scratch.cutoff);
-      if (scratch.cutoff.endList() && !isSmall) {
+      if (scratch.cutoff.endList() && !isSmall && scratch.candidates.canFillResult()) {
         probeWideLists(margin);
         return;
       }

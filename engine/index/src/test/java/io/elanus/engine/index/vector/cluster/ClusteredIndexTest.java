@@ -26,6 +26,7 @@ import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.IntStream;
@@ -116,20 +117,45 @@ class ClusteredIndexTest {
         .isGreaterThan(0.95);
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {10, 100, 1000})
-  void offsetPagesRarelyRepeatHits(int pageSize) {
-    int repeated = 0;
-    for (int row = 0; row < 20; row++) {
-      Set<Integer> seen = new HashSet<>();
-      for (int end = pageSize; end <= 5 * pageSize; end += pageSize) {
-        seen.addAll(
-            search(LARGE, row, end, SearchParams.DEFAULT, null).subList(end - pageSize, end));
+  /// The lists of these rows overlap, so that a longer search finds rows that a shorter one missed.
+  @Test
+  void offsetPagesRarelyRepeatHits() {
+    SplittableRandom random = new SplittableRandom(1);
+    float[][] rows = new float[33_000][32];
+    for (float[] row : rows) {
+      for (int i = 0; i < row.length; i++) {
+        row[i] = (float) random.nextGaussian() / (2 + i / 4f);
       }
-      repeated += 5 * pageSize - seen.size();
     }
+    for (VectorIndex index : List.of(LARGE, build(MetricType.L2, TestVectors.column(rows)))) {
+      for (int pageSize : new int[] {10, 30, 100, 1000}) {
+        int repeated = 0;
+        for (int row = 0; row < 20; row++) {
+          Set<Integer> seen = new HashSet<>();
+          for (int offset = 0; offset < 5 * pageSize; offset += pageSize) {
+            SearchParams page = SearchParams.DEFAULT.withPageSize(offset == 0 ? 0 : pageSize);
+            int end = offset + pageSize;
+            seen.addAll(search(index, row, end, page, null).subList(offset, end));
+          }
+          repeated += 5 * pageSize - seen.size();
+        }
 
-    assertThat(repeated).isLessThanOrEqualTo(20 * 5 * pageSize / 100);
+        assertThat(repeated)
+            .as("pages of %d", pageSize)
+            .isLessThanOrEqualTo(20 * 5 * pageSize / 200);
+      }
+    }
+  }
+
+  /// The filter accepts a few rows near the query, then none for many lists, and then all.
+  @Test
+  void fillsTheResultAcrossAGapInTheFilter() {
+    List<Integer> nearest = search(LARGE.exhaustive(), 1, LARGE.rows(), SearchParams.DEFAULT, null);
+    long[] words = RowSet.all(LARGE.rows()).words().clone();
+    nearest.subList(70, LARGE.rows() * 3 / 4).forEach(row -> words[row >> 6] &= ~(1L << row));
+
+    assertThat(search(LARGE, 1, 100, SearchParams.DEFAULT, RowSet.of(words, LARGE.rows())))
+        .hasSize(100);
   }
 
   @Test
