@@ -12,12 +12,15 @@ import java.util.List;
 import java.util.function.IntFunction;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// An open file of a sealed segment. Its size and header are checked on open. The checksum of a
 /// block is verified before the first use of a byte in it.
 ///
 /// Thread-safe.
 public final class MappedFile {
+  private static final Logger log = LoggerFactory.getLogger(MappedFile.class);
   private static final ValueLayout.OfInt INT =
       ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
   private static final ValueLayout.OfLong LONG =
@@ -38,6 +41,8 @@ public final class MappedFile {
   /// The checksum table once it is verified.
   private volatile @Nullable MemorySegment table;
 
+  private volatile boolean hasLoggedMismatch;
+
   /// Checks the checksum layout of a file that starts at `offset` of its object.
   private MappedFile(
       String key, StoredFile stored, FileEntry entry, MemorySegment bytes, long offset) {
@@ -49,8 +54,7 @@ public final class MappedFile {
     if (tableOffset < 0 || tableOffset > bytes.byteSize()) {
       throw corrupt("the checksum table starts past the end of the file");
     }
-    IntFunction<DbException> mismatch =
-        block -> corrupt("checksum of block " + block + " does not match");
+    IntFunction<DbException> mismatch = this::onMismatch;
     BlockChecksums checksums =
         tableOffset == 0
             ? new BlockChecksums(
@@ -74,6 +78,16 @@ public final class MappedFile {
       throw corrupt("wrong number of checksums for " + checksums.blocks() + " blocks");
     }
     this.pages = PagedMemory.of(checksums);
+  }
+
+  /// Logs the first mismatch, because otherwise only the client whose read found it would know.
+  private DbException onMismatch(int block) {
+    DbException error = corrupt("checksum of block " + block + " does not match");
+    if (!hasLoggedMismatch) {
+      hasLoggedMismatch = true;
+      log.atError().addKeyValue("reason", error.getMessage()).log("segment file is corrupt");
+    }
+    return error;
   }
 
   /// Opens the files of the segment in the directory `path` and checks them against its manifest.

@@ -20,9 +20,10 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// One read of a shard that has several replicas. It moves on to the next replica after a routing
-/// error, and also sends the request there if a response is overdue. The first response wins, and
-/// the other calls are cancelled. Each replica is tried at most once. Only an input error ends the
-/// read while another call may still succeed, so hedging cannot make a slow read fail.
+/// error or on corrupt data, and also sends the request there if a response is overdue. The first
+/// response wins, and the other calls are cancelled. Each replica is tried at most once. Only an
+/// input error ends the read while another call may still succeed, so hedging cannot make a slow
+/// read fail.
 ///
 /// Thread-safe.
 final class HedgedRead {
@@ -117,15 +118,18 @@ final class HedgedRead {
   private void onFailure(int replica, Throwable failure) {
     int next = -1;
     boolean isLast = true;
-    boolean isRoutingError = RequestRetrier.isRoutingError(failure);
-    if (isRoutingError || WireStatus.classify(failure).type() != ErrorType.INPUT) {
+    DbException error = WireStatus.classify(failure);
+    // Each replica has its own copy of the objects in S3.
+    boolean isLocal =
+        RequestRetrier.isRoutingError(failure) || error.code() == ErrorCode.DATA_INTEGRITY;
+    if (isLocal || error.type() != ErrorType.INPUT) {
       synchronized (this) {
         if (decided) {
           return;
         }
         pending.remove(Integer.valueOf(replica));
-        selector.onNoResponse(replica, /* avoid= */ isRoutingError);
-        next = isRoutingError ? acquire() : -1;
+        selector.onNoResponse(replica, /* avoid= */ isLocal);
+        next = isLocal ? acquire() : -1;
         isLast = pending.isEmpty();
       }
     }

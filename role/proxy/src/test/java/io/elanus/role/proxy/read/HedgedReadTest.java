@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
@@ -111,6 +112,14 @@ class HedgedReadTest {
     assertThat(callsToSecondReplica()).isZero();
     threads.advance(Duration.ofSeconds(1));
     assertThat(callsToSecondReplica()).isEqualTo(5);
+  }
+
+  @Test
+  void replicaWithCorruptDataIsBypassed() {
+    replicas.set(1, failing(ErrorCode.DATA_INTEGRITY));
+
+    assertThat(read().state()).isEqualTo(Future.State.SUCCESS);
+    assertThat(sentTo).containsExactly(1, 0);
   }
 
   @Test
