@@ -23,13 +23,37 @@ final class RowOrder {
     this.sources = sources;
   }
 
-  /// Returns the ascending order of `keys`, in which equal keys stay in the order of addition.
-  static RowOrder sortedBy(List<Column> keys, int rows, Workspace workspace) {
+  /// Returns the ascending order of `values`, in which equal ones stay in the order of addition.
+  ///
+  /// Returns [#AS_ADDED] if that order would swap two rows with the same primary key. Readers take
+  /// the later of them as the newer one if their timestamps are equal.
+  static RowOrder sortedBy(
+      List<Column> values, List<Column> primaryKeys, int rows, Workspace workspace) {
+    RowSorter byValue = sorterOf(values, rows, workspace);
+    try (Workspace check = workspace.phase()) {
+      RowSorter byKey = sorterOf(primaryKeys, rows, check);
+      IntArray order = byKey.sort();
+      for (int i = 1; i < rows; i++) {
+        int earlier = order.get(i - 1);
+        int later = order.get(i);
+        if (byKey.compare(earlier, later) == 0 && byValue.compare(earlier, later) > 0) {
+          return AS_ADDED;
+        }
+      }
+    }
+    return new RowOrder(byValue.sort());
+  }
+
+  private static RowSorter sorterOf(List<Column> columns, int rows, Workspace workspace) {
     RowSorter sorter = new RowSorter(workspace, rows);
-    for (Column column : keys) {
+    for (Column column : columns) {
       sorter.addAll(column, 0, column.rows());
     }
-    return new RowOrder(sorter.sort());
+    return sorter;
+  }
+
+  boolean isSorted() {
+    return sources != null;
   }
 
   /// Receives a *run*: the rows `[from, to)` of one part, which are also adjacent when stored.

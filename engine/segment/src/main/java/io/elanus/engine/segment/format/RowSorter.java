@@ -70,12 +70,12 @@ public final class RowSorter {
 
   /// Returns the positions of the added rows in ascending order of their values.
   public IntArray sort() {
-    return IntArray.sortedIndexes(
-        workspace,
-        size,
-        columns.isEmpty()
-            ? (a, b) -> Long.compare(entries.get(a), entries.get(b))
-            : this::compareStrings);
+    return IntArray.sortedIndexes(workspace, size, this::compare);
+  }
+
+  /// Compares the values at two positions.
+  int compare(int a, int b) {
+    return columns.isEmpty() ? Long.compare(entries.get(a), entries.get(b)) : compareStrings(a, b);
   }
 
   private int compareStrings(int a, int b) {

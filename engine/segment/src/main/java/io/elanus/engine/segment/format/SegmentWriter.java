@@ -109,7 +109,8 @@ public final class SegmentWriter {
     try (Workspace scratch = task.phase()) {
       workspace = scratch;
       if (sortKey != null) {
-        order = RowOrder.sortedBy(columnsOf(sortKey), rows, workspace);
+        order =
+            RowOrder.sortedBy(columnsOf(sortKey), columnsOf(schema.primaryKey()), rows, workspace);
       }
       return writeSegment();
     }
@@ -226,7 +227,7 @@ public final class SegmentWriter {
         field.dim(),
         sections ->
             new ColumnFileWriter(field.type(), columns, rows, order)
-                .write(sections, field.equals(sortKey)));
+                .write(sections, order.isSorted() && field.equals(sortKey)));
   }
 
   private FileEntry writeTimestamps(BlockSink sink) throws IOException {

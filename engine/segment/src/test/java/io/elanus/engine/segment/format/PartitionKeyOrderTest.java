@@ -133,6 +133,24 @@ class PartitionKeyOrderTest {
   }
 
   @Test
+  void lastCopyOfAPrimaryKeyStaysTheNewest() {
+    CollectionSchema schema =
+        schema(/* stringKeys= */ false, Map.of(TEXT, FieldSchema.Flags.PARTITION_KEY));
+    Row first = rows.getFirst();
+    rows.set(1, new Row(0, first.vector(), first.number(), "a", first.real(), first.array()));
+    SealedSegment segment = write("segment", schema, rows);
+
+    int[] newest = segment.firstByKey(segment.select(HybridTs.MAX, null), /* limit= */ 1);
+    assertThat(Objects.requireNonNull(segment.column(TEXT)).bytesAt(newest[0]))
+        .asString()
+        .isEqualTo("a");
+    SegmentFilter filter = SegmentFilter.compile("text == 'customer_7'", schema);
+    assertThat(segment.select(HybridTs.MAX, filter).cardinality())
+        .isEqualTo(rows.stream().filter(row -> row.text().equals("customer_7")).count());
+    segment.release();
+  }
+
+  @Test
   void anotherClusteringKeyKeepsTheOrderOfAddition() {
     CollectionSchema schema =
         schema(
