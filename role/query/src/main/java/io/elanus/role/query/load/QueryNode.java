@@ -36,6 +36,21 @@ import io.elanus.wire.message.Message;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.Done;
 import io.elanus.wire.service.QueryNodeService;
+import io.elanus.wire.service.QueryNodeService.ApplyDeletes;
+import io.elanus.wire.service.QueryNodeService.FetchRows;
+import io.elanus.wire.service.QueryNodeService.FetchedRows;
+import io.elanus.wire.service.QueryNodeService.HeldSegments;
+import io.elanus.wire.service.QueryNodeService.ListHeldSegments;
+import io.elanus.wire.service.QueryNodeService.LoadSegment;
+import io.elanus.wire.service.QueryNodeService.QuerySegments;
+import io.elanus.wire.service.QueryNodeService.ReadSnapshot;
+import io.elanus.wire.service.QueryNodeService.ReleaseSegments;
+import io.elanus.wire.service.QueryNodeService.RowRef;
+import io.elanus.wire.service.QueryNodeService.SearchSegments;
+import io.elanus.wire.service.QueryNodeService.SegmentHits;
+import io.elanus.wire.service.QueryNodeService.SegmentLoaded;
+import io.elanus.wire.service.QueryNodeService.SegmentRows;
+import io.elanus.wire.service.QueryNodeService.SegmentTerms;
 import io.elanus.wire.service.ReadRequest;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -44,6 +59,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -149,10 +165,18 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
 
   /// Runs a job on the read pool and releases the segments when it completes.
   private <T> CompletableFuture<T> read(
-      CallContext context, List<LoadedSegment> acquired, Job<T> job) {
+      CallContext context, List<LoadedSegment> acquired, Supplier<Job<T>> planner) {
     Execution execution = execution(context, acquired);
+    // A job may choose its indexes when it is created, so they must be pinned by then.
     ReadEpochs.Pin indexes =
         SegmentTarget.pinIndexes(acquired.stream().map(LoadedSegment::segment));
+    Job<T> job;
+    try {
+      job = planner.get();
+    } catch (RuntimeException e) {
+      indexes.close();
+      throw e;
+    }
     CompletableFuture<Done> scanned = new CompletableFuture<>();
     CompletableFuture<T> result =
         scanned.thenCompose(_ -> execution.run(job.mergeBytes(), () -> job.result(execution)));
@@ -218,17 +242,22 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
       acquired = keepMatching(acquired, filter);
       List<SegmentTarget> targets =
           RowSlice.restrict(search, targets(acquired, request.snapshot()));
-      SegmentSearch work =
-          new SegmentSearch(
-              spec.withSchema(request.snapshot().schema()),
-              strategy,
-              filter,
-              targets,
-              pool.threads(),
-              context.span());
-      boolean hasStringKeys = hasStringKeys(request.snapshot());
+      List<LoadedSegment> searched = acquired;
       return read(
-          context, acquired, new SearchJob(work, acquired, targets, strategy, hasStringKeys));
+          context,
+          searched,
+          () -> {
+            SegmentSearch work =
+                new SegmentSearch(
+                    spec.withSchema(request.snapshot().schema()),
+                    strategy,
+                    filter,
+                    targets,
+                    pool.threads(),
+                    context.span());
+            return new SearchJob(
+                work, searched, targets, strategy, hasStringKeys(request.snapshot()));
+          });
     } catch (RuntimeException e) {
       LoadedSegment.releaseAll(acquired);
       return CompletableFuture.failedFuture(e);
@@ -295,7 +324,8 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
               request.limit(),
               request.countOnly(),
               context.span());
-      return read(context, acquired, new ScanJob(work, acquired, request));
+      ScanJob job = new ScanJob(work, acquired, request);
+      return read(context, acquired, () -> job);
     } catch (RuntimeException e) {
       LoadedSegment.releaseAll(acquired);
       return CompletableFuture.failedFuture(e);
@@ -339,14 +369,13 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
     List<LoadedSegment> acquired = List.of();
     try {
       acquired = segments.acquireAll(request.segments(), request.request().scope().partitions());
-      return read(
-          context,
-          acquired,
+      TermsJob job =
           new TermsJob(
               new TermStatsScan(
                   request.request(),
                   filter(acquired, request.snapshot(), request.filter()),
-                  targets(acquired, request.snapshot()))));
+                  targets(acquired, request.snapshot())));
+      return read(context, acquired, () -> job);
     } catch (RuntimeException e) {
       LoadedSegment.releaseAll(acquired);
       return CompletableFuture.failedFuture(e);
