@@ -69,14 +69,16 @@ final class RecallSample {
 
   /// Runs the next step and returns its work.
   ///
-  /// @param minTs a timestamp that the shards have reached
+  /// @param minTs the timestamp of a recent search, which a first step reads at
   CompletableFuture<WorkCounts> step(
       CallContext context, CachedCollection collection, SearchExecutor executor, HybridTs minTs) {
     SearchPlan search = Objects.requireNonNull(plan);
     RecallCheck started = check;
     if (started == null) {
-      var latest = new ReadRequest.Guarantee(minTs, /* readTs= */ null);
-      return executor.search(context, collection, search, List.of(), latest).thenApply(this::start);
+      var snapshot = new ReadRequest.Guarantee(minTs, minTs);
+      return executor
+          .search(context, collection, search, List.of(), snapshot)
+          .thenApply(this::start);
     }
     SearchPlan slice = search.forExactSlice(nextSlice++, slices);
     return executor

@@ -102,7 +102,7 @@ public final class RecallSampler {
 
   /// Guarded by the sampler, except that the gauges read the volatile fields.
   private static final class Tracked {
-    final CachedCollection collection;
+    volatile CachedCollection collection;
     final ArrayDeque<Queued> queue = new ArrayDeque<>();
     final List<Meter> gauges = new ArrayList<>();
     int queuedQueries;
@@ -149,6 +149,7 @@ public final class RecallSampler {
       if (tracked == null) {
         return;
       }
+      tracked.collection = collection;
       tracked.searchedNanos = now;
       tracked.readTs = result.readTs();
       enqueue(tracked, plan);

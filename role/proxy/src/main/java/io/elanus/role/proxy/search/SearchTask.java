@@ -185,9 +185,10 @@ public final class SearchTask {
     if (!plan.hasRecall(result.metric())) {
       throw UnsupportedOptionValidator.recallRejection();
     }
+    // Each shard has read at its own timestamp.
     var snapshot = new ReadRequest.Guarantee(result.readTs(), result.readTs());
     CompletableFuture<ReducedHits> nearest =
-        isReordered || plan.window().offset() > 0
+        isReordered || plan.window().offset() > 0 || collection.meta().shards() > 1
             ? executor.search(context, collection, plan.forReranking(), List.of(), snapshot)
             : CompletableFuture.completedFuture(result);
     SearchPlan exactPlan = plan.forExactSlice(0, 1);

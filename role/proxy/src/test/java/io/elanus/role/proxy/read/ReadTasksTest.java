@@ -142,7 +142,10 @@ class ReadTasksTest {
     assertThat(read.target().queries().floatVectorAt(0)).containsExactly(0, 1);
     assertThat(read.target().queries().floatVectorAt(1)).containsExactly(1, 1);
     assertThat(read.target().params())
-        .containsExactly(Map.entry("ef", "64"), Map.entry("radius", "\"3\""));
+        .containsExactly(
+            Map.entry("ef", "64"),
+            Map.entry(ReadRequest.Search.Target.PAGE_SIZE, "10"),
+            Map.entry("radius", "\"3\""));
     assertThat(read.outputs()).containsExactly(FakeCluster.NUMBER_ID);
     assertThat(read.guarantee().readTs()).isEqualTo(new HybridTs(FakeCluster.FIRST_TS));
   }
