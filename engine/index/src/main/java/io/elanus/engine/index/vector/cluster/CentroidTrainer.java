@@ -4,7 +4,6 @@ import io.elanus.base.memory.IntArray;
 import io.elanus.base.memory.Workspace;
 import io.elanus.engine.index.vector.BuildContext;
 import io.elanus.engine.index.vector.dense.VectorRows;
-import io.elanus.engine.index.vector.graph.NearestColumns;
 import io.elanus.engine.index.vector.kernel.ArrayKernels;
 import io.elanus.engine.index.vector.rabitq.RaBitQEncoder;
 import io.elanus.engine.index.vector.rabitq.RaBitQSpace;
@@ -122,7 +121,6 @@ final class CentroidTrainer {
     private final IntUnaryOperator rowAt;
     private final IntArray nearest;
     private final RaBitQEncoder encoder = new RaBitQEncoder(space, rows);
-    private final NearestColumns columns = new NearestColumns();
     private final float[] point = new float[dim];
     private final float[] norms = new float[batchRows(dim)];
     private final int stride = squaredNorms.length;
@@ -149,9 +147,10 @@ final class CentroidTrainer {
       }
       for (int i = 0; i < count; i++) {
         KERNELS.productsToDistances(product.out(), i * stride, norms[i], squaredNorms, stride);
-        columns.select(product.out(), i * stride, centroids.length, /* limit= */ 1);
         // The distances of an outlier may all overflow.
-        nearest.set(first + i, columns.size() == 0 ? 0 : columns.columnAt(0));
+        nearest.set(
+            first + i,
+            Math.max(0, KERNELS.indexOfMin(product.out(), i * stride, centroids.length)));
       }
     }
   }

@@ -10,12 +10,12 @@ import java.util.Arrays;
 import java.util.SplittableRandom;
 import java.util.function.Supplier;
 
-/// Partitions rows into small, possibly overlapping *leaves* of nearby rows, by randomized ball
-/// carving as in PiPNN (arXiv 2602.21247): it draws random *pivots*, assigns every row to its
-/// nearest ones, and repeats this within each bucket that is too large.
+/// Partitions rows into small *leaves* of nearby rows, by randomized ball carving as in PiPNN
+/// (arXiv 2602.21247): it draws random *pivots*, assigns every row to its nearest one, and repeats
+/// this within each bucket that is too large.
 ///
 /// Thread-safe: the top-level buckets are carved in parallel, each by one thread's [Visitor].
-public final class BallCarver {
+final class BallCarver {
   /// The number of rows that [Visitor#distances] receives at most.
   public static final int TILE_ROWS = 128;
 
@@ -30,12 +30,7 @@ public final class BallCarver {
   ///
   /// @param leafRows the maximum number of rows in a leaf
   /// @param maxPivots the maximum number of pivots per bucket
-  /// @param fanouts the number of buckets that a row joins at each depth; 1 at further depths
-  public record Shape(int leafRows, int maxPivots, int... fanouts) {
-    int fanoutAt(int depth) {
-      return depth < fanouts.length ? fanouts[depth] : 1;
-    }
-  }
+  public record Shape(int leafRows, int maxPivots) {}
 
   /// Computes distances and processes leaves, on one thread.
   public interface Visitor {
@@ -78,7 +73,7 @@ public final class BallCarver {
       new Worker(temporary).carve(root, 0, context.seed());
       return;
     }
-    Split split = new Split(root, 0, context.seed(), new Buffers(temporary));
+    Split split = new Split(root, context.seed(), new Buffers(temporary));
     ParallelRows.run(
         0,
         Math.ceilDiv(root.count, TILE_ROWS),
@@ -124,26 +119,24 @@ public final class BallCarver {
   private final class Split {
     private final Bucket parent;
     private final int[] pivots;
-    private final int fanout;
 
-    /// The indexes of the `fanout` nearest pivots of each row.
+    /// The index of the nearest pivot of each row.
     private final IntArray labels;
 
     private final IntArray members;
 
-    Split(Bucket parent, int depth, long seed, Buffers buffers) {
+    Split(Bucket parent, long seed, Buffers buffers) {
       this.parent = parent;
       // Aims at buckets of half a leaf, because their sizes vary widely.
-      long wanted = 2L * parent.count * shape.fanoutAt(depth) / shape.leafRows;
+      long wanted = 2L * parent.count / shape.leafRows;
       pivots = new int[Math.clamp(wanted, 2, Math.min(shape.maxPivots, parent.count))];
-      fanout = Math.min(shape.fanoutAt(depth), pivots.length / 2);
       SplittableRandom random = new SplittableRandom(seed);
       int interval = parent.count / pivots.length;
       for (int p = 0; p < pivots.length; p++) {
         int start = (int) ((long) parent.count * p / pivots.length);
         pivots[p] = parent.rows.get(parent.from + start + random.nextInt(interval));
       }
-      buffers.ensure(Math.multiplyExact(parent.count, fanout));
+      buffers.ensure(parent.count);
       labels = buffers.labels;
       members = buffers.members;
     }
@@ -151,7 +144,7 @@ public final class BallCarver {
     /// Sorts the rows by their labels.
     Bucket[] buckets() {
       int[] next = new int[pivots.length];
-      for (int i = 0; i < parent.count * fanout; i++) {
+      for (int i = 0; i < parent.count; i++) {
         next[labels.get(i)]++;
       }
       Bucket[] buckets = new Bucket[pivots.length];
@@ -160,8 +153,8 @@ public final class BallCarver {
         next[p] = from;
         from += buckets[p].count;
       }
-      for (int i = 0; i < parent.count * fanout; i++) {
-        members.set(next[labels.get(i)]++, parent.rows.get(parent.from + i / fanout));
+      for (int i = 0; i < parent.count; i++) {
+        members.set(next[labels.get(i)]++, parent.rows.get(parent.from + i));
       }
       return buckets;
     }
@@ -172,7 +165,6 @@ public final class BallCarver {
     private final Visitor visitor = visitors.get();
     private final Buffers[] buffers = new Buffers[MAX_DEPTH];
     private final int[] rows = new int[Math.max(TILE_ROWS, shape.leafRows)];
-    private final NearestColumns nearest = new NearestColumns();
 
     Worker(Workspace temporary) {
       Arrays.setAll(buffers, _ -> new Buffers(temporary));
@@ -183,7 +175,7 @@ public final class BallCarver {
         visitInPieces(bucket);
         return;
       }
-      Split split = new Split(bucket, depth, seed, buffers[depth]);
+      Split split = new Split(bucket, seed, buffers[depth]);
       visitor.setPivots(split.pivots);
       for (int from = 0; from < bucket.count; from += TILE_ROWS) {
         assign(split, from);
@@ -206,12 +198,9 @@ public final class BallCarver {
       float[] distances = visitor.distances(rows, count);
       int pivots = split.pivots.length;
       for (int i = 0; i < count; i++) {
-        nearest.select(distances, i * stride(pivots), pivots, split.fanout);
-        for (int f = 0; f < split.fanout; f++) {
-          // Distances that overflowed select nothing; such rows are spread evenly.
-          int label = f < nearest.size() ? nearest.columnAt(f) : (rows[i] + f) % pivots;
-          split.labels.set((from + i) * split.fanout + f, label);
-        }
+        int nearest = ArrayKernels.BEST.indexOfMin(distances, i * stride(pivots), pivots);
+        // Rows whose distances overflowed are spread evenly.
+        split.labels.set(from + i, nearest >= 0 ? nearest : rows[i] % pivots);
       }
     }
 

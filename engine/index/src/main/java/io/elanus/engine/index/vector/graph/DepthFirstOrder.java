@@ -8,7 +8,7 @@ import java.util.function.IntBinaryOperator;
 /// in this order finds most of the neighbors that it reads in the CPU's caches.
 ///
 /// Thread-safe: stateless.
-public final class DepthFirstOrder {
+final class DepthFirstOrder {
   /// The number of leading links that are followed. The others lead too far away.
   private static final int LINKS = 4;
 

@@ -38,9 +38,6 @@ public final class GraphRepair {
 
     /// Creates the search state for one thread.
     Prober newProber();
-
-    /// Called after a node's list has changed.
-    default void onLinksChanged(int node) {}
   }
 
   /// Searches a graph for the vectors of its own nodes.
@@ -179,7 +176,6 @@ public final class GraphRepair {
       return false;
     }
     NativeMemory.putInt(graph.links(from) + 4L * slot, to);
-    graph.onLinksChanged(from);
     addedLinks++;
     repairedFrom.set(to, from + 1);
     reach(to, from);

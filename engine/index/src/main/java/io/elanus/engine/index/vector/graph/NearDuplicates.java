@@ -179,11 +179,6 @@ public final class NearDuplicates {
     return families.memory().byteSize() + followers.memory().byteSize();
   }
 
-  /// Returns the number of rows that are nodes of the graph.
-  public int nodeCount() {
-    return rows.count() - followers.length() - rows.outliers().count();
-  }
-
   private int familyCount() {
     return families.length() / FAMILY_INTS;
   }

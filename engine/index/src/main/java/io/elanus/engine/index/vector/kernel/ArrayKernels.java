@@ -43,4 +43,23 @@ public sealed interface ArrayKernels permits ScalarArrayKernels, SimdArrayKernel
   /// @param right panels of `dim × PANEL` values; dimension `k` of column `j` is at `k × PANEL + j`
   /// @param out rows of `outStride` dot products
   record Product(float[] left, float[] right, int dim, float[] out, int outStride) {}
+
+  /// Returns the index of the first smallest finite value in `values[from, from + count)`, relative
+  /// to `from`, or -1 if there is none.
+  ///
+  /// @param values has room for `count` rounded up to a multiple of 32
+  default int indexOfMin(float[] values, int from, int count) {
+    int best = -1;
+    float min = Float.POSITIVE_INFINITY;
+    for (int start = 0; start < count; start += Integer.SIZE) {
+      for (int below = ~atLeast(values, from + start, min); below != 0; below &= below - 1) {
+        int i = start + Integer.numberOfTrailingZeros(below);
+        if (i < count && values[from + i] < min) {
+          best = i;
+          min = values[from + i];
+        }
+      }
+    }
+    return best;
+  }
 }
