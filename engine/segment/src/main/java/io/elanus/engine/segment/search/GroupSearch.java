@@ -102,8 +102,22 @@ public final class GroupSearch {
     }
   }
 
+  /// Returns whether this is the phase that finds the best groups.
+  public boolean findsGroups() {
+    return targetGroups == null;
+  }
+
+  /// Reduces `outs[query]` to the best hit of each of its best `k` groups, and returns these
+  /// groups.
+  Set<Object> keepBestOfGroups(Segment segment, SearchSpec spec, TopK[] outs, int query) {
+    Query groups = new Query(segment, spec, outs, query, spec.k());
+    groups.collect(outs[query]);
+    groups.finish();
+    return groups.fullGroups;
+  }
+
   /// Returns the hits to retrieve in the first round: twice as many as would fill the groups.
-  private int depth(int groups) {
+  int depth(int groups) {
     return Math.clamp(2L * groups * size, MIN_DEPTH, Integer.MAX_VALUE);
   }
 
@@ -149,6 +163,11 @@ public final class GroupSearch {
         segment.search(spec.withK(depth), remaining, query, query + 1, outs);
         collect(outs[query]);
       }
+      finish();
+    }
+
+    /// Replaces the last round's hits with the collected ones.
+    void finish() {
       TopK out = outs[query];
       out.reset(collected.size(), spec.metric());
       for (Hit hit : collected) {

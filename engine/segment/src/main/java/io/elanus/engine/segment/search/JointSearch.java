@@ -5,7 +5,6 @@ import io.elanus.base.column.VectorOrdinals;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.RowSet;
-import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.cluster.ClusteredIndex;
 import io.elanus.engine.index.vector.cluster.ClusteredSearcher;
@@ -67,7 +66,13 @@ public final class JointSearch {
   /// Searches for the queries `[fromQuery, toQuery)`. Fails as [Segment#search] does.
   ///
   /// @param members at least one, with fewer than 2^31 rows in total
-  public static void search(List<Member> members, SearchSpec spec, int fromQuery, int toQuery) {
+  /// @param groups a search that [finds groups][GroupSearch#findsGroups], or null for single hits
+  public static void search(
+      List<Member> members,
+      SearchSpec spec,
+      @Nullable GroupSearch groups,
+      int fromQuery,
+      int toQuery) {
     List<ClusteredSearcher.Part> parts = new ArrayList<>(members.size());
     for (Member member : members) {
       spec.checkQueries(member.index.vectors().type(), member.index.dim());
@@ -78,17 +83,21 @@ public final class JointSearch {
     try (ClusteredSearcher searcher = ClusteredSearcher.open(parts)) {
       JointSearch search = new JointSearch(members, spec, searcher);
       for (int q = fromQuery; q < toQuery; q++) {
-        search.search(q);
+        if (groups == null) {
+          search.search(q);
+        } else if (!search.findGroups(groups, q)) {
+          for (Member member : members) {
+            groups.search(member.segment, spec, member.selection, q, q + 1, member.outs);
+          }
+        }
       }
     }
   }
 
   private void search(int query) {
-    SearchParams params = spec.paramsFor(members.getFirst().index.type());
     int depth = spec.k();
     while (true) {
-      searcher.search(spec.queries(), query, depth, params, hits);
-      int total = distribute(query, depth);
+      int total = collect(query, depth);
       int distinct = total < 2 ? total : countKeys(query);
       if (distinct >= spec.k() || hits.size() < depth || depth == DistinctSearch.MAX_DEPTH) {
         if (distinct < total || depth > spec.k()) {
@@ -103,9 +112,30 @@ public final class JointSearch {
     }
   }
 
-  /// Moves the hits, and the rows that tie with the last one, to the collectors of their segments.
-  /// Returns the number of hits in these.
-  private int distribute(int query, int depth) {
+  /// Looks for `k` groups among the nearest rows. Returns false if a few groups dominate them.
+  private boolean findGroups(GroupSearch groups, int query) {
+    int depth = groups.depth(spec.k());
+    int total = collect(query, depth);
+    if (total > 1 && countKeys(query) < total) {
+      return false; // The merge drops duplicates of a key, and possibly a group with them.
+    }
+    try (var _ = WorkScope.temporary()) {
+      Set<Object> found = new HashSet<>();
+      for (Member member : members) {
+        if (member.outs[query].size() > 0) {
+          found.addAll(groups.keepBestOfGroups(member.segment, spec, member.outs, query));
+        }
+      }
+      return found.size() >= spec.k() || hits.size() < depth;
+    }
+  }
+
+  /// Finds `depth` hits and moves them, and the rows that tie with the last one, to the collectors
+  /// of their segments. Returns the number of hits in these.
+  private int collect(int query, int depth) {
+    SearchSpec round = depth == spec.k() ? spec : spec.withK(depth);
+    searcher.search(
+        spec.queries(), query, depth, round.paramsFor(members.getFirst().index.type()), hits);
     for (Member member : members) {
       member.outs[query].reset(depth, spec.metric());
     }

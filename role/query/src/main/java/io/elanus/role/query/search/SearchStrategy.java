@@ -12,6 +12,7 @@ import io.elanus.engine.segment.Selection;
 import io.elanus.engine.segment.search.DistinctSearch;
 import io.elanus.engine.segment.search.GroupSearch;
 import io.elanus.engine.segment.search.HitWindowCache;
+import io.elanus.engine.segment.search.JointSearch;
 import io.elanus.engine.segment.search.ScoreBooster;
 import io.elanus.role.query.reduce.MergedHits;
 import io.elanus.wire.service.OutputLimit;
@@ -135,10 +136,15 @@ public final class SearchStrategy {
     return groups == null ? 0 : groups.size();
   }
 
-  /// Returns whether only the best `k` hits of all segments matter. Groups and boosts need the best
-  /// hits of each segment.
-  boolean isPlain() {
-    return groups == null && boosting == null;
+  /// Returns whether only the best hits of all segments together matter. Boosts and the filling of
+  /// groups need the best hits of each segment.
+  boolean canSearchJointly() {
+    return boosting == null && (groups == null || groups.findsGroups());
+  }
+
+  void searchJointly(
+      List<JointSearch.Member> members, SearchSpec spec, int fromQuery, int toQuery) {
+    JointSearch.search(members, spec, groups, fromQuery, toQuery);
   }
 
   /// Throws `PARAMETER_INVALID` if the possible hits in `targets` exceed the output limit.

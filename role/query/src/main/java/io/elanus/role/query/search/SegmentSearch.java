@@ -147,7 +147,7 @@ public final class SegmentSearch implements SegmentWork {
     for (int i = 0; i < states.length; i++) {
       states[i] = new SegmentState(targets.get(i));
     }
-    if (strategy.isPlain()) {
+    if (strategy.canSearchJointly()) {
       chooseJointSegments();
     }
     this.largestFirst =
@@ -267,7 +267,7 @@ public final class SegmentSearch implements SegmentWork {
         members.add(new JointSearch.Member(segment, index, selection, state.topKs));
       }
       try (var _ = WorkScope.temporary()) {
-        JointSearch.search(members, spec, from, to);
+        strategy.searchJointly(members, spec, from, to);
       }
       for (SegmentState state : joint) {
         state.retainHits(from, to);

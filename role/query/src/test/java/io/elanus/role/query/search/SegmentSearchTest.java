@@ -13,6 +13,7 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.trace.Span;
+import io.elanus.engine.expr.eval.GroupKey;
 import io.elanus.engine.index.VectorIndexBuilder;
 import io.elanus.engine.index.vector.BuildContext;
 import io.elanus.engine.index.vector.BuildParams;
@@ -21,6 +22,7 @@ import io.elanus.engine.segment.SearchSpec;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.engine.segment.format.SegmentWriter;
 import io.elanus.engine.segment.sealed.SealedSegment;
+import io.elanus.engine.segment.search.GroupSearch;
 import io.elanus.engine.segment.search.HitWindowCache;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.role.query.reduce.MergedHits;
@@ -31,6 +33,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.LongUnaryOperator;
 import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,6 +47,7 @@ class SegmentSearchTest {
   private static final int QUERIES = 20;
   private static final FieldId KEY = new FieldId(100);
   private static final FieldId VECTOR = new FieldId(101);
+  private static final FieldSchema GROUP = FieldSchema.of(102, "g", DataType.INT64);
   private static final CollectionSchema SCHEMA =
       new CollectionSchema(
           "c",
@@ -53,11 +57,14 @@ class SegmentSearchTest {
           List.of(
               FieldSchema.of(KEY.value(), "pk", DataType.INT64)
                   .withFlags(FieldSchema.Flags.PRIMARY_KEY),
+              GROUP,
               FieldSchema.of(VECTOR.value(), "v", DataType.FLOAT_VECTOR)
                   .withFlags(FieldSchema.Flags.NONE.nullable(true))
                   .withTypeParams(Map.of("dim", Integer.toString(DIM)))));
 
   private final List<SegmentTarget> targets = new ArrayList<>();
+
+  private @Nullable GroupSearch groups;
 
   @AfterEach
   void release() {
@@ -82,8 +89,11 @@ class SegmentSearchTest {
     for (int id = 0; id < 4; id++) {
       ColumnBuilder keys = new ColumnBuilder(DataType.INT64, 0, ROWS);
       ColumnBuilder vectors = new ColumnBuilder(DataType.FLOAT_VECTOR, DIM, ROWS);
+      ColumnBuilder values = new ColumnBuilder(DataType.INT64, 0, ROWS);
       for (long row = (long) id * ROWS; row < (id + 1L) * ROWS; row++) {
         keys.addInteger(keyOf.applyAsLong(row));
+        // One group has half of the rows.
+        values.addInteger(row % 2 == 0 ? 0 : row % 101);
         if (row % 7 == 0) {
           vectors.addNull();
         } else {
@@ -93,7 +103,8 @@ class SegmentSearchTest {
       MemoryObjectStore store = new MemoryObjectStore();
       SegmentWriter writer = new SegmentWriter(store, "segment", SCHEMA);
       writer.add(
-          new ColumnBatch(ROWS, Map.of(KEY, keys.build(), VECTOR, vectors.build())),
+          new ColumnBatch(
+              ROWS, Map.of(KEY, keys.build(), VECTOR, vectors.build(), GROUP.id(), values.build())),
           LongStream.generate(() -> 1).limit(ROWS).toArray());
       writer.finish();
       SealedSegment segment = SealedSegment.open(store, "segment");
@@ -127,7 +138,7 @@ class SegmentSearchTest {
         new SegmentSearch(
             spec,
             new SearchStrategy(
-                /* groups= */ null, /* boosting= */ null, OutputLimit.LARGEST, HitWindowCache.NONE),
+                groups, /* boosting= */ null, OutputLimit.LARGEST, HitWindowCache.NONE),
             filter.isEmpty() ? null : SegmentFilter.compile(filter, SCHEMA),
             targets,
             /* threads= */ 2,
@@ -148,6 +159,20 @@ class SegmentSearchTest {
     assertMatchesExhaustive(10, filter, Map.of());
     assertMatchesExhaustive(2000, filter, Map.of());
     assertMatchesExhaustive(50, filter, Map.of("radius", "35000", "range_filter", "25000"));
+  }
+
+  /// The last filter leaves so many rows in one group that the nearest ones lack other groups.
+  @ParameterizedTest
+  @ValueSource(strings = {"", "pk in [1, 3, 7, 402]", "pk < 0", "g == 0 or pk % 50 == 1"})
+  void findsTheBestGroups(String filter) {
+    addSegments(row -> row, row -> row);
+    groups =
+        GroupSearch.topGroups(
+            new GroupKey(GROUP, List.of(), /* jsonType= */ null, /* strict= */ false));
+
+    for (int k : new int[] {1, 10, 200}) {
+      assertMatchesExhaustive(k, filter, Map.of());
+    }
   }
 
   @Test
