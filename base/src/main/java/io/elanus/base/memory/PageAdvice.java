@@ -9,6 +9,7 @@ import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /// Passes access hints for mapped files to the operating system. Where `madvise` and `mincore` are
@@ -26,6 +27,16 @@ public final class PageAdvice {
   /// Linux cuts a `MADV_WILLNEED` off at the device's read-ahead size, whose default this is.
   private static final int MAX_REQUEST_BYTES = 128 << 10;
 
+  /// The most ranges in one call of `process_madvise`.
+  private static final int IOV_MAX = 1024;
+
+  /// Refers to this process since Linux 6.15. Earlier versions reject it.
+  private static final int PIDFD_SELF = -10000;
+
+  private static final @Nullable MethodHandle PROCESS_MADVISE =
+      find(
+          "process_madvise",
+          FunctionDescriptor.of(JAVA_LONG, JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_INT, JAVA_INT));
   private static final @Nullable MethodHandle MADVISE =
       find("madvise", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_INT));
   private static final @Nullable MethodHandle MINCORE =
@@ -87,6 +98,29 @@ public final class PageAdvice {
     }
   }
 
+  /// Requests the ranges `[from, to)` of [PageCache#requestAll] with one system call, which takes
+  /// less than half of the CPU time of one call for each. Returns whether that succeeded.
+  private static boolean requestTogether(long[] ranges, int from, int to) {
+    long total = 0;
+    long longest = 0;
+    for (int i = from; i < to; i++) {
+      total += ranges[2 * i + 1];
+      longest = Math.max(longest, ranges[2 * i + 1]);
+    }
+    if (PROCESS_MADVISE == null || longest > MAX_REQUEST_BYTES) {
+      return false;
+    }
+    try (Arena arena = Arena.ofConfined()) {
+      long vector =
+          arena.allocateFrom(JAVA_LONG, Arrays.copyOfRange(ranges, 2 * from, 2 * to)).address();
+      long count = (long) to - from;
+      return (long) PROCESS_MADVISE.invokeExact(PIDFD_SELF, vector, count, MADV_WILLNEED, 0)
+          == total;
+    } catch (Throwable e) {
+      throw new IllegalStateException("process_madvise", e);
+    }
+  }
+
   private record SystemPageCache(int pageBytes) implements PageCache {
     @Override
     public boolean contains(long address, long bytes) {
@@ -113,6 +147,16 @@ public final class PageAdvice {
     public void request(long address, long bytes) {
       for (long done = 0; done < bytes; done += MAX_REQUEST_BYTES) {
         madvise(address + done, Math.min(MAX_REQUEST_BYTES, bytes - done), MADV_WILLNEED);
+      }
+    }
+
+    @Override
+    public void requestAll(long[] ranges) {
+      for (int from = 0; from < ranges.length / 2; from += IOV_MAX) {
+        int to = Math.min(ranges.length / 2, from + IOV_MAX);
+        if (!requestTogether(ranges, from, to)) {
+          PageCache.super.requestAll(Arrays.copyOfRange(ranges, 2 * from, 2 * to));
+        }
       }
     }
 

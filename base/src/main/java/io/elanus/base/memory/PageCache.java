@@ -13,6 +13,13 @@ interface PageCache {
   /// Starts reading the missing pages of the range, and no others.
   void request(long address, long bytes);
 
+  /// Like [#request] for many ranges, given as pairs of an address and a length.
+  default void requestAll(long[] ranges) {
+    for (int i = 0; i < ranges.length; i += 2) {
+      request(ranges[i], ranges[i + 1]);
+    }
+  }
+
   /// Waits for the requested pages of the range.
   void await(long address, long bytes);
 }

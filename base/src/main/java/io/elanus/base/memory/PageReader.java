@@ -138,11 +138,11 @@ final class PageReader {
   }
 
   private void read(long[] spans, boolean isPrefetch) {
+    long[] ranges = new long[2 * spans.length];
+    Arrays.setAll(ranges, i -> i % 2 == 0 ? addressOf(spans[i / 2]) : bytesOf(spans[i / 2]));
     // Even a request blocks once the device's queue is full.
     DiskWait.run(() -> {
-      for (long span : spans) {
-        cache.request(addressOf(span), bytesOf(span));
-      }
+      cache.requestAll(ranges);
       for (int i = 0; !isPrefetch && i < spans.length; i++) {
         cache.await(addressOf(spans[i]), bytesOf(spans[i]));
       }
