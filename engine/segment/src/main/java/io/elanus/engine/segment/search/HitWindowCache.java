@@ -41,6 +41,12 @@ public final class HitWindowCache {
 
   private static final int GROWTH_FACTOR = 4;
 
+  /// In a selection of [#LARGE_ROWS] or more, a window of this depth adds little to the cost of its
+  /// scan. Even the first page, which often is the only one, then collects it.
+  private static final int LARGE_DEPTH = 4096;
+
+  private static final int LARGE_ROWS = 16 * LARGE_DEPTH;
+
   /// Bounds the memory that a page needs while it collects a window.
   private static final int MAX_DEPTH = 1 << 17;
 
@@ -93,7 +99,7 @@ public final class HitWindowCache {
   /// Returns the same hits as [Segment#search].
   void search(
       Segment segment, SearchSpec spec, Selection selection, int from, int to, TopK[] outs) {
-    if (!isLaterPage(segment, spec, selection)) {
+    if (!isCacheable(segment, spec, selection)) {
       segment.search(spec, selection, from, to, outs);
       return;
     }
@@ -118,27 +124,30 @@ public final class HitWindowCache {
       }
       exhausted = window;
     }
-    long wanted = exhausted == null ? 0 : (long) GROWTH_FACTOR * exhausted.depth();
+    long wanted =
+        exhausted != null
+            ? (long) GROWTH_FACTOR * exhausted.depth()
+            : selection.cardinality() >= LARGE_ROWS ? LARGE_DEPTH : 0;
     int depth = (int) Math.min(maxDepth, Math.max(wanted, (long) FIRST_PAGES * spec.k()));
     if (depth / 2 < spec.k()) {
       segment.search(spec, selection, from, to, outs);
       return;
     }
-    TopK hits = scan(segment, spec.withoutRadius().withK(depth), selection);
+    TopK hits =
+        scan(segment, (range.isRange() ? spec.withoutRadius() : spec).withK(depth), selection);
     WorkScope.reserve(TopK.sizeBytes(hits.size()));
     put(key, new HitWindow(segment, spec, selection, range.rangeFilter(), hits), exhausted);
     out.reset(spec.k(), spec.metric());
     finish(segment, spec, hits, out);
   }
 
-  /// Returns whether the search is an iterator's page other than the first, which often is the only
-  /// one. Sparse vectors are left out, because their indexes do not scan.
-  private static boolean isLaterPage(Segment segment, SearchSpec spec, Selection selection) {
+  /// Sparse vectors are left out, because their indexes do not scan.
+  private static boolean isCacheable(Segment segment, SearchSpec spec, Selection selection) {
     return spec.isExhaustive()
         && spec.nq() == 1
         && !spec.queries().type().isVariableWidth()
         && selection.cardinality() > spec.k()
-        && spec.paramsFor(IndexType.FLAT).isRange()
+        && (selection.cardinality() >= LARGE_ROWS || spec.paramsFor(IndexType.FLAT).isRange())
         && !segment.hitMapping(spec).areElements();
   }
 

@@ -45,13 +45,17 @@ class HitWindowCacheTest {
   /// Keys descend, so that ties by key differ from ties by row. Fewer `levels` per coordinate give
   /// more ties.
   private Counted segment(int levels) {
+    return segment(levels, ROWS);
+  }
+
+  private Counted segment(int levels, int count) {
     List<SegmentFixtures.Row> rows = new ArrayList<>();
-    for (int i = 0; i < ROWS; i++) {
+    for (int i = 0; i < count; i++) {
       float[] vector = new float[SegmentFixtures.DIM];
       for (int d = 0; d < vector.length; d++) {
         vector[d] = 2f * rng.nextInt(levels) / levels - 1;
       }
-      rows.add(new SegmentFixtures.Row(ROWS - i, vector, 0L, "", 0, null));
+      rows.add(new SegmentFixtures.Row(count - i, vector, 0L, "", 0, null));
     }
     MemoryObjectStore store = new MemoryObjectStore();
     SegmentWriter writer = new SegmentWriter(store, "segment", SCHEMA);
@@ -86,7 +90,10 @@ class HitWindowCacheTest {
   /// Searches from the score `best` to `radius`, and checks the hits against those of a scan.
   private TopK page(
       Counted segment, MetricType metric, Selection selection, int k, float best, float radius) {
-    Map<String, String> params = new HashMap<>(Map.of("radius", Float.toString(radius)));
+    Map<String, String> params = new HashMap<>();
+    if (!Float.isNaN(radius)) {
+      params.put("radius", Float.toString(radius));
+    }
     if (!Float.isNaN(best)) {
       params.put("range_filter", Float.toString(best));
     }
@@ -124,6 +131,19 @@ class HitWindowCacheTest {
     iterate(segment(1000), List.of(_ -> Selection.all(ROWS)));
 
     assertThat(scannedRows).isEqualTo(2L * ROWS);
+  }
+
+  /// pymilvus probes the server with a page of one hit before it requests the first page.
+  @Test
+  void firstPageOfALargeSegmentScansForAllOthers() {
+    Selection all = Selection.all(1 << 16);
+    Counted segment = segment(30, all.cardinality());
+
+    page(segment, MetricType.L2, all, 1, Float.NaN, Float.NaN);
+    TopK first = page(segment, MetricType.L2, all, 100, Float.NaN, Float.NaN);
+    page(segment, MetricType.L2, all, 100, first.scoreAt(99), Float.POSITIVE_INFINITY);
+
+    assertThat(scannedRows).isEqualTo(all.cardinality());
   }
 
   @Test
