@@ -6,7 +6,6 @@ import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TopK;
-import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.index.vector.dense.QueryBatch;
 import io.elanus.engine.index.vector.dense.VectorRows;
 import io.elanus.engine.index.vector.ivf.IvfIndex;
@@ -134,7 +133,7 @@ public final class ClusteredSearcher implements AutoCloseable {
     return firstIds[part];
   }
 
-  /// Like [VectorIndex#search], over all parts.
+  /// Like [ClusteredIndex#search], over all parts.
   ///
   /// For AUTOINDEX, `ef` scales the effort by its ratio to the larger of 64 and `k`. More effort
   /// probes more lists, and rescores with a wider margin. IVF_RABITQ probes `nprobe` lists per
