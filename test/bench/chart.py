@@ -48,14 +48,14 @@ def draw_chart(results):
     groups = results["groups"]
     width = MARGIN + PANEL_WIDTH * max(len(group["panels"]) for group in groups)
     height = GROUP_HEIGHT * len(groups)
-    yield from start_svg(width, height, " compared with ".join(results["systems"]))
+    yield from start_svg(width, height, results["title"])
     for row, group in enumerate(groups):
         top = row * GROUP_HEIGHT
         if row > 0:
             yield f'<path d="M0 {top}H{width}" stroke="{BORDER}"/>'
         yield text(MARGIN, top + 32, f"{group['title']} ({group['date']})", size=15, weight="bold")
         for column, panel in enumerate(group["panels"]):
-            yield from draw_panel(MARGIN + column * PANEL_WIDTH, top + 62, panel, results["systems"])
+            yield from draw_panel(MARGIN + column * PANEL_WIDTH, top + 62, panel, group["systems"])
     yield "</svg>"
 
 

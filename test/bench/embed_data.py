@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
-"""Makes a data set of real sentence embeddings: WordNet glosses under all-MiniLM-L6-v2 (384 dimensions).
+"""Makes a data set of real sentence embeddings under all-MiniLM-L6-v2 (384 dimensions).
 
-    python test/bench/embed_data.py WORDNET_DICT OUT --rows 50000
+    python test/bench/embed_data.py WORDNET_DICT|PERL_MANUAL OUT --rows 50000
 
-The queries are other glosses than the rows. Downloads the model from Hugging Face. Needs numpy, onnxruntime, tokenizers<0.23
-and huggingface_hub.
+From WordNet, the rows and the queries are different glosses. From the .pod files of Perl's manual, the rows are the
+starts of its paragraphs, and the queries are the questions of its FAQ. Downloads the model from Hugging Face. Needs numpy, onnxruntime,
+tokenizers<0.23 and huggingface_hub.
 """
 import random
 from pathlib import Path
@@ -23,6 +24,14 @@ BATCH = 64
 def read_glosses(directory):
     lines = (line for path in sorted(directory.glob("data.*")) for line in path.read_text().splitlines())
     return [line.split(" | ")[1].split(";")[0].strip() for line in lines if " | " in line]
+
+
+def read_manual(directory):
+    """Returns the distinct prose paragraphs, and the headings that are questions."""
+    paragraphs = [each for path in sorted(directory.rglob("*.pod")) for each in path.read_text(errors="replace").split("\n\n")]
+    passages = {" ".join(each.split())[:160] for each in paragraphs if each[:1].isalpha() and len(each) > 40}
+    questions = {each.split(" ", 1)[1] for each in paragraphs if each.startswith("=head") and each.endswith("?")}
+    return sorted(passages), sorted(questions)
 
 
 def embed(texts):
@@ -44,15 +53,22 @@ def embed(texts):
 
 def main():
     parser = new_parser(__doc__)
-    parser.add_argument("dictionary", type=Path)
+    parser.add_argument("source", type=Path)
     parser.add_argument("out", type=Path)
     parser.add_argument("--rows", type=int, default=50_000)
     parser.add_argument("--queries", type=int, default=1000)
     args = parser.parse_args()
-    vectors = embed(random.Random(1).sample(read_glosses(args.dictionary), args.rows + args.queries))
+    passages, questions = read_manual(args.source)
+    if questions:
+        queries = questions[:args.queries]
+        rows = random.Random(1).sample(passages, min(args.rows, len(passages)))
+    else:
+        glosses = random.Random(1).sample(read_glosses(args.source), args.rows + args.queries)
+        rows, queries = glosses[:args.rows], glosses[args.rows:]
+    vectors = embed(rows + queries)
     args.out.mkdir(parents=True, exist_ok=True)
-    np.save(args.out / "base.npy", vectors[:args.rows])
-    np.save(args.out / "queries.npy", vectors[args.rows:])
+    np.save(args.out / "base.npy", vectors[:len(rows)])
+    np.save(args.out / "queries.npy", vectors[len(rows):])
 
 
 if __name__ == "__main__":

@@ -105,7 +105,7 @@ def main():
         for size in [*args.sizes, None]:
             started = time.monotonic()
             with running_server(args.launcher, directory / "data", args.log,
-                                [f"elanus.memory.budgetMb={args.budget_mb}"]) as (pid, _, client):
+                                [f"elanus.memory.budgetMb={args.budget_mb}"]) as (pid, _, client, _):
                 if workload.rows == 0:
                     client.create_collection(NAME, dimension=args.dim)
                 else:

@@ -118,7 +118,7 @@ class Elanus:
     def __init__(self, args, stack):
         settings = [f"elanus.memory.budgetMb={args.budget_mib}", *args.set]
         server = running_server(args.launcher, str(args.store), args.work / "elanus.log", settings)
-        self.pid, self.uri, self.client = stack.enter_context(server)
+        self.pid, self.uri, self.client, _ = stack.enter_context(server)
         self._args = args
 
     def load(self, corpus):

@@ -11,7 +11,7 @@ from pymilvus import MilvusClient
 from harness.process import process_tree
 from startup import POLL_INTERVAL_S, TIMEOUT_S, free_ports, is_serving
 
-Server = namedtuple("Server", "pid uri client")
+Server = namedtuple("Server", "pid uri client management_uri")
 
 
 @contextlib.contextmanager
@@ -29,7 +29,7 @@ def running_server(launcher, data, log, settings):
                 time.sleep(POLL_INTERVAL_S)
             uri = f"http://127.0.0.1:{port}"
             with contextlib.closing(MilvusClient(uri)) as client:
-                yield Server(server.pid, uri, client)
+                yield Server(server.pid, uri, client, f"http://127.0.0.1:{management_port}")
         finally:
             for pid in process_tree(server.pid):
                 with contextlib.suppress(ProcessLookupError):
