@@ -40,7 +40,7 @@ public final class TestVectors {
     return new TestVectors(dim, rows);
   }
 
-  static TestVectors of(float[]... rows) {
+  public static TestVectors of(float[]... rows) {
     return new TestVectors(rows[0].length, rows);
   }
 
@@ -134,7 +134,7 @@ public final class TestVectors {
   }
 
   /// Returns the recall at `k` over all queries.
-  static double recall(
+  public static double recall(
       VectorIndex index,
       TestVectors base,
       TestVectors queries,

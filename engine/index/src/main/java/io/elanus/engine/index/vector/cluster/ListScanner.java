@@ -230,7 +230,7 @@ final class ListScanner {
       }
       float estimate = query.estimateOf(address, lane, bounds[lane]);
       if (estimate < ceiling) {
-        cutoff.offer(query.toSimilarity(estimate));
+        cutoff.offer(query.toSimilarity(estimate), RaBitQQuery.signatureOf(address, lane));
       } else if (query.lowerBoundOf(address, lane, bounds[lane]) > ceiling) {
         continue;
       }

@@ -13,6 +13,9 @@ import java.util.Arrays;
 /// limit or the number of segments. If the lists say nothing about their rows, as for random
 /// vectors, it never ends a search.
 ///
+/// Copies and near-duplicates are found together, so they count as one row. Otherwise a few of them
+/// would fill the sample, and the search would end on too little evidence.
+///
 /// Not thread-safe. Instances are reusable.
 final class ProbeCutoff {
   /// A share of fewer estimates than this would be too noisy.
@@ -24,6 +27,15 @@ final class ProbeCutoff {
 
   /// The order of the first few lists says too little to extrapolate from.
   private static final int MIN_LISTS = 24;
+
+  /// Signatures that differ in at most this many bits belong to near-duplicates. Other rows of a
+  /// list differ in about half of their bits.
+  private static final int MAX_DUPLICATE_BITS = 3;
+
+  /// The latest signatures from the current list, as a ring buffer.
+  private final int[] signatures = new int[128];
+
+  private int signatureCount;
 
   /// The best estimates, worst first, each with the rank of its list in its low half.
   private final LongHeap best = new LongHeap();
@@ -58,6 +70,7 @@ final class ProbeCutoff {
     radius = newRadius;
     maxShare = MAX_RECENT_SHARE / effort;
     minLists = MIN_LISTS * effort;
+    signatureCount = 0;
     probed = 0;
     recent = 0;
     floor = Float.NEGATIVE_INFINITY;
@@ -69,10 +82,13 @@ final class ProbeCutoff {
   }
 
   /// Records the estimated similarity of an accepted row.
-  void offer(float estimate) {
-    if (!(estimate > floor)) {
+  ///
+  /// @param signature 32 bits of the row's code
+  void offer(float estimate, int signature) {
+    if (!(estimate > floor) || isDuplicate(signature)) {
       return;
     }
+    signatures[signatureCount++ % signatures.length] = signature;
     best.push((long) TopK.orderedBits(estimate) << 32 | probed);
     found[probed]++;
     recent++;
@@ -86,12 +102,22 @@ final class ProbeCutoff {
     }
   }
 
+  private boolean isDuplicate(int signature) {
+    for (int i = Math.min(signatureCount, signatures.length) - 1; i >= 0; i--) {
+      if (Integer.bitCount(signatures[i] ^ signature) <= MAX_DUPLICATE_BITS) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   private float worst() {
     return TopK.ofOrderedBits((int) (best.peek() >> 32));
   }
 
   /// Ends the current list, and returns whether the search may end.
   boolean endList() {
+    signatureCount = 0;
     if (++probed % 2 == 0) {
       recent -= found[probed / 2 - 1];
     }

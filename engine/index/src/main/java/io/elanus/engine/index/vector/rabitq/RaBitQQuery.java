@@ -146,6 +146,18 @@ public final class RaBitQQuery {
     return upperBound - 2 * (marginOf(group, lane) + slack) - BIAS_ROUNDING * Math.abs(bias);
   }
 
+  /// Returns the first 32 sign bits of the code in a lane.
+  public static int signatureOf(long group, int lane) {
+    long first = group + RaBitQKernels.FACTOR_BYTES + RaBitQKernels.byteOf(lane);
+    int bits = 0;
+    for (long row = 0; row < Integer.BYTES; row++) {
+      bits =
+          bits << Byte.SIZE
+              | Byte.toUnsignedInt(NativeMemory.byteAt(first + row * RaBitQKernels.GROUP));
+    }
+    return bits;
+  }
+
   private float marginOf(long group, int lane) {
     return marginPerScale * Float.intBitsToFloat(factorsAt(group, lane) << 16);
   }

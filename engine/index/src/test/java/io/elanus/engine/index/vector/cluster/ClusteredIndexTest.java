@@ -117,6 +117,31 @@ class ClusteredIndexTest {
         .isGreaterThan(0.95);
   }
 
+  @ParameterizedTest
+  @ValueSource(doubles = {0, 0.02})
+  void findsNeighborsAmongCopiesOfRandomVectors(double noise) {
+    SplittableRandom random = new SplittableRandom(1);
+    float[][] rows = new float[40_050][32];
+    for (int row = 0; row < rows.length; row++) {
+      for (int i = 0; i < 32; i++) {
+        boolean isCopy = row >= 800 && row < 40_000;
+        rows[row][i] =
+            (float)
+                (isCopy
+                    ? rows[row % 800][i] + noise * random.nextGaussian()
+                    : random.nextGaussian());
+      }
+    }
+    TestVectors all = TestVectors.of(rows);
+    TestVectors base = all.slice(0, 40_000);
+    VectorIndex index = build(MetricType.L2, base.column());
+
+    assertThat(
+            TestVectors.recall(
+                index, base, all.slice(40_000, 40_050), 100, SearchParams.DEFAULT, null))
+        .isGreaterThan(0.97);
+  }
+
   /// The lists of these rows overlap, so that a longer search finds rows that a shorter one missed.
   @Test
   void offsetPagesRarelyRepeatHits() {

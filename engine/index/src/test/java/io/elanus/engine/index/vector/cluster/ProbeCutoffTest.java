@@ -19,7 +19,7 @@ class ProbeCutoffTest {
     int rank = 0;
     do {
       for (int row = 0; row < 100; row++) {
-        cutoff.offer((float) (mean.applyAsDouble(rank) + random.nextGaussian()));
+        cutoff.offer((float) (mean.applyAsDouble(rank) + random.nextGaussian()), random.nextInt());
       }
       rank++;
     } while (!cutoff.endList() && rank < LISTS);
