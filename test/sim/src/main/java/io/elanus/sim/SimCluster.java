@@ -64,6 +64,10 @@ final class SimCluster implements Deployment {
     final String name;
     final List<Role> roles;
     int starts;
+
+    /// The starts that failed, for example on an injected fault of the metadata store.
+    int failedStarts;
+
     long clockOffsetMs;
     @Nullable SimMachine machine;
     @Nullable ClusterProcess process;
@@ -138,6 +142,7 @@ final class SimCluster implements Deployment {
           if (failure == null) {
             run(slot, machine, connection, id);
           } else {
+            slot.failedStarts++;
             kill(slot, machine);
           }
         });
@@ -184,6 +189,7 @@ final class SimCluster implements Deployment {
         .start(machine.name())
         .whenComplete((_, failure) -> {
           if (failure != null) {
+            slot.failedStarts++;
             kill(slot, machine);
           }
         });
@@ -449,7 +455,7 @@ final class SimCluster implements Deployment {
   @Override
   public Map<String, Integer> startCounts() {
     Map<String, Integer> starts = new TreeMap<>();
-    slots.values().forEach(slot -> starts.put(slot.name, slot.starts));
+    slots.values().forEach(slot -> starts.put(slot.name, slot.starts - slot.failedStarts));
     return starts;
   }
 }
