@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// Checks that Strong reads never wait for a periodic time tick (rule P-03). The tick interval is
 /// one hour, so a read that waited would time out.
 @Timeout(value = 600, unit = TimeUnit.SECONDS)
+@Tag("full")
 class StrongReadTest {
   private static final Settings HOURLY_TICKS =
       Settings.of(Map.of("proxy.timeTickInterval", "3600000", "rootCoord.dmlChannelNum", "2"));
