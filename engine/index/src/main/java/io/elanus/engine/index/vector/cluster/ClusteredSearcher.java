@@ -43,7 +43,7 @@ public final class ClusteredSearcher implements AutoCloseable {
   /// 0.3% of them.
   private static final float MARGIN = 2;
 
-  /// The number of offset pages that probe the lists of the first one.
+  /// The pages up to this one probe the lists of the second.
   private static final int FIRST_PAGES = 8;
 
   private static final ScratchPool<Scratch> SCRATCH =
@@ -192,7 +192,7 @@ public final class ClusteredSearcher implements AutoCloseable {
       return k;
     }
     int pages = Math.ceilDiv(k, pageSize);
-    return pageSize * (pages <= FIRST_PAGES ? 1 : Integer.highestOneBit(pages - 1));
+    return pageSize * (pages <= FIRST_PAGES ? 2 : Integer.highestOneBit(pages - 1));
   }
 
   private void probe(int k, SearchParams params) {

@@ -167,7 +167,7 @@ class ClusteredIndexTest {
 
         assertThat(repeated)
             .as("pages of %d", pageSize)
-            .isLessThanOrEqualTo(20 * 5 * pageSize / 200);
+            .isLessThanOrEqualTo(20 * 5 * pageSize / 100);
       }
     }
   }
