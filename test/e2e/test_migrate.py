@@ -17,9 +17,7 @@ ODD_KEYS = ["", "a", 'quote"d', "back\\slash", "new\nline", "Ã©", "\uffff", "ðŸ˜
 @pytest.fixture(scope="module")
 def milvus(tmp_path_factory):
     directory, port = tmp_path_factory.mktemp("milvus"), free_port()
-    # By default, Milvus takes port 9091, which the examples of the documentation need.
-    command = ["env", f"METRICS_PORT={free_port()}", os.environ["MILVUS_SERVER"], "--data", directory / "data", "--proxy-port", port]
-    with running(command, directory / "log") as process:
+    with running([os.environ["MILVUS_SERVER"], "--data", directory / "data", "--proxy-port", port], directory / "log") as process:
         def connect():
             assert process.poll() is None, (directory / "log").read_text()
             try:
