@@ -11,7 +11,8 @@ import io.elanus.base.schema.MetricType;
 ///
 /// Immutable.
 ///
-/// @param ef HNSW and SCANN: the size of the candidate list, or 0 for the default
+/// @param ef HNSW and SCANN: the size of the candidate list. AUTOINDEX: a measure of the effort. 0
+///   selects the default.
 /// @param nprobe IVF: the number of lists to probe, or 0 for the default
 /// @param radius the outer bound of a range search, or NaN for a top-k search
 /// @param rangeFilter the inner bound of a range search, or NaN for none
