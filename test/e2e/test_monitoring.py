@@ -7,11 +7,18 @@ import subprocess
 import urllib.error
 import urllib.parse
 
+import pytest
 import yaml
 
 from harness import HTTP, ROOT, free_port, running, standalone, wait_for
 
 FILES = ROOT / "deploy/monitoring"
+
+
+@pytest.fixture
+def server(tmp_path):
+    with standalone(tmp_path / "east", "elanus.recall.timeShare=1") as started:
+        yield started
 
 
 def test_rules_pass_their_unit_tests():
@@ -46,8 +53,8 @@ def has_data(port, query):
 def exercise(server, name):
     """Runs every kind of request and background task once."""
     rng = random.Random(0)
-    rows = [{"id": key, "vector": [rng.random() for _ in range(8)]} for key in range(6000)]
-    server.rest("collections/create", collectionName=name, dimension=8, consistencyLevel="Strong")
+    rows = [{"id": key, "vector": [rng.random() for _ in range(32)]} for key in range(6000)]
+    server.rest("collections/create", collectionName=name, dimension=32, consistencyLevel="Strong")
     for batch in rows[:2000], rows[2000:4000]:
         server.rest("entities/insert", collectionName=name, data=batch)
         server.rest("entities/search", collectionName=name, data=[batch[0]["vector"]])
@@ -57,6 +64,8 @@ def exercise(server, name):
     server.rows(name)
     server.rest("collections/compact", collectionName=name)
     assert server.import_job(name, f"bulk_data/{name}/1.json", json.dumps(rows[4000:]).encode())["state"] == "Completed"
+    for _ in range(4):  # Each search can start one step of the recall sampler.
+        server.rest("entities/search", collectionName=name, data=[row["vector"] for row in rows[:16]], limit=10)
 
 
 def test_every_query_returns_data(server, tmp_path):
