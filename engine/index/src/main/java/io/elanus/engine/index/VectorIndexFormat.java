@@ -1,6 +1,7 @@
 package io.elanus.engine.index;
 
 import io.elanus.base.column.Column;
+import io.elanus.base.error.DbException;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.index.vector.spi.IndexCodec;
@@ -11,6 +12,7 @@ import java.io.OutputStream;
 import java.lang.foreign.MemorySegment;
 import java.nio.channels.Channels;
 import java.nio.channels.WritableByteChannel;
+import java.util.function.UnaryOperator;
 
 /// Writes a vector index as one immutable file, and opens such a file for searching in place. The
 /// original vectors stay in the segment's column.
@@ -51,10 +53,23 @@ public final class VectorIndexFormat {
   /// @param file the file's bytes; native or mapped memory is used in place and must outlive the
   ///   index, heap memory is copied
   /// @param column the vectors or embedding lists that the index was built from
-  /// @throws io.elanus.base.error.DbException DATA_INTEGRITY if the file is corrupt, has an unknown
-  ///   kind or does not match `column`; OPERATION_UNSUPPORTED if a newer version wrote it
+  /// @throws DbException DATA_INTEGRITY if the file is corrupt, has an unknown kind or does not
+  ///   match `column`; OPERATION_UNSUPPORTED if a newer version wrote it
   public static VectorIndex open(String key, MemorySegment file, Column column) {
-    IndexFileReader reader = new IndexFileReader(key, file, column);
+    return decode(new IndexFileReader(key, file, column, /* onLateCorruption= */ null));
+  }
+
+  /// Like [#open], but leaves the sections that searches use in parts, such as inverted lists, to
+  /// be read and verified by those searches.
+  ///
+  /// @param onCorruption receives the DATA_INTEGRITY error whenever a search finds a corrupt block,
+  ///   on the search's thread, and returns the error with which the search fails
+  public static VectorIndex openPaged(
+      String key, MemorySegment file, Column column, UnaryOperator<DbException> onCorruption) {
+    return decode(new IndexFileReader(key, file, column, onCorruption));
+  }
+
+  private static VectorIndex decode(IndexFileReader reader) {
     for (IndexType type : IndexType.values()) {
       IndexCodec codec = IndexFamilies.of(type).codec();
       if (codec.reads(reader.kind())) {

@@ -27,6 +27,9 @@ import io.elanus.engine.index.vector.spi.IndexFamily;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -137,6 +140,35 @@ class IndexFamiliesTest {
     } else {
       assertThatThrownBy(() -> bestScore(opened, vectors)).hasMessageContaining("corrupt column");
     }
+  }
+
+  @ParameterizedTest
+  @EnumSource(IndexType.class)
+  void verifiesPagedSectionsOnFirstUse(IndexType type) throws IOException {
+    VectorIndex built = buildSearchable(type);
+    ByteBuffer file = ByteBuffer.wrap(serialize(built)).order(ByteOrder.LITTLE_ENDIAN);
+    int pagedSections = 0;
+    // The checksum table of a paged section is the next section.
+    for (int entry = 56; entry < 56 + 24 * (file.getInt(52) - 1); entry += 24) {
+      int offset = (int) file.getLong(entry + 8);
+      int length = (int) file.getLong(entry + 16);
+      if (file.getInt(entry + 24) == 1000 + file.getInt(entry) && length > 0) {
+        byte[] corrupt = file.array().clone();
+        Arrays.fill(corrupt, offset, offset + length, (byte) 0x7F);
+        VectorIndex opened = openPaged(corrupt, built);
+        assertThatThrownBy(() -> bestScore(opened, built.vectors()))
+            .hasMessageContainingAll("reported", "object index", "checksum of block");
+        pagedSections++;
+      }
+    }
+    assertThat(pagedSections == 0).isEqualTo(type.name().matches("(BIN_)?FLAT|HNSW.*|MINHASH_LSH"));
+    assertThat(bestScore(openPaged(file.array(), built), built.vectors()))
+        .isEqualTo(bestScore(built, built.vectors()));
+  }
+
+  private static VectorIndex openPaged(byte[] file, VectorIndex built) {
+    return VectorIndexFormat.openPaged(
+        "index", MemorySegment.ofArray(file), built.vectors(), e -> e.inContext("reported"));
   }
 
   private static float bestScore(VectorIndex index, Column queries) {

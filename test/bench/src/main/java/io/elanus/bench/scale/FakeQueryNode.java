@@ -11,6 +11,7 @@ import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.Done;
 import io.elanus.wire.service.QueryNodeService;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -33,7 +34,7 @@ final class FakeQueryNode implements QueryNodeService {
             request.deltas().stream().map(DeltaLogMeta::id).toList(),
             segment.stats().rows(),
             segment.stats().sizeBytes());
-    held.put(segment.id(), new HeldSegment(segment.id(), segment.location(), state));
+    held.put(segment.id(), new HeldSegment(segment.id(), segment.location(), state, List.of()));
     return CompletableFuture.completedFuture(
         new SegmentLoaded(segment.id(), segment.stats().rows(), segment.stats().sizeBytes()));
   }
@@ -52,7 +53,7 @@ final class FakeQueryNode implements QueryNodeService {
                 .map(copy ->
                     request.withState()
                         ? copy
-                        : new HeldSegment(copy.id(), copy.location(), /* state= */ null))
+                        : new HeldSegment(copy.id(), copy.location(), /* state= */ null, List.of()))
                 .toList()));
   }
 

@@ -98,10 +98,17 @@ public interface QueryNodeService {
   /// The `id` of a loaded segment and the `location` of its rows.
   ///
   /// @param state null if it was not requested, is about to change, or exceeds the response's limit
+  /// @param corruptIndexes the object keys of the indexes that were found corrupt after their load
   record HeldSegment(
       SegmentId id,
       @JsonProperty("place") SegmentMeta.Location location,
-      @Nullable SegmentState state) {}
+      @Nullable SegmentState state,
+      List<String> corruptIndexes) {
+    public HeldSegment {
+      // Earlier builds omit it.
+      corruptIndexes = corruptIndexes == null ? List.of() : corruptIndexes;
+    }
+  }
 
   /// The state of a loaded segment. A [#load] with the same indexes and no other delta logs would
   /// change nothing.

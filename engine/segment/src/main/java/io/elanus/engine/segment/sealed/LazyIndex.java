@@ -6,10 +6,10 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// An index that is opened on first use. An index that fails to open is treated as absent, so reads
-/// fall back to a scan.
+/// An index that is opened on first use. An index that fails to open or is discarded is treated as
+/// absent, so reads fall back to a scan.
 ///
-/// Thread-safe: opened once under `lock`, and immutable afterwards.
+/// Thread-safe: opened and discarded under `lock`.
 public final class LazyIndex<T> {
   private final Object lock = new Object();
   private final Supplier<T> opener;
@@ -17,7 +17,8 @@ public final class LazyIndex<T> {
   private volatile boolean attempted;
   private volatile @Nullable T index;
 
-  /// Creates an unopened index. `onFailure` is called at most once, with the error of `opener`.
+  /// Creates an unopened index. `onFailure` is called at most once, with the error of `opener` or
+  /// of [#discard].
   public LazyIndex(Supplier<T> opener, Consumer<DbException> onFailure) {
     this.opener = opener;
     this.onFailure = onFailure;
@@ -25,12 +26,17 @@ public final class LazyIndex<T> {
 
   /// Wraps an index that is already open.
   public static <T> LazyIndex<T> of(T index) {
-    LazyIndex<T> open = new LazyIndex<>(() -> index, e -> {});
+    return of(index, _ -> {});
+  }
+
+  /// Wraps an index that is already open, and may be discarded.
+  public static <T> LazyIndex<T> of(T index, Consumer<DbException> onFailure) {
+    LazyIndex<T> open = new LazyIndex<>(() -> index, onFailure);
     open.get();
     return open;
   }
 
-  /// Returns the index, or null if it is unreadable. The first call blocks while it reads the whole
+  /// Returns the index, or null if it is unreadable. The first call blocks while it opens the
   /// index.
   public @Nullable T get() {
     if (!attempted) {
@@ -47,6 +53,16 @@ public final class LazyIndex<T> {
       }
     }
     return index;
+  }
+
+  /// Stops handing out an open index that has turned out to be corrupt.
+  public void discard(DbException error) {
+    synchronized (lock) {
+      if (index != null) {
+        index = null;
+        onFailure.accept(error);
+      }
+    }
   }
 
   /// Returns the index if it is already open, otherwise null.

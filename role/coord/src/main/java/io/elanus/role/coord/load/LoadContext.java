@@ -1,6 +1,7 @@
 package io.elanus.role.coord.load;
 
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.role.coord.context.CatalogView;
 import io.elanus.role.coord.context.CoordinatorDeps;
@@ -12,11 +13,15 @@ import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.ServiceRegistry;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// The dependencies, node state and view version counter that all shards share.
 ///
 /// Confined to the coordinator's data loop.
 final class LoadContext {
+  private static final Logger log = LoggerFactory.getLogger(LoadContext.class);
+
   final DataLoop loop;
   final CatalogView catalog;
   final DataCoord dataCoord;
@@ -72,6 +77,16 @@ final class LoadContext {
   /// previous coordinator, because timestamps advance faster than views are created.
   void advanceVersionTo(long version) {
     lastVersion = Math.max(lastVersion, version);
+  }
+
+  /// Discards an unreadable index file and schedules a rebuild.
+  void reportCorruptIndex(CollectionId collection, SegmentId segment, String path, String reason) {
+    log.atWarn()
+        .addKeyValue("segment", segment)
+        .addKeyValue("path", path)
+        .addKeyValue("reason", reason)
+        .log("index file is unreadable; rebuilding it");
+    dataCoord.onIndexCorrupt(collection, segment, path);
   }
 
   long nextVersion() {

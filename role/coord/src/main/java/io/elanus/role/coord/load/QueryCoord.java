@@ -243,7 +243,8 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
   }
 
   /// Looks for strays: copies left by a previous coordinator, by a node's previous session, or by a
-  /// load that completed after it had timed out.
+  /// load that completed after it had timed out. Also rebuilds the indexes that the node reports as
+  /// corrupt.
   private void findStrays(NodeId node) {
     loadContext.inventory.listForStrays(
         node,
@@ -254,11 +255,19 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
             if (!topology.stoppingNodes().contains(node)) {
               checksUntilInventory += held.size() / SEGMENTS_PER_CHECK;
             }
+            held.forEach(this::rebuildCorruptIndexes);
             held.stream()
                 .collect(groupingBy(copy -> copy.location().vchannel(), TreeMap::new, toList()))
                 .forEach((vchannel, copies) -> releaseStrays(node, vchannel, copies));
           }
         });
+  }
+
+  private void rebuildCorruptIndexes(HeldSegment copy) {
+    for (String path : copy.corruptIndexes()) {
+      loadContext.reportCorruptIndex(
+          copy.location().collectionId(), copy.id(), path, "a read found it corrupt");
+    }
   }
 
   /// Releases those of a node's `copies` of one shard's segments that no load needs.

@@ -256,15 +256,6 @@ final class SegmentLoadScheduler {
     }
   }
 
-  private void reportCorruptIndex(SegmentId segment, String path, String reason) {
-    log.atWarn()
-        .addKeyValue("segment", segment)
-        .addKeyValue("path", path)
-        .addKeyValue("reason", reason)
-        .log("index file is unreadable; rebuilding it");
-    loadContext.dataCoord.onIndexCorrupt(collection, segment, path);
-  }
-
   /// Records a failed load. After an unreadable index file the load is due again at once, without
   /// that file; other failures back off.
   private void onLoadFailed(LoadSegment request, CopyId copy, DbException error) {
@@ -275,7 +266,7 @@ final class SegmentLoadScheduler {
         isCorruption(error) ? pathNamedIn(pathsOf(request.segment()), reason) : null;
     if (corruptPath != null) {
       skipped.add(corruptPath);
-      reportCorruptIndex(copy.segment(), corruptPath, reason);
+      loadContext.reportCorruptIndex(collection, copy.segment(), corruptPath, reason);
       int count = previous == null ? 0 : previous.count();
       distribution.failures.put(
           copy, new LoadFailure(count, error, loadContext.loop.nanoTime(), skipped));

@@ -363,6 +363,19 @@ class QueryCoordTest {
   }
 
   @Test
+  void rebuildsIndexThatASearchFoundCorrupt() {
+    fixture.createIndex(1, VECTOR_FIELD, "HNSW");
+    fixture.flush(1, /* rows= */ 2000);
+    String path = fixture.liveSegments().getFirst().indexes().getFirst().path();
+    fixture.load();
+
+    fixture.queryNode.corruptIndexes.add(path);
+    fixture.threads.advance(Duration.ofSeconds(30));
+
+    assertThat(indexPaths(fixture.loadRequestOf(1).segment())).hasSize(1).doesNotContain(path, "");
+  }
+
+  @Test
   void rebuildsOnlyCorruptIndexOfSegment() {
     fixture.createIndex(1, VECTOR_FIELD, "HNSW");
     fixture.createIndex(2, VECTOR_FIELD, "HNSW");

@@ -71,12 +71,16 @@ public record LoadDefaults(Mapped mapped, Warmups warmups) {
           String vectorField,
       @Key(
               value = "queryNode.segcore.tieredStorage.warmup.vectorIndex",
-              defaultValue = "sync",
-              doc = "Warm-up policy of mapped vector indexes: sync, async or disable.")
+              defaultValue = AUTO,
+              doc =
+                  "Warm-up policy of mapped vector indexes: sync, async, disable or auto. With auto, an"
+                      + " index is opened during the load, but if it exceeds 1 MiB, its inverted lists"
+                      + " are read on first use.")
           String vectorIndex) {
     public Warmups {
-      List.of(scalarField, vectorField).forEach(policy -> fieldPolicy(policy, /* sizeBytes= */ 0));
-      List.of(scalarIndex, vectorIndex).forEach(WarmupPolicy::of);
+      List.of(scalarField, vectorField, vectorIndex)
+          .forEach(policy -> policyOf(policy, /* sizeBytes= */ 0));
+      WarmupPolicy _ = WarmupPolicy.of(scalarIndex);
     }
   }
 
@@ -102,7 +106,7 @@ public record LoadDefaults(Mapped mapped, Warmups warmups) {
     return resolve(kind, requested, /* sizeBytes= */ 0);
   }
 
-  /// Returns the mode of a field's file, whose warm-up can depend on its size.
+  /// Returns the mode of a file whose warm-up can depend on its size.
   FileMode resolve(DataKind kind, LoadMode requested, long sizeBytes) {
     LoadMode mode = requested.or(of(kind, sizeBytes));
     boolean isMapped = Objects.requireNonNull(mode.isMapped());
@@ -113,22 +117,19 @@ public record LoadDefaults(Mapped mapped, Warmups warmups) {
   private LoadMode of(DataKind kind, long sizeBytes) {
     return switch (kind) {
       case SCALAR_FIELD ->
-          new LoadMode(mapped.scalarField, fieldPolicy(warmups.scalarField, sizeBytes));
-      case SCALAR_INDEX -> mode(mapped.scalarIndex, warmups.scalarIndex);
+          new LoadMode(mapped.scalarField, policyOf(warmups.scalarField, sizeBytes));
+      case SCALAR_INDEX -> new LoadMode(mapped.scalarIndex, WarmupPolicy.of(warmups.scalarIndex));
       case VECTOR_FIELD ->
-          new LoadMode(mapped.vectorField, fieldPolicy(warmups.vectorField, sizeBytes));
-      case VECTOR_INDEX -> mode(mapped.vectorIndex, warmups.vectorIndex);
+          new LoadMode(mapped.vectorField, policyOf(warmups.vectorField, sizeBytes));
+      case VECTOR_INDEX ->
+          new LoadMode(mapped.vectorIndex, policyOf(warmups.vectorIndex, sizeBytes));
     };
   }
 
-  private static WarmupPolicy fieldPolicy(String setting, long sizeBytes) {
+  private static WarmupPolicy policyOf(String setting, long sizeBytes) {
     if (!setting.equals(AUTO)) {
       return WarmupPolicy.of(setting);
     }
     return sizeBytes <= MAX_AUTO_WARMUP_BYTES ? WarmupPolicy.SYNC : WarmupPolicy.DISABLE;
-  }
-
-  private static LoadMode mode(boolean isMapped, String warmup) {
-    return new LoadMode(isMapped, WarmupPolicy.of(warmup));
   }
 }

@@ -9,12 +9,15 @@ import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.QueryNodeService.SegmentState;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListSet;
 
 /// A sealed segment loaded on a QueryNode, with the indexes and delta logs applied to it so far.
 ///
-/// The public accessors are thread-safe. Mutable state is confined to the segment's loader loop.
+/// The public accessors are thread-safe. Mutable state other than `corruptIndexes` is confined to
+/// the segment's loader loop.
 public final class LoadedSegment {
   private final SegmentMeta meta;
   private final SealedSegment segment;
@@ -31,6 +34,9 @@ public final class LoadedSegment {
 
   /// The key of the vector index that each field's searches use.
   final TreeMap<FieldId, String> vectorIndexes = new TreeMap<>();
+
+  /// The keys of the attached indexes that were found corrupt after their load.
+  final Set<String> corruptIndexes = new ConcurrentSkipListSet<>();
 
   /// The keys of the term files, which reads may use until the segment is closed.
   final TreeSet<String> termFiles = new TreeSet<>();

@@ -103,7 +103,9 @@ final class SealedSegmentManager implements AutoCloseable {
         state = segment.state();
         deltas += state.deltas().size();
       }
-      held.add(new HeldSegment(segment.id(), segment.location(), state));
+      held.add(
+          new HeldSegment(
+              segment.id(), segment.location(), state, List.copyOf(segment.corruptIndexes)));
     }
     return held;
   }

@@ -2,6 +2,7 @@ package io.elanus.role.query.load;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import io.elanus.base.column.Column;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
@@ -27,8 +28,11 @@ import io.elanus.wire.meta.WarmupPolicy;
 import io.elanus.wire.service.QueryNodeService.LoadSegment;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -158,6 +162,7 @@ public final class SegmentLoader {
       }
     });
     loaded.indexes.keySet().retainAll(requestedPaths);
+    loaded.corruptIndexes.retainAll(requestedPaths);
     for (DeltaLogMeta delta : request.deltas()) {
       if (!loaded.deltas.contains(delta.id())) {
         apply(loaded, read(delta));
@@ -186,13 +191,22 @@ public final class SegmentLoader {
     if (segment.isVector(field)) {
       FileMode mode = defaults.resolve(DataKind.VECTOR_INDEX, requested);
       MemorySegment file = withPathInErrors(path, () -> loaded.files.openIndex(path, mode));
+      // By default, a large index is opened during the load but not warmed up.
+      WarmupPolicy warmup =
+          defaults.resolve(DataKind.VECTOR_INDEX, requested, file.byteSize()).warmup();
+      AtomicReference<LazyIndex<VectorIndex>> attached = new AtomicReference<>();
+      Function<Column, VectorIndex> decoder =
+          vectors ->
+              warmup == WarmupPolicy.DISABLE
+                  ? VectorIndexFormat.openPaged(
+                      path, file, vectors, e -> discard(Objects.requireNonNull(attached.get()), e))
+                  : VectorIndexFormat.open(path, file, vectors);
       Supplier<VectorIndex> opener =
           () ->
               segment.openIndex(
-                  field,
-                  vectors ->
-                      withPathInErrors(path, () -> VectorIndexFormat.open(path, file, vectors)));
-      LazyIndex<VectorIndex> lazy = openIndex(loaded, mode.warmup(), opener);
+                  field, vectors -> withPathInErrors(path, () -> decoder.apply(vectors)));
+      LazyIndex<VectorIndex> lazy = openIndex(loaded, path, mode.warmup(), opener);
+      attached.set(lazy);
       segment.attachIndex(field, lazy);
       String replaced = loaded.vectorIndexes.put(field, path);
       if (replaced != null && !replaced.equals(path)) {
@@ -207,26 +221,39 @@ public final class SegmentLoader {
       MemorySegment file = withPathInErrors(path, () -> loaded.files.openIndex(path, mode));
       Supplier<ScalarIndex> opener =
           () -> withPathInErrors(path, () -> ScalarIndexFormat.open(path, file, segment.rows()));
-      segment.attachScalarIndex(path, field, openIndex(loaded, mode.warmup(), opener));
+      segment.attachScalarIndex(path, field, openIndex(loaded, path, mode.warmup(), opener));
       if (mode.warmup() == WarmupPolicy.ASYNC) {
         loaded.warmUpLater(() -> segment.openScalarIndex(path));
       }
     }
   }
 
-  /// Opens an index now if the policy is synchronous. Opening reads the whole file.
+  /// Discards an index in which a search has found a corrupt block. Returns an error that makes the
+  /// proxy repeat the search, which then scans.
+  private static DbException discard(LazyIndex<VectorIndex> index, DbException error) {
+    index.discard(error);
+    return DbException.withMessageSuffix(
+            ErrorCode.SERVICE_UNAVAILABLE, String.valueOf(error.getMessage()))
+        .causedBy(error);
+  }
+
+  /// Opens an index now if the policy is synchronous.
   private static <T> LazyIndex<T> openIndex(
-      LoadedSegment loaded, WarmupPolicy warmup, Supplier<T> opener) {
-    if (warmup == WarmupPolicy.SYNC) {
-      return LazyIndex.of(opener.get());
-    }
-    return new LazyIndex<>(
-        opener,
-        error ->
-            LOG.atWarn()
-                .addKeyValue("segment", loaded.id())
-                .addKeyValue("reason", error.getMessage())
-                .log("failed to open index, falling back to scans"));
+      LoadedSegment loaded, String path, WarmupPolicy warmup, Supplier<T> opener) {
+    Consumer<DbException> onFailure =
+        error -> {
+          String reason = String.valueOf(error.getMessage());
+          LOG.atWarn()
+              .addKeyValue("segment", loaded.id())
+              .addKeyValue("reason", reason)
+              .log("failed to read index, falling back to scans");
+          if (error.code() == ErrorCode.DATA_INTEGRITY && reason.contains(path)) {
+            loaded.corruptIndexes.add(path);
+          }
+        };
+    return warmup == WarmupPolicy.SYNC
+        ? LazyIndex.of(opener.get(), onFailure)
+        : new LazyIndex<>(opener, onFailure);
   }
 
   /// Ensures that errors contain `path`, from which the coordinator identifies the index to

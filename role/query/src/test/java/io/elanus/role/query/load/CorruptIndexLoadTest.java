@@ -12,8 +12,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.engine.index.vector.BuildParams;
 import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.service.QueryNodeService.ListHeldSegments;
 import io.elanus.wire.service.QueryNodeService.ReleaseSegments;
 import java.util.Arrays;
 import java.util.List;
@@ -83,6 +85,40 @@ class CorruptIndexLoadTest {
           fixture.threads.await(
               fixture.node.release(CONTEXT, new ReleaseSegments(List.of(SEGMENT))));
         });
+  }
+
+  @Test
+  void searchThatFindsACorruptListDiscardsAndReportsTheIndex() {
+    fixture.params = BuildParams.ivfFlat(/* nlist= */ 16);
+    SegmentMeta segment = fixture.writeSegment();
+    byte[] good = fixture.store.get(INDEX_B.path());
+    // Padding makes the file large enough not to be warmed up. Its last section but one has the
+    // lists.
+    put(Arrays.copyOf(flipped(good, good.length - 1000), 2 << 20));
+    fixture.load(segment, INDEX_A, INDEX_B);
+    assertThat(fixture.indexOf(VECTOR_FIELD_B)).isNotNull();
+    assertThat(reportedIndexes()).isEmpty();
+
+    assertThatThrownBy(fixture::assertBothFieldsSearchable)
+        .isInstanceOfSatisfying(
+            DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.SERVICE_UNAVAILABLE))
+        .hasMessageContainingAll(INDEX_B.path(), "checksum");
+
+    fixture.assertBothFieldsSearchable();
+    assertThat(reportedIndexes()).containsExactly(INDEX_B.path());
+    fixture.load(segment, INDEX_A, REBUILT_INDEX_B);
+    assertThat(fixture.indexOf(VECTOR_FIELD_B)).isNotNull();
+    assertThat(reportedIndexes()).isEmpty();
+  }
+
+  private List<String> reportedIndexes() {
+    var request = new ListHeldSegments(/* epoch= */ 0, /* withState= */ false);
+    return fixture
+        .threads
+        .await(fixture.node.segments(CONTEXT, request))
+        .segments()
+        .getFirst()
+        .corruptIndexes();
   }
 
   @Test

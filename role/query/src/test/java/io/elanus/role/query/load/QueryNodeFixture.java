@@ -80,6 +80,9 @@ final class QueryNodeFixture {
   final MemoryBudget budget;
   final QueryNode node;
 
+  /// The parameters with which [#writeSegment] builds the vector indexes.
+  BuildParams params = BuildParams.hnsw(/* m= */ 8, /* efConstruction= */ 60);
+
   /// Creates a node that has `memoryLimitBytes` for data that is not memory-mapped.
   QueryNodeFixture(long memoryLimitBytes) {
     this(memoryLimitBytes, Integer.MAX_VALUE);
@@ -145,10 +148,7 @@ final class QueryNodeFixture {
     Column vectors = Objects.requireNonNull(columns.get(meta.fieldId()));
     VectorIndex index =
         VectorIndexBuilder.build(
-            BuildParams.hnsw(/* m= */ 8, /* efConstruction= */ 60),
-            MetricType.L2,
-            vectors,
-            BuildContext.singleThreaded(/* seed= */ 1));
+            params, MetricType.L2, vectors, BuildContext.singleThreaded(/* seed= */ 1));
     store.put(meta.path(), out -> VectorIndexFormat.write(index, out));
   }
 

@@ -62,7 +62,7 @@ final class ClusteredCodec implements IndexCodec {
     file.addSection(SPACE, index.space().toStored());
     file.addSection(CENTROIDS, centroids.points());
     file.addSection(LISTS, centroids.storedTable());
-    file.addSection(CODES, index.codes());
+    file.addPagedSection(CODES, index.codes());
     file.addSection(ROW_IDS, index.rowIds().memory());
     file.addSection(POSITIONS, index.positions().memory());
     return file;
@@ -91,7 +91,7 @@ final class ClusteredCodec implements IndexCodec {
             file.section(CENTROIDS, lists * space.dim()),
             file.section(LISTS, lists * Centroids.ENTRY_BYTES),
             space.dim()),
-        file.section(CODES, groups * space.groupBytes()),
+        file.pagedSection(CODES, groups * space.groupBytes()),
         new IntArray(file.section(ROW_IDS, groups * RaBitQKernels.GROUP * Integer.BYTES)),
         new IntArray(file.section(POSITIONS, (long) rows.count() * Integer.BYTES)));
   }

@@ -2,6 +2,7 @@ package io.elanus.engine.index.vector.cluster;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.memory.IntArray;
+import io.elanus.base.memory.PagedMemory;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.SearchParams;
@@ -11,7 +12,6 @@ import io.elanus.engine.index.vector.dense.DenseIndex;
 import io.elanus.engine.index.vector.dense.VectorRows;
 import io.elanus.engine.index.vector.flat.FlatIndex;
 import io.elanus.engine.index.vector.rabitq.RaBitQSpace;
-import java.lang.foreign.MemorySegment;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -27,7 +27,7 @@ public final class ClusteredIndex implements DenseIndex {
   private final VectorRows rows;
   private final RaBitQSpace space;
   private final Centroids centroids;
-  private final MemorySegment codes;
+  private final PagedMemory codes;
   private final IntArray rowIds;
   private final IntArray positions;
 
@@ -36,7 +36,7 @@ public final class ClusteredIndex implements DenseIndex {
       VectorRows rows,
       RaBitQSpace space,
       Centroids centroids,
-      MemorySegment codes,
+      PagedMemory codes,
       IntArray rowIds,
       IntArray positions) {
     this.type = type;
@@ -66,7 +66,7 @@ public final class ClusteredIndex implements DenseIndex {
     return centroids;
   }
 
-  MemorySegment codes() {
+  PagedMemory codes() {
     return codes;
   }
 
@@ -83,7 +83,7 @@ public final class ClusteredIndex implements DenseIndex {
   @Override
   public long sizeBytes() {
     return centroids.sizeBytes()
-        + codes.byteSize()
+        + codes.unverified().byteSize()
         + rowIds.memory().byteSize()
         + positions.memory().byteSize()
         + exhaustive().sizeBytes();

@@ -2,6 +2,7 @@ package io.elanus.engine.index.vector.cluster;
 
 import io.elanus.base.memory.IntArray;
 import io.elanus.base.memory.MemoryUse;
+import io.elanus.base.memory.PagedMemory;
 import io.elanus.base.memory.Workspace;
 import io.elanus.engine.index.vector.BuildContext;
 import io.elanus.engine.index.vector.BuildParams;
@@ -110,7 +111,8 @@ final class ClusteredIndexBuilder {
         encoder.encodeEmpty(codes, position);
       }
     }
-    return new ClusteredIndex(params.type(), rows, space, centroids, codes, rowIds, positions);
+    return new ClusteredIndex(
+        params.type(), rows, space, centroids, PagedMemory.of(codes), rowIds, positions);
   }
 
   private static int[] sizesOf(IntArray lists, int count) {
@@ -125,6 +127,7 @@ final class ClusteredIndexBuilder {
 
   /// Writes the codes and the radius of each list.
   private void encode(ClusteredIndex index, float[][] points, IntArray lists, Workspace temporary) {
+    MemorySegment codes = index.codes().unverified();
     // Float bits, kept per row so that the threads share no sums.
     IntArray squaredDistances = IntArray.allocate(temporary, rows.count());
     ParallelRows.run(
@@ -136,7 +139,7 @@ final class ClusteredIndexBuilder {
           return row -> {
             int position = index.positions().get(row);
             if (position != ClusteredIndex.NONE) {
-              float squared = encoder.encode(row, points[lists.get(row)], index.codes(), position);
+              float squared = encoder.encode(row, points[lists.get(row)], codes, position);
               squaredDistances.set(row, Float.floatToRawIntBits(squared));
             }
           };

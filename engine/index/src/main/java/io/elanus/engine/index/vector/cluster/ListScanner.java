@@ -61,7 +61,7 @@ final class ListScanner {
   ListScanner(ClusteredSearcher.Part part, int firstId, RaBitQQuery query) {
     index = part.index();
     centroids = index.centroids();
-    codes = NativeMemory.addressOf(index.codes());
+    codes = NativeMemory.addressOf(index.codes().unverified());
     rowIds = NativeMemory.addressOf(index.rowIds().memory());
     RowSet rows = part.filter();
     index.vectorRows().checkFilter(rows);
@@ -203,9 +203,11 @@ final class ListScanner {
     query.setAnchor(dots[slot], centroids.squaredNorm(list), centroids.dotCenter(list), margin);
     isScanned[slot] = true;
     int groupBytes = index.space().groupBytes();
+    int first = centroids.firstGroup(list);
     int end = centroids.endGroup(list);
+    index.codes().verify((long) first * groupBytes, (long) (end - first) * groupBytes);
     int scanned = 0;
-    for (int group = centroids.firstGroup(list); group < end; group++) {
+    for (int group = first; group < end; group++) {
       int lanes = acceptedLanes == null ? -1 : acceptedLanes[group];
       if (lanes != 0) {
         long address = codes + (long) group * groupBytes;

@@ -2,6 +2,7 @@ package io.elanus.engine.index.vector.dense;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.error.Invariant;
+import io.elanus.base.memory.PagedMemory;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.vector.IndexType;
@@ -83,7 +84,10 @@ public final class DenseSections {
   }
 
   /// Appends the three sections of quantized vectors.
-  public static void writeQuantized(QuantizedVectors vectors, IndexFileWriter file) {
+  ///
+  /// @param isPaged whether searches call [QuantizedVectors#verify] before they use codes
+  public static void writeQuantized(
+      QuantizedVectors vectors, boolean isPaged, IndexFileWriter file) {
     Invariant.check(INDEX_TYPES.contains(vectors.type), "%s has no persistent id", vectors.type);
     Quantization quantization = vectors.quantization;
     int[] values = {
@@ -98,7 +102,11 @@ public final class DenseSections {
     MemorySegment.copy(values, 0, descriptor, INT, 0, values.length);
     file.addSection(QUANTIZATION, descriptor);
     file.addSection(QUANTIZER_PARAMETERS, NativeMemory.toNative(vectors.quantizer.parameters()));
-    file.addSection(CODES, vectors.codes);
+    if (isPaged) {
+      file.addPagedSection(CODES, vectors.pages);
+    } else {
+      file.addSection(CODES, vectors.codes);
+    }
   }
 
   /// Returns whether the file has codes that can no longer be searched.
@@ -132,10 +140,11 @@ public final class DenseSections {
     Quantizer quantizer = Quantizer.of(quantization, dim, parameters);
     IndexType type = INDEX_TYPES.get(typeId);
     if (isFastScan) {
-      MemorySegment codes = file.section(CODES, FastScanVectors.requiredBytes(quantization, rows));
+      PagedMemory codes =
+          file.pagedSection(CODES, FastScanVectors.requiredBytes(quantization, rows));
       return new FastScanVectors(type, quantization, quantizer, rows, codes);
     }
-    MemorySegment codes = file.section(CODES, RowMajorVectors.requiredBytes(quantization, rows));
+    PagedMemory codes = file.pagedSection(CODES, RowMajorVectors.requiredBytes(quantization, rows));
     return new RowMajorVectors(type, quantization, quantizer, rows, codes);
   }
 }

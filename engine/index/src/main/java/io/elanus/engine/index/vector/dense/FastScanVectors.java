@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector.dense;
 
+import io.elanus.base.memory.PagedMemory;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.kernel.FastScanKernels;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
@@ -34,8 +35,8 @@ public final class FastScanVectors extends QuantizedVectors {
       Quantization quantization,
       Quantizer quantizer,
       VectorRows rows,
-      MemorySegment codes) {
-    super(type, quantization, quantizer, rows, codes);
+      PagedMemory pages) {
+    super(type, quantization, quantizer, rows, pages);
     corrections = NativeMemory.addressOf(codes) + padded(rows) * codeBytes;
   }
 
@@ -64,6 +65,14 @@ public final class FastScanVectors extends QuantizedVectors {
   @Override
   long endOf(int position) {
     return startOf(position + LANES - 1);
+  }
+
+  @Override
+  public void verify(int from, int to) {
+    super.verify(from, to);
+    if (isL2) {
+      pages.verify(correctionAddress(from) - codes.address(), 4L * (to - from));
+    }
   }
 
   @Override

@@ -25,7 +25,7 @@ public abstract sealed class QuantizedVectors permits RowMajorVectors, FastScanV
   final Quantization quantization;
   final Quantizer quantizer;
   final MemorySegment codes;
-  private final PagedMemory pages;
+  final PagedMemory pages;
   final int rows;
   final boolean isL2;
   final int codeBytes;
@@ -35,12 +35,12 @@ public abstract sealed class QuantizedVectors permits RowMajorVectors, FastScanV
       Quantization quantization,
       Quantizer quantizer,
       VectorRows rows,
-      MemorySegment codes) {
+      PagedMemory pages) {
     this.type = type;
     this.quantization = quantization;
     this.quantizer = quantizer;
-    this.codes = codes;
-    this.pages = PagedMemory.of(codes);
+    this.codes = pages.unverified();
+    this.pages = pages;
     this.rows = rows.count();
     this.isL2 = rows.isL2();
     this.codeBytes = Quantizer.codeBytes(quantization, rows.dim());
@@ -60,13 +60,13 @@ public abstract sealed class QuantizedVectors permits RowMajorVectors, FastScanV
             quantization,
             quantizer,
             rows,
-            workspace.allocate(FastScanVectors.requiredBytes(quantization, rows)))
+            PagedMemory.of(workspace.allocate(FastScanVectors.requiredBytes(quantization, rows))))
         : new RowMajorVectors(
             type,
             quantization,
             quantizer,
             rows,
-            workspace.allocate(RowMajorVectors.requiredBytes(quantization, rows)));
+            PagedMemory.of(workspace.allocate(RowMajorVectors.requiredBytes(quantization, rows))));
   }
 
   public long sizeBytes() {
@@ -103,6 +103,11 @@ public abstract sealed class QuantizedVectors permits RowMajorVectors, FastScanV
   /// Reads the codes at the positions `[from(i), to(i))` for all `i < count` in one batch.
   public void load(int count, IntUnaryOperator from, IntUnaryOperator to) {
     pages.loadRanges(count, i -> startOf(from.applyAsInt(i)), i -> endOf(to.applyAsInt(i)));
+  }
+
+  /// Makes the positions `[from, to)` of IVF lists ready for [#estimate].
+  public void verify(int from, int to) {
+    pages.verify(startOf(from), endOf(to) - startOf(from));
   }
 
   /// Returns the offset in `codes` of the first byte that the positions from `position` on need.

@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector.dense;
 
+import io.elanus.base.memory.PagedMemory;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.kernel.RowMatrix;
@@ -24,8 +25,8 @@ public final class RowMajorVectors extends QuantizedVectors {
       Quantization quantization,
       Quantizer quantizer,
       VectorRows rows,
-      MemorySegment codes) {
-    super(type, quantization, quantizer, rows, codes);
+      PagedMemory pages) {
+    super(type, quantization, quantizer, rows, pages);
     matrix =
         new RowMatrix(
             NativeMemory.addressOf(codes),

@@ -124,10 +124,11 @@ public final class VectorRows {
 
   /// Returns a view that reads row `i` at `offset + i × strideBytes` of `copy`. Use it only for
   /// scoring; queries must be prepared with the original instance.
-  public VectorRows withStorage(MemorySegment copy, int offset, int strideBytes) {
+  public VectorRows withStorage(PagedMemory copy, int offset, int strideBytes) {
     RowMatrix relocated =
-        new RowMatrix(NativeMemory.addressOf(copy) + offset, strideBytes, dim(), count());
-    return new VectorRows(column, metric, relocated, PagedMemory.of(copy), norms, outliers);
+        new RowMatrix(
+            NativeMemory.addressOf(copy.unverified()) + offset, strideBytes, dim(), count());
+    return new VectorRows(column, metric, relocated, copy, norms, outliers);
   }
 
   /// Returns a view whose distances define which rows are near each other: the Euclidean distance

@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector.hnsw;
 
+import io.elanus.base.memory.PagedMemory;
 import io.elanus.base.memory.Workspace;
 import io.elanus.engine.index.vector.dense.VectorRows;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
@@ -11,11 +12,11 @@ import java.lang.foreign.MemorySegment;
 /// Accurate Billion-point Nearest Neighbor Search on a Single Node" (2019).
 ///
 /// Immutable.
-record DiskNodeBlocks(MemorySegment memory, int linkBytes, int strideBytes) {
+record DiskNodeBlocks(PagedMemory memory, int linkBytes, int strideBytes) {
   private static final int ALIGNMENT = 64;
 
   /// Wraps existing blocks. A neighbor list has `2 × m` int32 entries, or `8 × m` bytes.
-  static DiskNodeBlocks of(VectorRows rows, int m, MemorySegment memory) {
+  static DiskNodeBlocks of(VectorRows rows, int m, PagedMemory memory) {
     return new DiskNodeBlocks(memory, 8 * m, strideBytes(rows, m));
   }
 
@@ -27,14 +28,15 @@ record DiskNodeBlocks(MemorySegment memory, int linkBytes, int strideBytes) {
   /// Copies the neighbor lists and vectors into new blocks.
   static DiskNodeBlocks write(VectorRows rows, HnswGraph graph, Workspace workspace) {
     int stride = strideBytes(rows, graph.m);
-    DiskNodeBlocks blocks = of(rows, graph.m, workspace.allocate((long) stride * rows.count()));
+    MemorySegment memory = workspace.allocate((long) stride * rows.count());
+    DiskNodeBlocks blocks = of(rows, graph.m, PagedMemory.of(memory));
     try {
       for (int row = 0; row < rows.count(); row++) {
         workspace.checkCancelled();
         long to = (long) stride * row;
-        NativeMemory.copyOut(graph.list0(row), blocks.memory, to, blocks.linkBytes);
+        NativeMemory.copyOut(graph.list0(row), memory, to, blocks.linkBytes);
         NativeMemory.copyOut(
-            rows.matrix().addressOf(row), blocks.memory, to + blocks.linkBytes, rows.strideBytes());
+            rows.matrix().addressOf(row), memory, to + blocks.linkBytes, rows.strideBytes());
       }
     } finally {
       rows.keepAlive();

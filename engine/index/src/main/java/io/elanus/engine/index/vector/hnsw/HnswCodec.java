@@ -82,13 +82,17 @@ final class HnswCodec implements IndexCodec {
             graph.entrySlot,
             hnsw.isAuto() ? 1 : 0);
     DenseSections.writeRows(hnsw.vectorRows(), file);
-    file.addSection(level0Section(kind), graph.links0);
+    if (kind == KIND_DISKANN) {
+      file.addPagedSection(DISK_NODES, graph.links0);
+    } else {
+      file.addSection(LINKS_0, graph.links0.verifyAll());
+    }
     file.addSection(UPPER_ROWS, graph.upperRows);
     file.addSection(UPPER_STARTS, graph.upperStarts);
     file.addSection(UPPER_LINKS, graph.upperLinks);
     hnsw.duplicates().write(file);
     if (quantized != null) {
-      DenseSections.writeQuantized(quantized, file);
+      DenseSections.writeQuantized(quantized, /* isPaged= */ false, file);
     }
     return file;
   }
@@ -128,7 +132,7 @@ final class HnswCodec implements IndexCodec {
               /* blocks= */ null);
       case KIND_DISKANN -> {
         HnswGraph graph = readGraph(file, DiskNodeBlocks.strideBytes(rows, m));
-        PageAdvice.adviseRandom(graph.links0);
+        PageAdvice.adviseRandom(graph.links0.unverified());
         DiskNodeBlocks blocks = DiskNodeBlocks.of(rows, m, graph.links0);
         yield new HnswIndex(rows, graph, duplicates, readCodes(file, rows), blocks);
       }
@@ -168,12 +172,12 @@ final class HnswCodec implements IndexCodec {
     }
     MemorySegment starts = file.section(UPPER_STARTS, 4L * (upperCount + 1));
     long listCount = new IntArray(starts).get(upperCount);
-    MemorySegment[] sections = {
-      file.section(level0Section(file.kind()), linkStrideBytes * rows),
-      file.section(UPPER_ROWS, 4L * upperCount),
-      starts,
-      file.section(UPPER_LINKS, 4L * shape.m() * listCount)
-    };
-    return new HnswGraph(shape, sections, linkStrideBytes);
+    return new HnswGraph(
+        shape,
+        file.pagedSection(level0Section(file.kind()), linkStrideBytes * rows),
+        file.section(UPPER_ROWS, 4L * upperCount),
+        starts,
+        file.section(UPPER_LINKS, 4L * shape.m() * listCount),
+        linkStrideBytes);
   }
 }

@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector.hnsw;
 
+import io.elanus.base.memory.PagedMemory;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import java.lang.foreign.MemorySegment;
 
@@ -27,7 +28,7 @@ final class HnswGraph {
   final int upperCount;
   final int maxLevel;
   final int entrySlot;
-  final MemorySegment links0;
+  final PagedMemory links0;
   final MemorySegment upperRows;
   final MemorySegment upperStarts;
   final MemorySegment upperLinks;
@@ -40,11 +41,17 @@ final class HnswGraph {
   /// Creates a graph from the four sections, in the order of the table above.
   HnswGraph(Shape shape, MemorySegment[] sections) {
     // A level 0 list has 2M int32 entries.
-    this(shape, sections, 8L * shape.m());
+    this(shape, PagedMemory.of(sections[0]), sections[1], sections[2], sections[3], 8L * shape.m());
   }
 
   /// Creates a graph whose level 0 lists are `linkStrideBytes` apart.
-  HnswGraph(Shape shape, MemorySegment[] sections, long linkStrideBytes) {
+  HnswGraph(
+      Shape shape,
+      PagedMemory links0,
+      MemorySegment upperRows,
+      MemorySegment upperStarts,
+      MemorySegment upperLinks,
+      long linkStrideBytes) {
     this.linkStrideBytes = linkStrideBytes;
     m = shape.m();
     efConstruction = shape.efConstruction();
@@ -53,11 +60,11 @@ final class HnswGraph {
     maxLevel = shape.maxLevel();
     entrySlot = shape.entrySlot();
     upperCount = shape.upperCount();
-    links0 = sections[0];
-    upperRows = sections[1];
-    upperStarts = sections[2];
-    upperLinks = sections[3];
-    links0Address = NativeMemory.addressOf(links0);
+    this.links0 = links0;
+    this.upperRows = upperRows;
+    this.upperStarts = upperStarts;
+    this.upperLinks = upperLinks;
+    links0Address = NativeMemory.addressOf(links0.unverified());
     upperRowsAddress = NativeMemory.addressOf(upperRows);
     upperStartsAddress = NativeMemory.addressOf(upperStarts);
     upperLinksAddress = NativeMemory.addressOf(upperLinks);
@@ -73,13 +80,13 @@ final class HnswGraph {
   }
 
   /// Returns a view of this graph that reads its level 0 lists from `links`.
-  HnswGraph withLinks(MemorySegment links, long strideBytes) {
-    MemorySegment[] sections = {links, upperRows, upperStarts, upperLinks};
-    return new HnswGraph(shape(), sections, strideBytes);
+  HnswGraph withLinks(PagedMemory links, long strideBytes) {
+    return new HnswGraph(shape(), links, upperRows, upperStarts, upperLinks, strideBytes);
   }
 
-  /// Returns the address of a row's neighbor list at level 0.
+  /// Verifies a row's neighbor list at level 0 and returns its address.
   long list0(int row) {
+    links0.verify(linkStrideBytes * row, linkStrideBytes);
     return links0Address + linkStrideBytes * row;
   }
 
@@ -122,7 +129,7 @@ final class HnswGraph {
   }
 
   long sizeBytes() {
-    return links0.byteSize()
+    return links0.unverified().byteSize()
         + upperRows.byteSize()
         + upperStarts.byteSize()
         + upperLinks.byteSize();

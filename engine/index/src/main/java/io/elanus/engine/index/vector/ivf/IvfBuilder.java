@@ -1,6 +1,7 @@
 package io.elanus.engine.index.vector.ivf;
 
 import io.elanus.base.memory.IntArray;
+import io.elanus.base.memory.PagedMemory;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.vector.BuildContext;
@@ -90,7 +91,7 @@ final class IvfBuilder {
         NativeMemory.copyOut(rows.matrix().addressOf(row), vectors, stride * position, stride);
       }
     }
-    MemorySegment[] sections = {centroids, starts.memory(), ids.memory(), vectors};
-    return new IvfLists(rows, nlist, sections);
+    MemorySegment[] sections = {centroids, starts.memory(), ids.memory()};
+    return new IvfLists(rows, nlist, sections, PagedMemory.of(vectors));
   }
 }

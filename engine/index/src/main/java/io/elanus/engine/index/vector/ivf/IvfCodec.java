@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector.ivf;
 
+import io.elanus.base.memory.PagedMemory;
 import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.index.vector.dense.DenseSections;
 import io.elanus.engine.index.vector.dense.FastScanVectors;
@@ -50,9 +51,9 @@ final class IvfCodec implements IndexCodec {
     file.addSection(CENTROIDS, lists.centroids);
     file.addSection(LIST_STARTS, lists.starts);
     file.addSection(ROW_IDS, lists.rowIds);
-    file.addSection(LIST_VECTORS, lists.vectors);
+    file.addPagedSection(LIST_VECTORS, lists.vectors);
     if (codes != null) {
-      DenseSections.writeQuantized(codes, file);
+      DenseSections.writeQuantized(codes, /* isPaged= */ true, file);
     }
     return file;
   }
@@ -71,11 +72,12 @@ final class IvfCodec implements IndexCodec {
     MemorySegment[] sections = {
       file.section(CENTROIDS, (long) rows.queryBytes() * nlist),
       file.section(LIST_STARTS, 4L * (nlist + 1)),
-      file.section(ROW_IDS, 4L * rows.count()),
-      file.section(LIST_VECTORS, isFlat ? rows.strideBytes() * rows.count() : 0)
+      file.section(ROW_IDS, 4L * rows.count())
     };
+    PagedMemory vectors =
+        file.pagedSection(LIST_VECTORS, isFlat ? rows.strideBytes() * rows.count() : 0);
     QuantizedVectors codes =
         isFlat ? null : DenseSections.readQuantized(file, rows, file.kind() == KIND_FAST_SCAN);
-    return new IvfIndex(rows, new IvfLists(rows, nlist, sections), codes);
+    return new IvfIndex(rows, new IvfLists(rows, nlist, sections, vectors), codes);
   }
 }

@@ -305,6 +305,7 @@ public final class IvfIndex implements DenseIndex {
       int list = ScoredId.id(next);
       float base = ScoredId.similarity(next);
       int end = lists.start(list + 1);
+      quantized.verify(lists.start(list), end);
       for (int from = lists.start(list); from < end; from += BATCH_SIZE) {
         int n = collectPositions(scratch, accepted, from, Math.min(end, from + BATCH_SIZE));
         missingRows -= n;

@@ -29,29 +29,30 @@ final class IvfLists implements CoarseClustering {
   final MemorySegment centroids;
   final MemorySegment starts;
   final MemorySegment rowIds;
-  final MemorySegment vectors;
+  final PagedMemory vectors;
   private final RowMatrix centroidMatrix;
   private final RowMatrix listVectors;
-  private final PagedMemory vectorPages;
   private final VectorRows rows;
   private final boolean isL2;
   private final long startsAddress;
   private final long rowIdsAddress;
 
-  /// Creates the lists from the four sections, in the order of the table above.
-  IvfLists(VectorRows rows, int nlist, MemorySegment[] sections) {
+  /// Creates the lists from the first three sections, in the order of the table above, and
+  /// `vectors`.
+  IvfLists(VectorRows rows, int nlist, MemorySegment[] sections, PagedMemory vectors) {
     this.rows = rows;
     this.nlist = nlist;
     centroids = sections[0];
     starts = sections[1];
     rowIds = sections[2];
-    vectors = sections[3];
-    vectorPages = PagedMemory.of(vectors);
+    this.vectors = vectors;
     isL2 = rows.isL2();
     centroidMatrix =
         new RowMatrix(NativeMemory.addressOf(centroids), rows.queryBytes(), rows.dim(), nlist);
     long stride = rows.strideBytes();
-    listVectors = new RowMatrix(NativeMemory.addressOf(vectors), stride, rows.dim(), rows.count());
+    listVectors =
+        new RowMatrix(
+            NativeMemory.addressOf(vectors.unverified()), stride, rows.dim(), rows.count());
     startsAddress = NativeMemory.addressOf(starts);
     rowIdsAddress = NativeMemory.addressOf(rowIds);
   }
@@ -77,7 +78,10 @@ final class IvfLists implements CoarseClustering {
   }
 
   long sizeBytes() {
-    return centroids.byteSize() + starts.byteSize() + rowIds.byteSize() + vectors.byteSize();
+    return centroids.byteSize()
+        + starts.byteSize()
+        + rowIds.byteSize()
+        + vectors.unverified().byteSize();
   }
 
   /// Computes the similarity between the query and each centroid.
@@ -97,11 +101,12 @@ final class IvfLists implements CoarseClustering {
   /// Reads the vectors at the positions `[from(i), to(i))` for all `i < count` in one batch.
   void load(int count, IntUnaryOperator from, IntUnaryOperator to) {
     long stride = listVectors.strideBytes();
-    vectorPages.loadRanges(count, i -> stride * from.applyAsInt(i), i -> stride * to.applyAsInt(i));
+    vectors.loadRanges(count, i -> stride * from.applyAsInt(i), i -> stride * to.applyAsInt(i));
   }
 
   /// Computes the similarities (see [VectorRows]) at the positions `[from, from + count)`.
   void scoreRange(long query, float factor, int from, int count, float[] out) {
+    vectors.verify(from * listVectors.strideBytes(), count * listVectors.strideBytes());
     if (!rows.isFloat32()) {
       scoreNonFloat32(query, factor, new NarrowKernels.Rows(listVectors, null, from, count), out);
       return;
@@ -116,7 +121,7 @@ final class IvfLists implements CoarseClustering {
 
   /// Computes the similarities at the first `count` entries of `positions`.
   void scorePositions(long query, float factor, int[] positions, int count, float[] out) {
-    vectorPages.loadRows(positions, count, listVectors.strideBytes());
+    vectors.loadRows(positions, count, listVectors.strideBytes());
     if (!rows.isFloat32()) {
       scoreNonFloat32(query, factor, new NarrowKernels.Rows(listVectors, positions, 0, count), out);
       return;

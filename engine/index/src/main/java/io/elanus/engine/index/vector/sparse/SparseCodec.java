@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector.sparse;
 
+import io.elanus.base.memory.PagedMemory;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
@@ -7,7 +8,6 @@ import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.index.vector.spi.IndexCodec;
 import io.elanus.engine.index.vector.spi.IndexFileReader;
 import io.elanus.engine.index.vector.spi.IndexFileWriter;
-import java.lang.foreign.MemorySegment;
 
 /// Stores a [SparseIndex]. The header parameters are the number of terms, the number of postings
 /// and the length of the skip data in units of 4 bytes. Sections 30 to 36 hold the
@@ -41,7 +41,11 @@ final class SparseCodec implements IndexCodec {
             postings.postingCount(),
             postings.skipDataLength());
     for (int i = 0; i < SparsePostings.SECTION_COUNT; i++) {
-      file.addSection(FIRST_SECTION + i, postings.sections[i]);
+      if (SparsePostings.isPaged(i)) {
+        file.addPagedSection(FIRST_SECTION + i, postings.sections[i]);
+      } else {
+        file.addSection(FIRST_SECTION + i, postings.sections[i].verifyAll());
+      }
     }
     return file;
   }
@@ -69,9 +73,9 @@ final class SparseCodec implements IndexCodec {
     long lengths = file.metric() == MetricType.BM25 ? file.vectors().rows() : 0;
     // The 4-byte values in: terms, starts, rows, values, skipStarts, skipData and lengths.
     long[] counts = {terms, terms + 1, postings, postings, terms + 1, skipData, lengths};
-    MemorySegment[] sections = new MemorySegment[SparsePostings.SECTION_COUNT];
+    PagedMemory[] sections = new PagedMemory[SparsePostings.SECTION_COUNT];
     for (int i = 0; i < sections.length; i++) {
-      sections[i] = file.section(FIRST_SECTION + i, 4 * counts[i]);
+      sections[i] = file.pagedSection(FIRST_SECTION + i, 4 * counts[i]);
     }
     return new SparsePostings(sections);
   }

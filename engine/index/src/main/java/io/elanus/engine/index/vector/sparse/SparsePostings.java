@@ -3,7 +3,6 @@ package io.elanus.engine.index.vector.sparse;
 import io.elanus.base.memory.PagedMemory;
 import io.elanus.engine.index.vector.SparseParams;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
-import java.lang.foreign.MemorySegment;
 import java.util.function.IntToLongFunction;
 
 /// The postings lists of a sparse column, in native or mapped memory.
@@ -41,7 +40,7 @@ final class SparsePostings {
   /// Ensures that a bitmap is no larger than the postings that it indexes.
   static final int MAX_ROWS_PER_POSTING = 64;
 
-  final MemorySegment[] sections;
+  final PagedMemory[] sections;
   final int termCount;
   private final long terms;
   private final long starts;
@@ -55,19 +54,24 @@ final class SparsePostings {
   private final PagedMemory skipPages;
 
   /// Creates the postings from their sections, in the order of the table above.
-  SparsePostings(MemorySegment[] sections) {
+  SparsePostings(PagedMemory[] sections) {
     this.sections = sections;
-    termCount = (int) (sections[0].byteSize() / 4);
-    terms = NativeMemory.addressOf(sections[0]);
-    starts = NativeMemory.addressOf(sections[1]);
-    rows = NativeMemory.addressOf(sections[2]);
-    values = NativeMemory.addressOf(sections[3]);
-    skipStarts = NativeMemory.addressOf(sections[4]);
-    skipData = NativeMemory.addressOf(sections[5]);
-    lengths = NativeMemory.addressOf(sections[6]);
-    rowPages = PagedMemory.of(sections[2]);
-    valuePages = PagedMemory.of(sections[3]);
-    skipPages = PagedMemory.of(sections[5]);
+    termCount = (int) (sections[0].unverified().byteSize() / 4);
+    terms = NativeMemory.addressOf(sections[0].unverified());
+    starts = NativeMemory.addressOf(sections[1].unverified());
+    rows = NativeMemory.addressOf(sections[2].unverified());
+    values = NativeMemory.addressOf(sections[3].unverified());
+    skipStarts = NativeMemory.addressOf(sections[4].unverified());
+    skipData = NativeMemory.addressOf(sections[5].unverified());
+    lengths = NativeMemory.addressOf(sections[6].unverified());
+    rowPages = sections[2];
+    valuePages = sections[3];
+    skipPages = sections[5];
+  }
+
+  /// Returns whether a section is used term by term, after [#load]. The others must be verified.
+  static boolean isPaged(int section) {
+    return section == 2 || section == 3 || section == 5;
   }
 
   /// Returns the number of blocks of a term that occurs in `postings` out of `rows` rows.
@@ -87,12 +91,12 @@ final class SparsePostings {
   }
 
   int postingCount() {
-    return (int) (sections[2].byteSize() / 4);
+    return (int) (sections[2].unverified().byteSize() / 4);
   }
 
   /// Returns the length of all skip data in units of 4 bytes.
   int skipDataLength() {
-    return (int) (sections[5].byteSize() / 4);
+    return (int) (sections[5].unverified().byteSize() / 4);
   }
 
   /// Returns the ordinal of a term, or -1 if no row contains it.
@@ -142,7 +146,7 @@ final class SparsePostings {
 
   /// Returns the document length of a row; 0 unless the metric is BM25.
   float lengthOf(int row) {
-    return sections[6].byteSize() == 0 ? 0 : NativeMemory.floatAt(lengths + 4L * row);
+    return sections[6].unverified().byteSize() == 0 ? 0 : NativeMemory.floatAt(lengths + 4L * row);
   }
 
   /// Returns the score of a posting for a query weight of 1.
@@ -165,8 +169,8 @@ final class SparsePostings {
 
   long sizeBytes() {
     long total = 0;
-    for (MemorySegment section : sections) {
-      total += section.byteSize();
+    for (PagedMemory section : sections) {
+      total += section.unverified().byteSize();
     }
     return total;
   }

@@ -1,10 +1,12 @@
 package io.elanus.engine.index.vector.sparse;
 
 import io.elanus.base.memory.IntArray;
+import io.elanus.base.memory.PagedMemory;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import java.lang.foreign.MemorySegment;
+import java.util.Arrays;
 
 /// Inverts a sparse column in two passes: the first counts the postings of each term, and the
 /// second writes them to their final offsets.
@@ -68,7 +70,9 @@ final class SparsePostingsBuilder {
       workspace.allocate(hasLengths ? 4L * rows.count() : 0)
     };
     writePostings(sections, next);
-    SparsePostings filled = new SparsePostings(sections);
+    SparsePostings filled =
+        new SparsePostings(
+            Arrays.stream(sections).map(PagedMemory::of).toArray(PagedMemory[]::new));
     for (int i = 0; i < size; i++) {
       workspace.checkCancelled();
       writeSkipData(filled, i);

@@ -25,6 +25,9 @@ import java.util.zip.CRC32C;
 /// the section count and the header checksum keep their positions in every version, so that a
 /// reader can distinguish a newer file from a corrupt one.
 ///
+/// A *paged* section can be verified in parts. It is followed by a table with the CRC32C of each of
+/// its blocks, which is itself a section, so a reader that does not know it ignores it.
+///
 /// Thread-safe: stateless.
 final class IndexFileLayout {
   static final long MAGIC = 0x58444956_4E414C45L;
@@ -36,6 +39,9 @@ final class IndexFileLayout {
   static final int PARAM_COUNT = 6;
   static final int SECTION_TABLE_OFFSET = 56;
   static final int SECTION_ENTRY_BYTES = 24;
+
+  /// The number of bytes of a paged section that one entry of its table covers.
+  static final int BLOCK_BYTES = 4096;
 
   /// Sections are processed in chunks, because a `ByteBuffer` cannot exceed 2 GiB.
   static final int CHUNK_BYTES = 1 << 24;
@@ -57,6 +63,15 @@ final class IndexFileLayout {
 
   static int headerBytes(int sectionCount) {
     return SECTION_TABLE_OFFSET + SECTION_ENTRY_BYTES * sectionCount + Integer.BYTES;
+  }
+
+  /// Returns the id of the checksum table of a paged section.
+  static int tableId(int sectionId) {
+    return 1000 + sectionId;
+  }
+
+  static long tableBytes(long sectionBytes) {
+    return Integer.BYTES * Math.ceilDiv(sectionBytes, BLOCK_BYTES);
   }
 
   static int checksum(MemorySegment bytes) {

@@ -4,6 +4,9 @@ import io.elanus.base.column.Column;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.FormatErrors;
+import io.elanus.base.memory.BlockChecksums;
+import io.elanus.base.memory.IntArray;
+import io.elanus.base.memory.PagedMemory;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.vector.VectorMetrics;
@@ -13,6 +16,9 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.IntFunction;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /// Gives an [IndexCodec] verified access to a file in the format of [IndexFileLayout].
 ///
@@ -40,6 +46,8 @@ public final class IndexFileReader {
 
   private final String key;
   private final MemorySegment bytes;
+  private final PagedMemory pages;
+  private final @Nullable UnaryOperator<DbException> onLateCorruption;
   private final Column vectors;
   private final MetricType metric;
 
@@ -47,11 +55,21 @@ public final class IndexFileReader {
   ///
   /// @param key the object key, for error messages
   /// @param file the whole file; used in place if it is native or mapped, otherwise copied
+  /// @param onLateCorruption receives the error of a corrupt block in a [#pagedSection], and
+  ///   returns the one that its user gets; null to verify such sections at once
   /// @throws DbException DATA_INTEGRITY if the header is corrupt or does not match `column`,
   ///   OPERATION_UNSUPPORTED if a newer version wrote the file
-  public IndexFileReader(String key, MemorySegment file, Column column) {
+  public IndexFileReader(
+      String key,
+      MemorySegment file,
+      Column column,
+      @Nullable UnaryOperator<DbException> onLateCorruption) {
     this.key = key;
     this.bytes = NativeMemory.toNative(file);
+    this.pages = PagedMemory.of(bytes);
+    this.onLateCorruption = onLateCorruption;
+    // A page fault would read far more than the header.
+    pages.load(0, Math.min(bytes.byteSize(), IndexFileLayout.headerBytes(MAX_SECTIONS)));
     checkHeader();
     this.vectors = indexedVectors(column, intAt(METRIC_OFFSET) >>> 16);
     if (intAt(DIM_OFFSET) != vectors.dim() || intAt(ROWS_OFFSET) != vectors.rows()) {
@@ -108,6 +126,43 @@ public final class IndexFileReader {
   /// @param length the expected length in bytes
   /// @throws DbException DATA_INTEGRITY if the section is missing, corrupt or of another length
   public MemorySegment section(int id, long length) {
+    long offset = offsetOf(id, length);
+    // The rest of a large section is left to the read-ahead of the operating system.
+    pages.load(offset, Math.min(length, IndexFileLayout.CHUNK_BYTES));
+    MemorySegment section = bytes.asSlice(offset, length);
+    if (IndexFileLayout.checksum(section) != intAt(entryOf(id) + ENTRY_CHECKSUM_OFFSET)) {
+      throw corrupt("checksum of section " + id + " does not match");
+    }
+    return section;
+  }
+
+  /// Like [#section], but may leave the verification of each block to its first use. A section that
+  /// was written without a checksum table is verified at once.
+  public PagedMemory pagedSection(int id, long length) {
+    int tableId = IndexFileLayout.tableId(id);
+    if (!hasSection(tableId)) {
+      return PagedMemory.of(section(id, length));
+    }
+    MemorySegment section = bytes.asSlice(offsetOf(id, length), length);
+    IntArray table = new IntArray(section(tableId, IndexFileLayout.tableBytes(length)));
+    IntFunction<DbException> mismatch =
+        block -> {
+          DbException error =
+              corrupt("checksum of block " + block + " of section " + id + " does not match");
+          return onLateCorruption == null ? error : onLateCorruption.apply(error);
+        };
+    PagedMemory paged =
+        PagedMemory.of(
+            new BlockChecksums(
+                section, IndexFileLayout.BLOCK_BYTES, /* skewBytes= */ 0, table::get, mismatch));
+    if (onLateCorruption == null) {
+      paged.verifyAll();
+    }
+    return paged;
+  }
+
+  /// Returns the offset of a section after checking its bounds.
+  private long offsetOf(int id, long length) {
     long entry = entryOf(id);
     if (entry < 0) {
       throw corrupt("section " + id + " is missing");
@@ -117,11 +172,7 @@ public final class IndexFileReader {
     if (actual != length || offset < 0 || offset > bytes.byteSize() - length) {
       throw corrupt("section " + id + " has invalid bounds: " + actual + " bytes at " + offset);
     }
-    MemorySegment section = bytes.asSlice(offset, length);
-    if (IndexFileLayout.checksum(section) != intAt(entry + ENTRY_CHECKSUM_OFFSET)) {
-      throw corrupt("checksum of section " + id + " does not match");
-    }
-    return section;
+    return offset;
   }
 
   /// Returns a DATA_INTEGRITY error that names this file.

@@ -1,7 +1,10 @@
 package io.elanus.engine.index.vector.spi;
 
 import io.elanus.base.error.Invariant;
+import io.elanus.base.memory.IntArray;
+import io.elanus.base.memory.PagedMemory;
 import io.elanus.engine.index.vector.VectorIndex;
+import io.elanus.engine.index.vector.kernel.NativeMemory;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -11,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /// Collects the sections of an index file and writes them in the format of [IndexFileLayout].
 ///
@@ -24,7 +28,8 @@ public final class IndexFileWriter {
   private final int[] params;
   private final List<Section> sections = new ArrayList<>();
 
-  private record Section(int id, MemorySegment bytes) {}
+  /// @param covered if this is a checksum table, the section from which [#writeTo] fills it
+  private record Section(int id, MemorySegment bytes, @Nullable MemorySegment covered) {}
 
   /// Starts a file without sections.
   ///
@@ -45,7 +50,15 @@ public final class IndexFileWriter {
 
   /// Appends a section without copying it. `bytes` must stay valid until the file is written.
   public void addSection(int id, MemorySegment bytes) {
-    sections.add(new Section(id, bytes));
+    sections.add(new Section(id, bytes, /* covered= */ null));
+  }
+
+  /// Like [#addSection], for a section that is read with [IndexFileReader#pagedSection].
+  public void addPagedSection(int id, PagedMemory pages) {
+    MemorySegment bytes = pages.verifyAll();
+    addSection(id, bytes);
+    MemorySegment table = NativeMemory.allocate(IndexFileLayout.tableBytes(bytes.byteSize()));
+    sections.add(new Section(IndexFileLayout.tableId(id), table, bytes));
   }
 
   /// Returns the size of the file.
@@ -61,6 +74,11 @@ public final class IndexFileWriter {
   ///
   /// @param isEmbeddingList whether the vectors are the elements of an ARRAY_OF_VECTOR column
   public void writeTo(WritableByteChannel out, boolean isEmbeddingList) throws IOException {
+    for (Section section : sections) {
+      if (section.covered() != null) {
+        fillTable(new IntArray(section.bytes()), section.covered());
+      }
+    }
     ByteBuffer header = header(isEmbeddingList);
     long offset = header.remaining();
     writeFully(out, header);
@@ -73,6 +91,14 @@ public final class IndexFileWriter {
         writeFully(out, bytes.asSlice(from, length).asByteBuffer());
       }
       offset += padding + bytes.byteSize();
+    }
+  }
+
+  private static void fillTable(IntArray table, MemorySegment covered) {
+    for (int block = 0; block < table.length(); block++) {
+      long from = (long) block * IndexFileLayout.BLOCK_BYTES;
+      long length = Math.min(IndexFileLayout.BLOCK_BYTES, covered.byteSize() - from);
+      table.set(block, IndexFileLayout.checksum(covered.asSlice(from, length)));
     }
   }
 

@@ -40,7 +40,8 @@ class HnswIndexTest {
         (HnswIndex)
             build(BuildParams.hnsw(/* m= */ 6, /* efConstruction= */ 50), MetricType.L2, base);
 
-    assertThat(first.graph().links0.mismatch(second.graph().links0)).isEqualTo(-1);
+    assertThat(first.graph().links0.verifyAll().mismatch(second.graph().links0.verifyAll()))
+        .isEqualTo(-1);
     assertThat(first.graph().upperLinks.mismatch(second.graph().upperLinks)).isEqualTo(-1);
   }
 
