@@ -147,6 +147,7 @@ public final class ClusteredSearcher implements AutoCloseable {
       } else {
         probe(k, params);
       }
+      probeBlurredLists();
       scratch.candidates.rescoreAll();
     } finally {
       Reference.reachabilityFence(this);
@@ -239,6 +240,20 @@ public final class ClusteredSearcher implements AutoCloseable {
       for (int slot = 0; slot < scanner.slots(); slot++) {
         if (!scanner.isScanned(slot) && scanner.requiredCosine(slot, cutoff.floor()) < average) {
           scanner.scan(slot, margin, scratch.candidates, cutoff);
+        }
+      }
+    }
+  }
+
+  /// Probes the remaining [blurred][Centroids#isBlurred] lists that could hold a hit, because
+  /// their rank says too little about their rows.
+  private void probeBlurredLists() {
+    Candidates candidates = scratch.candidates;
+    for (ListScanner scanner : scanners) {
+      WorkScope.checkCancelled();
+      for (int slot = 0; slot < scanner.slots(); slot++) {
+        if (scanner.isBlurredAndInReach(slot, candidates.floor()) && !scanner.isScanned(slot)) {
+          scanner.scan(slot, RaBitQQuery.SAFE_MARGIN, candidates, scratch.cutoff);
         }
       }
     }

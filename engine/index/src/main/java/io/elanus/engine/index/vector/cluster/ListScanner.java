@@ -180,6 +180,19 @@ final class ListScanner {
     return cosine > 0 ? Math.min(cosine, 1) : 0;
   }
 
+  /// Returns whether a list is [blurred][Centroids#isBlurred], and a row within twice its radius
+  /// could reach `similarity`.
+  boolean isBlurredAndInReach(int slot, float similarity) {
+    int list = lists[slot];
+    if (!centroids.isBlurred(list)) {
+      return false;
+    }
+    float mean =
+        query.similarityTo(dots[slot], centroids.squaredNorm(list), centroids.dotCenter(list));
+    float lever = rows().isL2() ? 2 * (float) Math.sqrt(-mean) : query.length();
+    return mean + 2 * centroids.radius(list) * lever >= query.toEstimate(similarity);
+  }
+
   /// Counts the accepted rows of a list.
   int acceptedRows(int slot) {
     int count = 0;
@@ -200,7 +213,9 @@ final class ListScanner {
   /// @param margin see [RaBitQQuery#setAnchor]
   void scan(int slot, float margin, Candidates candidates, ProbeCutoff cutoff) {
     int list = lists[slot];
-    query.setAnchor(dots[slot], centroids.squaredNorm(list), centroids.dotCenter(list), margin);
+    // The rows of a blurred list have similar codes, so a narrow margin would fail for all at once.
+    float used = centroids.isBlurred(list) ? RaBitQQuery.SAFE_MARGIN : margin;
+    query.setAnchor(dots[slot], centroids.squaredNorm(list), centroids.dotCenter(list), used);
     isScanned[slot] = true;
     int groupBytes = index.space().groupBytes();
     int first = centroids.firstGroup(list);

@@ -10,6 +10,7 @@ import io.elanus.engine.index.VectorIndexFormat;
 import io.elanus.engine.index.vector.BuildContext;
 import io.elanus.engine.index.vector.BuildParams;
 import io.elanus.engine.index.vector.HostileVectors;
+import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TestVectors;
@@ -21,6 +22,7 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.HashSet;
@@ -181,6 +183,45 @@ class ClusteredIndexTest {
 
     assertThat(search(LARGE, 1, 100, SearchParams.DEFAULT, RowSet.of(words, LARGE.rows())))
         .hasSize(100);
+  }
+
+  /// Two distant groups have the majority in one segment each. The other segment stores the
+  /// centroids of that group with a rounding error far larger than the group.
+  @ParameterizedTest
+  @EnumSource(names = {"AUTOINDEX", "IVF_RABITQ"})
+  void findsRowsThatAreFarFromTheCenterOfTheirSegment(IndexType type) {
+    int size = 16_500;
+    float[][] rows =
+        TestVectors.clustered(/* seed= */ 6, 2 * size, /* dim= */ 32, /* clusters= */ 100).rows;
+    for (int row = 0; row < rows.length; row++) {
+      rows[row][0] += (row % 3 == 0) == (row < size) ? 1e5f : 0;
+    }
+    TestVectors all = TestVectors.of(rows);
+    BuildParams params = new BuildParams(type, /* m= */ 0, /* efConstruction= */ 0, /* nlist= */ 0);
+    List<ClusteredSearcher.Part> parts = new ArrayList<>();
+    for (int from : new int[] {0, size}) {
+      Column vectors = all.slice(from, from + size).column();
+      VectorIndex index =
+          VectorIndexBuilder.build(
+              params, MetricType.L2, vectors, BuildContext.singleThreaded(/* seed= */ 1));
+      parts.add(new ClusteredSearcher.Part((ClusteredIndex) index, /* filter= */ null));
+    }
+    Column column = all.column();
+    VectorIndex exact =
+        VectorIndexBuilder.build(
+            BuildParams.flat(), MetricType.L2, column, BuildContext.singleThreaded(/* seed= */ 1));
+
+    long found = 0;
+    try (ClusteredSearcher searcher = ClusteredSearcher.open(parts)) {
+      for (int row = 0; row < 30; row++) {
+        TopK out = new TopK();
+        searcher.search(column, row, 10, SearchParams.DEFAULT, out);
+        List<Integer> expected = search(exact, row, 10, SearchParams.DEFAULT, null);
+        found += TestVectors.rowsOf(out).stream().filter(expected::contains).count();
+      }
+    }
+
+    assertThat(found / 300.0).isGreaterThan(0.95);
   }
 
   @Test
