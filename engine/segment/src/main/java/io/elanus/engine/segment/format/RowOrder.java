@@ -2,10 +2,12 @@ package io.elanus.engine.segment.format;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.memory.IntArray;
+import io.elanus.base.memory.LongArray;
 import io.elanus.base.memory.Workspace;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.IntBinaryOperator;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -25,18 +27,34 @@ final class RowOrder {
 
   /// Returns the ascending order of `values`, in which equal ones stay in the order of addition.
   ///
-  /// Returns [#AS_ADDED] if that order would swap two rows with the same primary key. Readers take
-  /// the later of them as the newer one if their timestamps are equal.
+  /// Returns [#AS_ADDED] if that order would swap two rows with the same primary key and timestamp,
+  /// because readers take the later of them as the newer one.
   static RowOrder sortedBy(
-      List<Column> values, List<Column> primaryKeys, int rows, Workspace workspace) {
+      List<Column> values,
+      List<Column> primaryKeys,
+      List<long[]> timestamps,
+      int rows,
+      Workspace workspace) {
     RowSorter byValue = sorterOf(values, rows, workspace);
     try (Workspace check = workspace.phase()) {
       RowSorter byKey = sorterOf(primaryKeys, rows, check);
-      IntArray order = byKey.sort();
+      LongArray stamps = LongArray.allocate(check, rows);
+      int row = 0;
+      for (long[] batch : timestamps) {
+        for (long ts : batch) {
+          stamps.set(row++, ts);
+        }
+      }
+      IntBinaryOperator byVersion =
+          (a, b) -> {
+            int keys = byKey.compare(a, b);
+            return keys != 0 ? keys : Long.compare(stamps.get(a), stamps.get(b));
+          };
+      IntArray order = IntArray.sortedIndexes(check, rows, byVersion);
       for (int i = 1; i < rows; i++) {
         int earlier = order.get(i - 1);
         int later = order.get(i);
-        if (byKey.compare(earlier, later) == 0 && byValue.compare(earlier, later) > 0) {
+        if (byVersion.applyAsInt(earlier, later) == 0 && byValue.compare(earlier, later) > 0) {
           return AS_ADDED;
         }
       }

@@ -110,7 +110,8 @@ public final class SegmentWriter {
       workspace = scratch;
       if (sortKey != null) {
         order =
-            RowOrder.sortedBy(columnsOf(sortKey), columnsOf(schema.primaryKey()), rows, workspace);
+            RowOrder.sortedBy(
+                columnsOf(sortKey), columnsOf(schema.primaryKey()), timestamps, rows, workspace);
       }
       return writeSegment();
     }

@@ -150,6 +150,24 @@ class PartitionKeyOrderTest {
     segment.release();
   }
 
+  /// An upsert has moved a key to another tenant.
+  @Test
+  void copiesWithDifferentTimestampsAreSorted() {
+    CollectionSchema schema =
+        schema(/* stringKeys= */ false, Map.of(TEXT, FieldSchema.Flags.PARTITION_KEY));
+    Row old = rows.getFirst();
+    Row moved = new Row(0, old.vector(), old.number(), "a", old.real(), old.array());
+    SegmentWriter writer = new SegmentWriter(store, "segment", schema);
+    writer.add(SegmentFixtures.batch(List.of(old, moved), false), new long[] {1, 2});
+    writer.finish();
+    SealedSegment segment = SealedSegment.open(store, "segment");
+
+    assertThat(Objects.requireNonNull(segment.column(TEXT)).bytesAt(0)).asString().isEqualTo("a");
+    assertThat(segment.firstByKey(segment.select(HybridTs.MAX, null), /* limit= */ 1))
+        .containsExactly(0);
+    segment.release();
+  }
+
   @Test
   void anotherClusteringKeyKeepsTheOrderOfAddition() {
     CollectionSchema schema =

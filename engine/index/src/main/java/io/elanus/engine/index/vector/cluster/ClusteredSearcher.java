@@ -245,8 +245,8 @@ public final class ClusteredSearcher implements AutoCloseable {
     }
   }
 
-  /// Probes the remaining [blurred][Centroids#isBlurred] lists that could hold a hit, because
-  /// their rank says too little about their rows.
+  /// Probes the remaining [blurred][Centroids#isBlurred] lists that could hold a hit, because their
+  /// rank says too little about their rows.
   private void probeBlurredLists() {
     Candidates candidates = scratch.candidates;
     for (ListScanner scanner : scanners) {
