@@ -1,11 +1,11 @@
 package io.elanus.engine.index.vector.cluster;
 
 import io.elanus.base.memory.IntArray;
-import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.memory.PagedMemory;
 import io.elanus.base.memory.Workspace;
 import io.elanus.engine.index.vector.BuildContext;
 import io.elanus.engine.index.vector.BuildParams;
+import io.elanus.engine.index.vector.dense.KMeans;
 import io.elanus.engine.index.vector.dense.VectorRows;
 import io.elanus.engine.index.vector.ivf.IvfIndex;
 import io.elanus.engine.index.vector.kernel.RaBitQKernels;
@@ -22,8 +22,12 @@ final class ClusteredIndexBuilder {
   /// Keeps the padding of the last group of each list, and the centroids, small beside the codes.
   private static final int MIN_ROWS_PER_LIST = 128;
 
-  /// The build takes at most this fraction of the heap of all background tasks.
-  private static final int HEAP_SHARE = 4;
+  private static final KMeans.Options TRAINING =
+      new KMeans.Options(
+          /* iterations= */ 6,
+          /* sampleRowsPerList= */ 64,
+          /* isSpherical= */ false,
+          /* splitsLargest= */ false);
 
   private final VectorRows rows;
   private final BuildParams params;
@@ -47,12 +51,17 @@ final class ClusteredIndexBuilder {
   }
 
   private ClusteredIndex build(Workspace temporary) {
-    int count = listCount();
-    temporary.reserveHeap(CentroidTrainer.heapBytes(count, space.dim(), context.parallelism()));
-    CentroidTrainer trainer = new CentroidTrainer(space, rows, count, context);
-    float[][] points = trainer.train(temporary);
-    IntArray lists = IntArray.allocate(temporary, rows.count());
-    trainer.assign(row -> row, lists);
+    KMeans means =
+        new KMeans(
+            rows,
+            () -> new RaBitQEncoder(space, rows)::readPoint,
+            space.dim(),
+            listCount(),
+            context,
+            temporary);
+    float[][] points = means.train(TRAINING);
+    int count = points.length;
+    IntArray lists = means.assign();
     for (int i = 0; i < rows.outliers().count(); i++) {
       lists.set(rows.outliers().rowAt(i), ClusteredIndex.NONE);
     }
@@ -67,20 +76,12 @@ final class ClusteredIndexBuilder {
   }
 
   /// Returns `nlist`, or else the square root of the row count, which balances the centroids that a
-  /// search scores against the codes that it scans. Returns fewer if they would not fit in the
-  /// heap.
+  /// search scores against the codes that it scans.
   private int listCount() {
     int ordinary = rows.count() - rows.outliers().count();
-    int lists =
-        params.nlist() > 0
-            ? IvfIndex.effectiveNlist(params.nlist(), ordinary)
-            : Math.clamp(ordinary / MIN_ROWS_PER_LIST, 1, (int) Math.sqrt(ordinary));
-    long limit = context.workspace().budget().pool(MemoryUse.TASKS).limitBytes() / HEAP_SHARE;
-    while (lists > 1
-        && CentroidTrainer.heapBytes(lists, space.dim(), context.parallelism()) > limit) {
-      lists /= 2;
-    }
-    return lists;
+    return params.nlist() > 0
+        ? IvfIndex.effectiveNlist(params.nlist(), ordinary)
+        : Math.clamp(ordinary / MIN_ROWS_PER_LIST, 1, (int) Math.sqrt(ordinary));
   }
 
   /// Gives each row a position, with a counting sort by list. Each list starts with a new group.

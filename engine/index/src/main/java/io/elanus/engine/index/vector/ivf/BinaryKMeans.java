@@ -11,7 +11,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.Arrays;
 
-/// The variant of [KMeans] for binary vectors. It uses the Hamming distance, and each centroid bit
+/// The variant of k-means for binary vectors. It uses the Hamming distance, and each centroid bit
 /// is the majority vote of the cluster's rows.
 ///
 /// Not thread-safe. The assignment step runs on the threads of the build context.

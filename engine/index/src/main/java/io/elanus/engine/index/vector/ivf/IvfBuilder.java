@@ -6,16 +6,20 @@ import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.vector.BuildContext;
 import io.elanus.engine.index.vector.BuildParams;
+import io.elanus.engine.index.vector.dense.KMeans;
 import io.elanus.engine.index.vector.dense.TrainingSample;
 import io.elanus.engine.index.vector.dense.VectorRows;
+import io.elanus.engine.index.vector.kernel.ArrayKernels;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import java.lang.foreign.MemorySegment;
+import java.lang.ref.Reference;
 
 /// Trains centroids on a sample and assigns every row to the nearest one. The result does not
 /// depend on the parallelism.
 ///
 /// Thread-safe: stateless.
 final class IvfBuilder {
+  private static final int ITERATIONS = 10;
   private static final int SAMPLE_ROWS_PER_LIST = 128;
 
   private IvfBuilder() {}
@@ -23,32 +27,47 @@ final class IvfBuilder {
   /// Builds the lists. They hold copies of the vectors unless `params` specifies a quantization.
   static IvfLists build(VectorRows rows, BuildParams params, BuildContext context) {
     int nlist = IvfIndex.effectiveNlist(params.nlist(), rows.count());
-    int sampled = nlist * SAMPLE_ROWS_PER_LIST;
     if (rows.isBinary()) {
       BinaryKMeans means = new BinaryKMeans(rows.matrix(), nlist, context);
       try (Workspace training = context.workspace().phase()) {
-        MemorySegment centroids = means.train(Math.max(1, rows.count() / sampled));
+        MemorySegment centroids =
+            means.train(Math.max(1, rows.count() / (nlist * SAMPLE_ROWS_PER_LIST)));
         return group(
             rows, nlist, centroids, means.assign(1, training), /* withVectors= */ true, context);
       } finally {
         rows.keepAlive();
       }
     }
-    boolean spherical = rows.metric() == MetricType.COSINE;
+    boolean isSpherical = rows.metric() == MetricType.COSINE;
     try (Workspace training = context.workspace().phase()) {
-      TrainingSample sample = TrainingSample.draw(rows, sampled, context.seed(), training);
-      KMeans means = new KMeans(sample.matrix(), nlist, spherical, context);
-      MemorySegment centroids = means.train(training);
+      int paddedDim = Math.ceilDiv(rows.dim(), ArrayKernels.PANEL) * ArrayKernels.PANEL;
+      KMeans means = new KMeans(rows, () -> readerOf(rows), paddedDim, nlist, context, training);
+      float[][] points =
+          means.train(
+              new KMeans.Options(
+                  ITERATIONS, SAMPLE_ROWS_PER_LIST, isSpherical, /* splitsLargest= */ true));
+      long stride = rows.queryBytes();
+      MemorySegment centroids = context.allocate(stride * points.length);
+      for (int list = 0; list < points.length; list++) {
+        NativeMemory.copy(
+            points[list], 0, NativeMemory.addressOf(centroids) + stride * list, rows.dim());
+      }
       return group(
-          rows,
-          nlist,
-          centroids,
-          means.assign(rows, training),
-          params.quantization() == null,
-          context);
+          rows, points.length, centroids, means.assign(), params.quantization() == null, context);
     } finally {
       rows.keepAlive();
     }
+  }
+
+  private static KMeans.PointReader readerOf(VectorRows rows) {
+    MemorySegment buffer = NativeMemory.allocate(rows.queryBytes());
+    return (row, point) -> {
+      try {
+        rows.copyRow(row, NativeMemory.addressOf(buffer), point);
+      } finally {
+        Reference.reachabilityFence(buffer);
+      }
+    };
   }
 
   /// Groups the rows by list with a counting sort.

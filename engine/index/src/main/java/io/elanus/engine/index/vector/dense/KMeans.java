@@ -1,32 +1,34 @@
-package io.elanus.engine.index.vector.cluster;
+package io.elanus.engine.index.vector.dense;
 
 import io.elanus.base.memory.IntArray;
+import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.memory.Workspace;
 import io.elanus.engine.index.vector.BuildContext;
-import io.elanus.engine.index.vector.dense.VectorRows;
 import io.elanus.engine.index.vector.kernel.ArrayKernels;
-import io.elanus.engine.index.vector.rabitq.RaBitQEncoder;
-import io.elanus.engine.index.vector.rabitq.RaBitQSpace;
+import io.elanus.engine.index.vector.kernel.VectorKernels;
 import io.elanus.engine.index.vector.util.ParallelRows;
 import java.util.SplittableRandom;
 import java.util.function.IntUnaryOperator;
+import java.util.function.Supplier;
 
-/// Runs Lloyd's k-means on the points of a sample (see [RaBitQEncoder]), and assigns rows to the
-/// nearest centroid with matrix products. Rows are read in place and in ascending order, so the
-/// memory depends only on the number of centroids.
+/// Runs Lloyd's k-means on the *points* of a sample of rows, and assigns rows to the nearest
+/// centroid with matrix products. Rows are read in place and in ascending order, so the memory
+/// depends only on the number of centroids.
 ///
 /// Not thread-safe. Assignments run on the threads of the build context.
-final class CentroidTrainer {
+public final class KMeans {
   private static final ArrayKernels KERNELS = ArrayKernels.BEST;
-  private static final int ITERATIONS = 6;
-  private static final int SAMPLE_ROWS_PER_LIST = 64;
+
+  /// A trainer takes at most this fraction of the heap of all background tasks.
+  private static final int HEAP_SHARE = 4;
 
   /// The number of values in the batch of rows that one product assigns.
   private static final int BATCH_VALUES = 1 << 15;
 
-  private final RaBitQSpace space;
   private final VectorRows rows;
+  private final Supplier<PointReader> readers;
   private final BuildContext context;
+  private final Workspace workspace;
   private final int dim;
   private final float[][] centroids;
 
@@ -35,18 +37,48 @@ final class CentroidTrainer {
 
   private final float[] squaredNorms;
 
-  CentroidTrainer(RaBitQSpace space, VectorRows rows, int lists, BuildContext context) {
-    this.space = space;
+  /// Reads the points of rows for one thread.
+  public interface PointReader {
+    /// Stores the point of `row` in `point`. Values that it never writes are 0.
+    void read(int row, float[] point);
+  }
+
+  /// The effort and the variant of a training.
+  ///
+  /// @param isSpherical whether centroids are normalized
+  /// @param splitsLargest whether a centroid without rows moves to the largest cluster instead of
+  ///   staying where it is
+  public record Options(
+      int iterations, int sampleRowsPerList, boolean isSpherical, boolean splitsLargest) {}
+
+  /// Creates a trainer for points of `dim` values, a multiple of 32, and reserves its heap in
+  /// `workspace`.
+  ///
+  /// @param wantedLists the number of centroids, which is reduced if they would not fit in the heap
+  public KMeans(
+      VectorRows rows,
+      Supplier<PointReader> readers,
+      int dim,
+      int wantedLists,
+      BuildContext context,
+      Workspace workspace) {
+    long limit = workspace.budget().pool(MemoryUse.TASKS).limitBytes() / HEAP_SHARE;
+    int lists = wantedLists;
+    while (lists > 1 && heapBytes(lists, dim, context.parallelism()) > limit) {
+      lists /= 2;
+    }
+    workspace.reserveHeap(heapBytes(lists, dim, context.parallelism()));
     this.rows = rows;
+    this.readers = readers;
+    this.workspace = workspace;
     this.context = context;
-    dim = space.dim();
+    this.dim = dim;
     centroids = new float[lists][dim];
     squaredNorms = new float[padded(lists)];
     panels = new float[padded(lists) * dim];
   }
 
-  /// Returns the heap that a trainer needs.
-  static long heapBytes(int lists, int dim, int threads) {
+  private static long heapBytes(int lists, int dim, int threads) {
     long perThread = (long) batchRows(dim) * (dim + padded(lists));
     return Float.BYTES * ((long) dim * (lists + padded(lists)) + threads * perThread);
   }
@@ -60,25 +92,34 @@ final class CentroidTrainer {
   }
 
   /// Trains and returns the centroids. The caller may modify them.
-  float[][] train(Workspace workspace) {
-    IntArray sample = drawSample(workspace);
+  public float[][] train(Options options) {
+    IntArray sample = drawSample(options.sampleRowsPerList);
+    if (sample.length() == 0) {
+      return centroids;
+    }
     IntArray nearest = IntArray.allocate(workspace, sample.length());
-    RaBitQEncoder encoder = new RaBitQEncoder(space, rows);
+    PointReader reader = readers.get();
     for (int list = 0; list < centroids.length; list++) {
       int index = (int) ((long) list * sample.length() / centroids.length);
-      encoder.readPoint(sample.get(index), centroids[list]);
+      reader.read(sample.get(index), centroids[list]);
     }
-    for (int i = 0; i < ITERATIONS; i++) {
+    for (int i = 0; i < options.iterations; i++) {
       assign(sample::get, nearest);
-      moveToMeans(encoder, sample, nearest);
+      int[] counts = moveToMeans(reader, sample, nearest);
+      if (options.splitsLargest) {
+        splitLargest(counts);
+      }
+      if (options.isSpherical) {
+        normalize();
+      }
     }
     return centroids;
   }
 
   /// Draws one ordinary row from each of equally long ranges.
-  private IntArray drawSample(Workspace workspace) {
+  private IntArray drawSample(int rowsPerList) {
     long ordinary = (long) rows.count() - rows.outliers().count();
-    int size = (int) Math.min(ordinary, (long) SAMPLE_ROWS_PER_LIST * centroids.length);
+    int size = (int) Math.min(ordinary, (long) rowsPerList * centroids.length);
     IntArray sample = IntArray.allocate(workspace, size);
     SplittableRandom random = new SplittableRandom(context.seed());
     for (int i = 0; i < size; i++) {
@@ -88,23 +129,58 @@ final class CentroidTrainer {
     return sample;
   }
 
-  /// Moves each centroid to the mean of its rows. A centroid without rows stays where it is.
-  private void moveToMeans(RaBitQEncoder encoder, IntArray sample, IntArray nearest) {
+  /// Moves each centroid to the mean of its rows, if any, and returns their numbers.
+  private int[] moveToMeans(PointReader reader, IntArray sample, IntArray nearest) {
     int[] counts = new int[centroids.length];
     float[] point = new float[dim];
     for (int i = 0; i < sample.length(); i++) {
       context.checkCancelled();
-      encoder.readPoint(sample.get(i), point);
+      reader.read(sample.get(i), point);
       float[] mean = centroids[nearest.get(i)];
       float weight = 1f / ++counts[nearest.get(i)];
       for (int k = 0; k < dim; k++) {
         mean[k] += (point[k] - mean[k]) * weight;
       }
     }
+    return counts;
+  }
+
+  /// Replaces each centroid without rows with a perturbed copy of that of the largest cluster.
+  private void splitLargest(int[] counts) {
+    int[] weights = counts.clone();
+    for (int list = 0; list < counts.length; list++) {
+      context.checkCancelled();
+      if (counts[list] == 0) {
+        int largest = 0;
+        for (int i = 1; i < weights.length; i++) {
+          largest = weights[i] > weights[largest] ? i : largest;
+        }
+        weights[largest] /= 2; // The next one may split another cluster.
+        for (int k = 0; k < dim; k++) {
+          centroids[list][k] = centroids[largest][k] * (k % 2 == 0 ? 1.001f : 0.999f);
+        }
+      }
+    }
+  }
+
+  private void normalize() {
+    for (float[] centroid : centroids) {
+      float inverse = VectorKernels.inverseNorm(KERNELS.dot(centroid, centroid, dim));
+      for (int k = 0; k < dim; k++) {
+        centroid[k] *= inverse;
+      }
+    }
+  }
+
+  /// Returns the list of each row, in the memory of the trainer's workspace.
+  public IntArray assign() {
+    IntArray lists = IntArray.allocate(workspace, rows.count());
+    assign(row -> row, lists);
+    return lists;
   }
 
   /// Stores the list of row `rowAt(i)` at each index `i` of `nearest`.
-  void assign(IntUnaryOperator rowAt, IntArray nearest) {
+  private void assign(IntUnaryOperator rowAt, IntArray nearest) {
     for (int list = 0; list < centroids.length; list++) {
       squaredNorms[list] = KERNELS.dot(centroids[list], centroids[list], dim);
       int from = (list & -ArrayKernels.PANEL) * dim + list % ArrayKernels.PANEL;
@@ -120,7 +196,7 @@ final class CentroidTrainer {
   private final class Assigner implements ParallelRows.Worker {
     private final IntUnaryOperator rowAt;
     private final IntArray nearest;
-    private final RaBitQEncoder encoder = new RaBitQEncoder(space, rows);
+    private final PointReader reader = readers.get();
     private final float[] point = new float[dim];
     private final float[] norms = new float[batchRows(dim)];
     private final int stride = squaredNorms.length;
@@ -138,7 +214,7 @@ final class CentroidTrainer {
       int first = batch * norms.length;
       int count = Math.min(norms.length, nearest.length() - first);
       for (int i = 0; i < count; i++) {
-        encoder.readPoint(rowAt.applyAsInt(first + i), point);
+        reader.read(rowAt.applyAsInt(first + i), point);
         norms[i] = KERNELS.dot(point, point, dim);
         System.arraycopy(point, 0, product.left(), i * dim, dim);
       }
