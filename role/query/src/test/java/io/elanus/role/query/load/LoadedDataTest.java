@@ -12,8 +12,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.SegmentId;
 import io.elanus.base.memory.MemoryPool;
 import io.elanus.base.memory.MemoryUse;
+import io.elanus.engine.index.IndexParams;
+import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.segment.format.SegmentManifest;
 import io.elanus.engine.segment.format.StoredFile;
 import io.elanus.engine.storage.object.ObjectStat;
@@ -24,6 +27,7 @@ import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.meta.WarmupPolicy;
 import io.elanus.wire.service.QueryNodeService.LoadSegment;
 import io.elanus.wire.service.QueryNodeService.ReleaseSegments;
+import io.elanus.wire.service.QueryNodeService.SegmentHits;
 import io.elanus.wire.service.QueryNodeService.SegmentLoaded;
 import java.util.List;
 import java.util.Map;
@@ -248,6 +252,39 @@ class LoadedDataTest {
     held.segment().release();
     assertThat(fixture.budget.mappings().used()).isEqualTo(2);
     fixture.assertBothFieldsSearchable();
+  }
+
+  @Test
+  void searchDoesNotUseAnIndexThatIsReplacedWhileItStarts() throws InterruptedException {
+    QueryNodeFixture fixture = new QueryNodeFixture(LARGE_LIMIT_BYTES);
+    // A search of several clustered indexes chooses them before its work is scheduled.
+    fixture.params = IndexParams.parseBuild(IndexType.IVF_RABITQ, Map.of("nlist", "4"));
+    SegmentMeta segment = fixture.writeSegment();
+    SegmentMeta copy =
+        SegmentMeta.flushed(new SegmentId(4), segment.location(), PATH, segment.stats());
+    fixture.load(segment, INDEX_B);
+    fixture.load(copy, INDEX_B);
+    LoadedSegment held = Objects.requireNonNull(fixture.node.acquire(SEGMENT));
+    CompletableFuture<CompletableFuture<SegmentHits>> started = new CompletableFuture<>();
+    Thread caller =
+        new Thread(() ->
+            started.complete(
+                fixture.search(List.of(SEGMENT, copy.id()), VECTOR_FIELD_B, /* x= */ 100)));
+
+    // Stops the search just before it pins the indexes, which takes this lock.
+    synchronized (held.segment().indexReads()) {
+      caller.start();
+      while (caller.getState() != Thread.State.BLOCKED) {
+        assertThat(caller.isAlive()).isTrue();
+        Thread.onSpinWait();
+      }
+      fixture.load(segment, QueryNodeFixture.REBUILT_INDEX_B);
+    }
+    caller.join();
+
+    SegmentHits hits = fixture.threads.await(started.resultNow());
+    assertThat(hits.keys().keyAt(0)).isEqualTo(QueryNodeFixture.ROWS - 100L);
+    held.segment().release();
   }
 
   @Test

@@ -51,6 +51,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// A QueryNode and a stored segment with two indexed vector fields.
@@ -183,25 +184,27 @@ final class QueryNodeFixture {
 
   /// Returns the primary key of the row whose vector in `field` is closest to `(x, 0)`.
   long nearest(FieldId field, float x) {
-    ColumnBuilder query = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, 1);
-    query.addFloatVector(new float[] {x, 0}, 0);
-    SegmentHits hits =
-        threads.await(
-            node.search(
-                CONTEXT,
-                new SearchSegments(
-                    List.of(SEGMENT),
-                    new ReadSnapshot(new HybridTs(9), HybridTs.ZERO, schema(), /* ttlMs= */ 0),
-                    new ReadRequest.Search(
-                        new ReadRequest.Scope(
-                            VCHANNEL, COLLECTION, List.of(), /* ignoreGrowing= */ false),
-                        new ReadRequest.Guarantee(HybridTs.ZERO, /* readTs= */ null),
-                        "",
-                        new ReadRequest.Search.Target(
-                            field, MetricType.L2, query.build(), 1, Map.of("ef", "64")),
-                        List.of()))));
+    SegmentHits hits = threads.await(search(List.of(SEGMENT), field, x));
     assertThat(hits.counts()).containsExactly(1);
     return (Long) hits.keys().keyAt(0);
+  }
+
+  /// Starts a search for the row that is closest to `(x, 0)`.
+  CompletableFuture<SegmentHits> search(List<SegmentId> segments, FieldId field, float x) {
+    ColumnBuilder query = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, 1);
+    query.addFloatVector(new float[] {x, 0}, 0);
+    return node.search(
+        CONTEXT,
+        new SearchSegments(
+            segments,
+            new ReadSnapshot(new HybridTs(9), HybridTs.ZERO, schema(), /* ttlMs= */ 0),
+            new ReadRequest.Search(
+                new ReadRequest.Scope(VCHANNEL, COLLECTION, List.of(), /* ignoreGrowing= */ false),
+                new ReadRequest.Guarantee(HybridTs.ZERO, /* readTs= */ null),
+                "",
+                new ReadRequest.Search.Target(
+                    field, MetricType.L2, query.build(), 1, Map.of("ef", "64")),
+                List.of())));
   }
 
   void assertBothFieldsSearchable() {
