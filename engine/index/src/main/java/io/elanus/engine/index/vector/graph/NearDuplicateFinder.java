@@ -21,9 +21,6 @@ import java.util.function.ObjIntConsumer;
 ///
 /// Not thread-safe.
 final class NearDuplicateFinder {
-  private static final BallCarver.Shape SHAPE =
-      new BallCarver.Shape(/* leafRows= */ 128, /* maxPivots= */ 32);
-
   /// The typical distance is the upper quartile, over [#PROBES] rows, of the distance to the
   /// nearest of [#REFERENCES] random rows. That few references are rarely in the probe's family.
   private static final int PROBES = 128;
@@ -264,35 +261,9 @@ final class NearDuplicateFinder {
     }
   }
 
-  /// Visits a new partition of the first `count` entries of `ids`. This takes a small fraction of a
-  /// graph build, so it runs on one thread.
+  /// Visits a new partition of the first `count` entries of `ids`.
   private void forEachLeaf(IntArray ids, int count, ObjIntConsumer<int[]> action) {
-    BallCarver.Visitor visitor =
-        new BallCarver.Visitor() {
-          private final float[] matrix = new float[BallCarver.TILE_ROWS * SHAPE.maxPivots()];
-          private int[] pivots = new int[0];
-
-          @Override
-          public void setPivots(int[] newPivots) {
-            pivots = newPivots;
-          }
-
-          @Override
-          public float[] distances(int[] tile, int tileRows) {
-            for (int i = 0; i < tileRows; i++) {
-              float[] squared = distances.squared(tile[i], pivots, pivots.length);
-              System.arraycopy(squared, 0, matrix, i * SHAPE.maxPivots(), pivots.length);
-            }
-            return matrix;
-          }
-
-          @Override
-          public void visitLeaf(int[] leaf, int leafRows) {
-            action.accept(leaf, leafRows);
-          }
-        };
-    long seed = context.seed() + ++partitions;
-    BuildContext serial = new BuildContext(seed, Runnable::run, 1, context.workspace());
-    BallCarver.carve(ids, count, SHAPE, () -> visitor, serial);
+    BallCarver.carve(
+        ids, count, distances, context.seed() + ++partitions, context.workspace(), action);
   }
 }

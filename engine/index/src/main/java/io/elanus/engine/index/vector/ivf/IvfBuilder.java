@@ -7,7 +7,6 @@ import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.vector.BuildContext;
 import io.elanus.engine.index.vector.BuildParams;
 import io.elanus.engine.index.vector.dense.KMeans;
-import io.elanus.engine.index.vector.dense.TrainingSample;
 import io.elanus.engine.index.vector.dense.VectorRows;
 import io.elanus.engine.index.vector.kernel.ArrayKernels;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
@@ -97,6 +96,8 @@ final class IvfBuilder {
     IntArray ids = IntArray.allocate(context.workspace(), lists.length());
     long stride = rows.strideBytes();
     MemorySegment vectors = context.allocate(withVectors ? stride * lists.length() : 0);
+    KMeans.PointReader reader = readerOf(rows);
+    float[] point = new float[rows.dim()];
     for (int row = 0; row < lists.length(); row++) {
       context.checkCancelled();
       int position = next[lists.get(row)]++;
@@ -105,7 +106,9 @@ final class IvfBuilder {
         continue;
       }
       if (rows.isFloat32()) {
-        TrainingSample.copyRow(rows, row, NativeMemory.addressOf(vectors) + stride * position);
+        reader.read(row, point);
+        NativeMemory.copy(
+            point, 0, NativeMemory.addressOf(vectors) + stride * position, point.length);
       } else {
         NativeMemory.copyOut(rows.matrix().addressOf(row), vectors, stride * position, stride);
       }

@@ -68,10 +68,6 @@ public final class ScanCodes {
     return (long) Math.ceilDiv(rows, GROUP) * RaBitQKernels.groupBytes(RaBitQSpace.paddedDim(dim));
   }
 
-  public RaBitQSpace space() {
-    return space;
-  }
-
   public MemorySegment groups() {
     return groups;
   }
