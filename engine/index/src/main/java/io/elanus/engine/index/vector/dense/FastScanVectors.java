@@ -71,7 +71,7 @@ public final class FastScanVectors extends QuantizedVectors {
   public void verify(int from, int to) {
     super.verify(from, to);
     if (isL2) {
-      pages.verify(correctionAddress(from) - codes.address(), 4L * (to - from));
+      pages.verify(correctionAddress(from) - NativeMemory.addressOf(codes), 4L * (to - from));
     }
   }
 
