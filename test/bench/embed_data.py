@@ -3,9 +3,9 @@
 
     python test/bench/embed_data.py WORDNET_DICT|PERL_MANUAL OUT --rows 50000
 
-From WordNet, the rows and the queries are different glosses. From the .pod files of Perl's manual, the rows are the
-starts of its paragraphs, and the queries are the questions of its FAQ. Downloads the model from Hugging Face. Needs numpy, onnxruntime,
-tokenizers<0.23 and huggingface_hub.
+From WordNet, the rows and the queries are different glosses. From the .pod files of Perl's manual, the rows are up to
+two passages from each paragraph, and the queries are the questions of its FAQ. Downloads the model from Hugging Face.
+Needs numpy, onnxruntime, tokenizers<0.23 and huggingface_hub.
 """
 import random
 from pathlib import Path
@@ -18,7 +18,7 @@ from tokenizers import Tokenizer
 from harness.cli import new_parser
 
 MODEL = "Xenova/all-MiniLM-L6-v2"
-BATCH = 64
+BATCH, PASSAGE_CHARS = 64, 160
 
 
 def read_glosses(directory):
@@ -27,9 +27,11 @@ def read_glosses(directory):
 
 
 def read_manual(directory):
-    """Returns the distinct prose paragraphs, and the headings that are questions."""
+    """Returns the distinct passages of prose, and the headings that are questions."""
     paragraphs = [each for path in sorted(directory.rglob("*.pod")) for each in path.read_text(errors="replace").split("\n\n")]
-    passages = {" ".join(each.split())[:160] for each in paragraphs if each[:1].isalpha() and len(each) > 40}
+    prose = [" ".join(each.split()) for each in paragraphs if each[:1].isalpha() and len(each) > 40]
+    passages = {each[:PASSAGE_CHARS] for each in prose}
+    passages |= {each[PASSAGE_CHARS:2 * PASSAGE_CHARS] for each in prose if len(each) > 1.5 * PASSAGE_CHARS}
     questions = {each.split(" ", 1)[1] for each in paragraphs if each.startswith("=head") and each.endswith("?")}
     return sorted(passages), sorted(questions)
 
