@@ -10,6 +10,7 @@ import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
 import java.util.Arrays;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Passes access hints for mapped files to the operating system. Where `madvise` and `mincore` are
@@ -98,24 +99,31 @@ public final class PageAdvice {
     }
   }
 
-  /// Requests the ranges `[from, to)` of [PageCache#requestAll] with one system call, which takes
-  /// less than half of the CPU time of one call for each. Returns whether that succeeded.
-  private static boolean requestTogether(long[] ranges, int from, int to) {
+  /// Advises the ranges of [PageCache#requestAll] with few system calls, which takes less than half
+  /// of the CPU time of one call for each. Passes the ranges for which that fails to `fallback`.
+  private static void adviseAll(long[] ranges, int advice, Consumer<long[]> fallback) {
+    for (int from = 0; from < ranges.length; from += 2 * IOV_MAX) {
+      long[] part = Arrays.copyOfRange(ranges, from, Math.min(ranges.length, from + 2 * IOV_MAX));
+      if (!adviseTogether(part, advice)) {
+        fallback.accept(part);
+      }
+    }
+  }
+
+  private static boolean adviseTogether(long[] ranges, int advice) {
     long total = 0;
     long longest = 0;
-    for (int i = from; i < to; i++) {
-      total += ranges[2 * i + 1];
-      longest = Math.max(longest, ranges[2 * i + 1]);
+    for (int i = 1; i < ranges.length; i += 2) {
+      total += ranges[i];
+      longest = Math.max(longest, ranges[i]);
     }
     if (PROCESS_MADVISE == null || longest > MAX_REQUEST_BYTES) {
       return false;
     }
     try (Arena arena = Arena.ofConfined()) {
-      long vector =
-          arena.allocateFrom(JAVA_LONG, Arrays.copyOfRange(ranges, 2 * from, 2 * to)).address();
-      long count = (long) to - from;
-      return (long) PROCESS_MADVISE.invokeExact(PIDFD_SELF, vector, count, MADV_WILLNEED, 0)
-          == total;
+      long vector = arena.allocateFrom(JAVA_LONG, ranges).address();
+      long count = ranges.length / 2;
+      return (long) PROCESS_MADVISE.invokeExact(PIDFD_SELF, vector, count, advice, 0) == total;
     } catch (Throwable e) {
       throw new IllegalStateException("process_madvise", e);
     }
@@ -152,18 +160,18 @@ public final class PageAdvice {
 
     @Override
     public void requestAll(long[] ranges) {
-      for (int from = 0; from < ranges.length / 2; from += IOV_MAX) {
-        int to = Math.min(ranges.length / 2, from + IOV_MAX);
-        if (!requestTogether(ranges, from, to)) {
-          PageCache.super.requestAll(Arrays.copyOfRange(ranges, 2 * from, 2 * to));
-        }
-      }
+      adviseAll(ranges, MADV_WILLNEED, PageCache.super::requestAll);
     }
 
     /// Unlike a page fault in Java code, a wait in native code does not delay safepoints.
     @Override
     public void await(long address, long bytes) {
       madvise(address, bytes, MADV_POPULATE_READ);
+    }
+
+    @Override
+    public void awaitAll(long[] ranges) {
+      adviseAll(ranges, MADV_POPULATE_READ, PageCache.super::awaitAll);
     }
   }
 }

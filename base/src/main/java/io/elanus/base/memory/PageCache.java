@@ -22,4 +22,11 @@ interface PageCache {
 
   /// Waits for the requested pages of the range.
   void await(long address, long bytes);
+
+  /// Like [#await] for the ranges of [#requestAll].
+  default void awaitAll(long[] ranges) {
+    for (int i = 0; i < ranges.length; i += 2) {
+      await(ranges[i], ranges[i + 1]);
+    }
+  }
 }

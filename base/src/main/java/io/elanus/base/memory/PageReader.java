@@ -25,6 +25,10 @@ final class PageReader {
   /// A warm file probes once in this many pages of single ranges.
   private static final int SCAN_SAMPLE = 256;
 
+  /// After this many misses, a batch requests its other ranges without probing them. It has to wait
+  /// anyway, and a request for a resident page costs less than a probe.
+  private static final int MAX_PROBED_MISSES = 4;
+
   private static final int MAX_DEBT = 1 << 14;
 
   /// A *span* of pages is packed into a long: its first page above this many bits of length.
@@ -54,8 +58,8 @@ final class PageReader {
   private final long sizeBytes;
   private final int pageShift;
 
-  /// The hits since the last miss. It is negative after a prefetch with misses, because loading the
-  /// same ranges will find them resident.
+  /// The hits since the last miss. After a prefetch with misses it is the negated number of ranges
+  /// that are yet to be loaded. Those are not probed, because one wait also maps all their pages.
   private int hits;
 
   /// The pages `[windowStart, windowEnd)` that the last miss of a single range has read.
@@ -120,8 +124,10 @@ final class PageReader {
     int merged = coalesce(spans);
     int missing = 0;
     long pagesLeft = MAX_BATCH_BYTES >> pageShift;
+    boolean isPrefetch = kind == Batch.PREFETCH;
+    boolean isAnnounced = !isPrefetch && hits <= -count;
     for (int i = 0; i < merged && pagesLeft > 0; i++) {
-      if (!contains(spans[i])) {
+      if (isAnnounced || missing >= MAX_PROBED_MISSES || !contains(spans[i])) {
         long first = spans[i] >>> LENGTH_BITS;
         long pages = Math.min(pagesLeft, endOf(spans[i]) - first);
         spans[missing++] = span(first, first + pages);
@@ -132,8 +138,7 @@ final class PageReader {
       recordHits(count);
       return;
     }
-    boolean isPrefetch = kind == Batch.PREFETCH;
-    hits = Math.max(-MAX_DEBT, Math.min(hits, 0) - (isPrefetch ? count : 0));
+    hits = Math.clamp((long) Math.min(hits, 0) + (isPrefetch ? -count : count), -MAX_DEBT, 0);
     read(Arrays.copyOf(spans, missing), isPrefetch);
   }
 
@@ -143,8 +148,8 @@ final class PageReader {
     // Even a request blocks once the device's queue is full.
     DiskWait.run(() -> {
       cache.requestAll(ranges);
-      for (int i = 0; !isPrefetch && i < spans.length; i++) {
-        cache.await(addressOf(spans[i]), bytesOf(spans[i]));
+      if (!isPrefetch) {
+        cache.awaitAll(ranges);
       }
     });
   }

@@ -126,6 +126,20 @@ class PagedMemoryTest {
   }
 
   @Test
+  void probesLittleOfAColdBatchAndWaitsForAllOfIt() {
+    int[] rows = IntStream.range(0, 100).map(i -> 10 * i).toArray();
+
+    memory.prefetchRows(rows, rows.length, PAGE);
+    memory.loadRows(rows, rows.length, PAGE);
+
+    assertThat(cache.probes).isLessThan(10);
+    assertThat(cache.calls).filteredOn(call -> call.startsWith("await")).hasSize(rows.length);
+    cache.calls.clear();
+    memory.loadRows(rows, rows.length, PAGE);
+    assertThat(cache.calls).isEmpty();
+  }
+
+  @Test
   void keepsPrefetchingAPartlyResidentFile() {
     for (int search = 0; search < 50; search++) {
       cache.resident.clear();
