@@ -5,7 +5,7 @@
 
 Prints `ready ...` once the index is built. For each input line with an ef or nprobe value, it runs the queries and
 prints their recall and the queries per CPU second. Pass the same sizes and parameters as to VectorIndexBench.
-Needs numpy and the library: hnswlib, faiss-cpu or, for SymphonyQG, rabitqlib.
+Needs numpy and the library: hnswlib or faiss-cpu.
 """
 import os
 import sys
@@ -72,19 +72,7 @@ class Faiss:
         return self.index.search(queries, k)[1]
 
 
-class SymphonyQg:
-    """A graph with inline 1-bit codes. Its degree is 2 * M, like that of HNSW's bottom layer."""
-
-    def __init__(self, base, args):
-        from rabitqlib import SymqgIndex
-        self.index = SymqgIndex(base.shape[1], max_degree=2 * args.m, ef_construction=args.efc, seed=7)
-        self.index.add(base, num_threads=1)
-
-    def search(self, queries, k, ef):
-        return self.index.search(queries, k, ef, num_threads=1)[0]
-
-
-LIBRARIES = {"hnswlib": Hnswlib, "symphonyqg": SymphonyQg} | dict.fromkeys(FAISS_FACTORY_STRINGS, Faiss)
+LIBRARIES = {"hnswlib": Hnswlib} | dict.fromkeys(FAISS_FACTORY_STRINGS, Faiss)
 
 
 def parse_args():
@@ -98,7 +86,7 @@ def parse_args():
     parser.add_argument("--m", type=int, default=16)
     parser.add_argument("--efc", type=int, default=200, help="efConstruction")
     parser.add_argument("--nlist", type=int, default=512)
-    parser.add_argument("--saved", default="", help="index file, written if it does not exist (not for symphonyqg)")
+    parser.add_argument("--saved", default="", help="index file, written if it does not exist")
     parser.add_argument("--unbatched", action="store_true", help="pass one query per call instead of all at once")
     return parser.parse_args()
 
