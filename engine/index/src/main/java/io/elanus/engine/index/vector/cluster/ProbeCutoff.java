@@ -25,6 +25,10 @@ final class ProbeCutoff {
   /// and on mixtures of them, the recall is then between 0.97 and 0.99.
   private static final float MAX_RECENT_SHARE = 0.05f;
 
+  /// The same if the result is more than half of the sample. The very best rows are found earlier
+  /// than the others, so a longer result needs more lists for the same recall.
+  private static final float MAX_RECENT_SHARE_OF_LONG_RESULT = 0.035f;
+
   /// The order of the first few lists says too little to extrapolate from.
   private static final int MIN_LISTS = 24;
 
@@ -68,7 +72,7 @@ final class ProbeCutoff {
     Arrays.fill(found, 0, lists, 0);
     maxTracked = Math.max(MIN_TRACKED, k);
     radius = newRadius;
-    maxShare = MAX_RECENT_SHARE / effort;
+    maxShare = (k > MIN_TRACKED / 2 ? MAX_RECENT_SHARE_OF_LONG_RESULT : MAX_RECENT_SHARE) / effort;
     minLists = MIN_LISTS * effort;
     signatureCount = 0;
     probed = 0;
