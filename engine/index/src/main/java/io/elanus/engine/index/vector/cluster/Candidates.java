@@ -120,7 +120,9 @@ final class Candidates {
     while (count < limit && !queue.isEmpty() && ScoredId.similarity(queue.peek()) >= floor) {
       batch[count++] = ScoredId.id(queue.pop());
     }
-    Arrays.sort(batch, 0, count);
+    if (parts.size() > 1) {
+      Arrays.sort(batch, 0, count);
+    }
     // The reads of all segments overlap.
     forEachPart(count, (part, size) -> parts.get(part).prefetch(rowIds, size));
     forEachPart(count, this::score);
@@ -140,7 +142,8 @@ final class Candidates {
     void run(int part, int size);
   }
 
-  /// Runs `action` for each part that has rows among the first `count` of the sorted batch.
+  /// Runs `action` for each part that has rows among the first `count` of the batch, which is
+  /// grouped by part.
   private void forEachPart(int count, PartAction action) {
     int next = 0;
     while (next < count) {

@@ -28,12 +28,11 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Not thread-safe.
 public final class ClusteredSearcher implements AutoCloseable {
-  /// Up to this many rows are all scanned, with a safe margin. That takes about a tenth of a
-  /// millisecond and is almost exact.
+  /// Up to this many rows are all scanned, which takes about a tenth of a millisecond.
   private static final int MAX_SMALL_ROWS = 32_768;
 
-  /// The same holds if a filter accepts this few rows, as that of a typical tenant does.
-  private static final int MAX_SMALL_ACCEPTED_ROWS = 4096;
+  /// Up to this many accepted rows, as a typical tenant has, are all scanned with a safe margin.
+  private static final int MAX_FEW_ROWS = 4096;
 
   /// The `ef` that corresponds to the default effort, unless `k` is larger.
   private static final int DEFAULT_EF = 64;
@@ -42,6 +41,9 @@ public final class ClusteredSearcher implements AutoCloseable {
   /// A bound fails for 2% of the rows, which loses only hits that are barely among the best: about
   /// 0.3% of them.
   private static final float MARGIN = 2;
+
+  /// The narrowest margin if all rows are scanned. It loses about one hit in a thousand.
+  private static final float SMALL_MARGIN = 2.5f;
 
   /// The pages up to this one probe the lists of the second.
   private static final int FIRST_PAGES = 8;
@@ -58,6 +60,7 @@ public final class ClusteredSearcher implements AutoCloseable {
   private final int[] firstLists;
 
   private final long reservedBytes;
+  private final boolean acceptsFew;
   private final boolean isSelective;
   private final boolean isSmall;
 
@@ -101,8 +104,9 @@ public final class ClusteredSearcher implements AutoCloseable {
       RowSet filter = parts.get(i).filter();
       accepted += filter == null ? index.rows() : filter.cardinality();
     }
-    isSelective = accepted <= MAX_SMALL_ACCEPTED_ROWS && accepted < firstIds[scanners.length];
-    isSmall = isSelective || firstIds[scanners.length] <= MAX_SMALL_ROWS;
+    acceptsFew = accepted <= MAX_FEW_ROWS;
+    isSelective = acceptsFew && accepted < firstIds[scanners.length];
+    isSmall = acceptsFew || firstIds[scanners.length] <= MAX_SMALL_ROWS;
     scratch.candidates.setParts(rows, firstIds);
     long pointBytes = (long) Float.BYTES * parts.getFirst().index().space().dim();
     if (scratch.point.byteSize() < pointBytes) {
@@ -204,15 +208,18 @@ public final class ClusteredSearcher implements AutoCloseable {
     // A hit that one page loses and the next one finds shifts a row across their boundary.
     float wanted = MARGIN + (float) Math.log(effort) / 2 + (params.pageSize() == 0 ? 0 : 0.5f);
     float widest = RaBitQQuery.SAFE_MARGIN;
-    float margin = isSmall ? widest : Math.clamp(wanted, 1, widest);
+    float margin = acceptsFew ? widest : Math.clamp(wanted, isSmall ? SMALL_MARGIN : 1, widest);
     scratch.cutoff.reset(tracked, scratch.lists.size(), scratch.candidates.floor(), effort);
+    if (isSmall) {
+      scratch.cutoff.disable();
+    }
     while (!scratch.lists.isEmpty()) {
       WorkScope.checkCancelled();
       int list = ScoredId.id(scratch.lists.pop());
       int part = Candidates.partOf(firstLists, list);
       int slot = list - firstLists[part];
       scanners[part].scan(slot, margin, scratch.candidates, scratch.cutoff);
-      if (scratch.cutoff.endList() && !isSmall && scratch.candidates.canFillResult()) {
+      if (scratch.cutoff.endList() && scratch.candidates.canFillResult()) {
         probeWideLists(margin);
         return;
       }

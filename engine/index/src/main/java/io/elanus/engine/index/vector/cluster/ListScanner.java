@@ -241,17 +241,22 @@ final class ListScanner {
     float ceiling = query.toEstimate(candidates.ceiling());
     for (int lanes = mask; lanes != 0; lanes &= lanes - 1) {
       int lane = Integer.numberOfTrailingZeros(lanes);
+      float bound = query.toSimilarity(bounds[lane]);
+      float estimate = query.estimateOf(address, lane, bounds[lane]);
+      boolean isTracked = estimate < ceiling && query.toSimilarity(estimate) > cutoff.floor();
+      if (!isTracked && bound < candidates.floor()) {
+        continue;
+      }
       int row = NativeMemory.intAt(rowIds + Integer.BYTES * ((long) GROUP * group + lane));
       if (filter != null && !filter.contains(row)) {
         continue;
       }
-      float estimate = query.estimateOf(address, lane, bounds[lane]);
-      if (estimate < ceiling) {
+      if (isTracked) {
         cutoff.offer(query.toSimilarity(estimate), RaBitQQuery.signatureOf(address, lane));
-      } else if (query.lowerBoundOf(address, lane, bounds[lane]) > ceiling) {
+      } else if (estimate >= ceiling && query.lowerBoundOf(address, lane, bounds[lane]) > ceiling) {
         continue;
       }
-      candidates.add(firstId + row, query.toSimilarity(bounds[lane]));
+      candidates.add(firstId + row, bound);
     }
   }
 }

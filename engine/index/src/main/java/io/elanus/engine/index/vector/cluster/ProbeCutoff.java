@@ -80,6 +80,11 @@ final class ProbeCutoff {
     floor = Float.NEGATIVE_INFINITY;
   }
 
+  /// Stops tracking estimates until the next [#reset], so that the search never ends early.
+  void disable() {
+    floor = Float.POSITIVE_INFINITY;
+  }
+
   /// Returns the similarity that an estimate must exceed to matter.
   float floor() {
     return floor;
