@@ -441,6 +441,26 @@ class DataNodeTest {
     assertThat(restored.path()).isEqualTo("segments/1/7/99");
   }
 
+  /// A sort by partition key or clustering key can put the newer row of a key first.
+  @Test
+  void restoreKeepsTheNewestRowOfAKeyNewest() {
+    SegmentMeta from =
+        segments.write(
+            11,
+            List.of(
+                new Row(1, "after the snapshot", 600),
+                new Row(1, "newest", 300),
+                new Row(2, "only", 400),
+                new Row(1, "first", 100),
+                new Row(1, "second", 100)));
+
+    SegmentMeta restored = restore(from, List.of(), /* readTs= */ 500).getFirst();
+
+    assertThat(segments.read(restored))
+        .extracting(Row::note)
+        .containsExactly("first", "only", "second", "newest");
+  }
+
   @Test
   void restoreSkipsRowsExpiredAtSnapshotTime() {
     long start = HybridTs.of(1_000_000, 0).value();

@@ -50,8 +50,11 @@ public final class SegmentRestorer {
       }
       inputs.verify();
       SegmentWriter writer = new SegmentWriter(store, path, request.collection().schema());
+      // All rows get one timestamp, so only their order tells which row of a key is the newest.
+      int[] places = rows.segment().placesInVersionOrder(rows.rows());
       writer.add(
-          new RowGatherer(workspace).take(request.collection().schema(), rows), request.ts());
+          new RowGatherer(workspace).take(request.collection().schema(), List.of(rows), places),
+          request.ts());
       return List.of(
           SegmentMeta.flushed(request.id(), request.location(), path, writer.finish(workspace)));
     }
