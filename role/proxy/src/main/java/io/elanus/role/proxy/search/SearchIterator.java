@@ -143,9 +143,10 @@ record SearchIterator(
       rangeFilter = larger ? Math.min(rangeFilter, supplied) : Math.max(rangeFilter, supplied);
     }
     float worst = larger ? Float.NEGATIVE_INFINITY : Float.POSITIVE_INFINITY;
-    if (rangeFilter == worst) {
-      // No score is worse than a saturated one. Shards reject equal bounds, so this selects the
-      // equally empty range beyond the best score.
+    Float radius = parseFloat(params.get("radius"));
+    if (rangeFilter == worst || (radius != null && rangeFilter == radius)) {
+      // No score is left before the radius, or after a saturated one. Shards reject equal bounds,
+      // so this selects the equally empty range beyond the best score.
       rangeFilter = -worst;
       bounded.put("radius", Float.toString(nextWorse(rangeFilter, metric)));
     }
