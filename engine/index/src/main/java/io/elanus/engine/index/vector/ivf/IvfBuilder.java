@@ -14,7 +14,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.ref.Reference;
 
 /// Trains centroids on a sample and assigns every row to the nearest one. The result does not
-/// depend on the parallelism.
+/// depend on the parallelism, unless [KMeans] has to reduce the number of lists.
 ///
 /// Thread-safe: stateless.
 final class IvfBuilder {
