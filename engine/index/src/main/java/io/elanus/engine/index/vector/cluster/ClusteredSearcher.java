@@ -42,8 +42,8 @@ public final class ClusteredSearcher implements AutoCloseable {
   /// 0.3% of them.
   private static final float MARGIN = 2;
 
-  /// The narrowest margin if all rows are scanned. It loses about one hit in a thousand.
-  private static final float SMALL_MARGIN = 2.5f;
+  /// The narrowest margin if all rows are scanned. It loses fewer than one hit in a thousand.
+  private static final float SMALL_MARGIN = 3;
 
   /// The pages up to this one probe the lists of the second.
   private static final int FIRST_PAGES = 8;
@@ -177,7 +177,7 @@ public final class ClusteredSearcher implements AutoCloseable {
         (long) parts.size() * (params.nprobe() > 0 ? params.nprobe() : IvfIndex.DEFAULT_NPROBE);
     int missingRows = IvfIndex.minProbedRows(k);
     boolean isRangeCovered = !params.isRange();
-    scratch.cutoff.reset(k, scratch.lists.size(), scratch.candidates.floor(), /* effort= */ 1);
+    scratch.cutoff.reset(k, scratch.lists.size(), scratch.candidates.floor(), /* newEffort= */ 1);
     while (!scratch.lists.isEmpty()
         && (lists-- > 0 || missingRows > 0 || !isRangeCovered || isSelective)) {
       WorkScope.checkCancelled();

@@ -55,16 +55,16 @@ final class ProbeCutoff {
 
   private int maxTracked;
   private float radius;
-  private float maxShare;
-  private float minLists;
+  private boolean isLimitLarge;
+  private float effort;
   private float floor;
 
   /// Starts a search for `k` hits in up to `lists` lists.
   ///
   /// @param newRadius the lowest similarity of a hit, or negative infinity
-  /// @param effort 1 by default; a search with twice the effort continues until it finds good rows
-  ///   half as often
-  void reset(int k, int lists, float newRadius, float effort) {
+  /// @param newEffort 1 by default; a search with twice the effort continues until it finds good
+  ///   rows half as often
+  void reset(int k, int lists, float newRadius, float newEffort) {
     best.clear();
     if (found.length < lists) {
       found = new int[lists];
@@ -72,8 +72,8 @@ final class ProbeCutoff {
     Arrays.fill(found, 0, lists, 0);
     maxTracked = Math.max(MIN_TRACKED, k);
     radius = newRadius;
-    maxShare = (k > MIN_TRACKED / 2 ? MAX_RECENT_SHARE_OF_LONG_RESULT : MAX_RECENT_SHARE) / effort;
-    minLists = MIN_LISTS * effort;
+    isLimitLarge = k > MIN_TRACKED / 2;
+    effort = newEffort;
     signatureCount = 0;
     probed = 0;
     recent = 0;
@@ -130,7 +130,12 @@ final class ProbeCutoff {
     if (++probed % 2 == 0) {
       recent -= found[probed / 2 - 1];
     }
-    return probed >= minLists && best.size() >= MIN_TRACKED && recent <= maxShare * best.size();
+    if (probed < MIN_LISTS * effort || best.size() < MIN_TRACKED) {
+      return false;
+    }
+    boolean isLong = isLimitLarge && worst() >= radius;
+    float maxShare = (isLong ? MAX_RECENT_SHARE_OF_LONG_RESULT : MAX_RECENT_SHARE) / effort;
+    return recent <= maxShare * best.size();
   }
 
   long sizeBytes() {
