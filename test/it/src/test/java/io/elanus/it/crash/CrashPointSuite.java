@@ -406,6 +406,7 @@ abstract class CrashPointSuite {
       for (DdlRequest earlier : kind.prerequisites(name)) {
         server.ddl(earlier, "");
       }
+      server.awaitIdle();
       server.crashSwitch.arm(null);
       server.ddl(kind.request(name), "key-" + name);
       server.awaitImports();
@@ -419,20 +420,29 @@ abstract class CrashPointSuite {
     Predicate<Incarnation> effect = kind.effect(name);
     DdlRequest request = kind.request(name);
     boolean crashed;
+    List<String> passed;
     try (Incarnation first = new Incarnation(storage())) {
       for (DdlRequest earlier : kind.prerequisites(name)) {
         first.ddl(earlier, "");
       }
+      first.awaitIdle();
       first.crashSwitch.arm(step);
       first.await(first.send(request, "key-" + name));
       first.awaitImports();
       crashed = first.crashSwitch.isDead();
+      passed = first.crashSwitch.passed();
     }
     try (Incarnation second = new Incarnation(storage())) {
       second.awaitIdle();
-      // A persisted task must complete, and only the first step precedes its persistence.
-      boolean stored = !crashed || !step.equals(new Step("before write of broadcast/task/", 1));
-      assertThat(effect.test(second)).as("crash at %s", step).isEqualTo(stored);
+      // A persisted task must complete. A crash at a background write can precede the task's
+      // write, or find it in flight, which allows both outcomes.
+      if (passed.contains("after write of broadcast/task/")) {
+        assertThat(effect.test(second)).as("crash after %s", passed).isTrue();
+      } else if (!passed
+          .subList(0, passed.size() - 1)
+          .contains("before write of broadcast/task/")) {
+        assertThat(effect.test(second)).as("crash after %s", passed).isFalse();
+      }
 
       DdlResponse retried = second.ddl(request, "key-" + name);
       assertThat(second.ddl(request, "key-" + name)).as("one result").isEqualTo(retried);
