@@ -13,6 +13,9 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.random.Rng;
 import io.elanus.engine.log.WalBackend;
+import io.elanus.engine.storage.cache.BlockCache;
+import io.elanus.engine.storage.cache.BlockCacheConfig;
+import io.elanus.engine.storage.cache.CachedObjectStore;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.object.LocalObjectStore;
 import io.elanus.engine.storage.object.ObjectStore;
@@ -32,18 +35,25 @@ import org.jspecify.annotations.Nullable;
 final class ClusterStorage {
   /// The configuration records that only cluster processes read.
   static final List<Class<? extends Record>> CONFIG_TYPES =
-      List.of(ClusterStorageConfig.class, EtcdConfig.class, KafkaConfig.class, S3Config.class);
+      List.of(
+          ClusterStorageConfig.class,
+          EtcdConfig.class,
+          KafkaConfig.class,
+          S3Config.class,
+          BlockCacheConfig.class);
 
   private final ClusterStorageConfig stores;
   private final EtcdConfig etcd;
   private final KafkaConfig kafka;
   private final S3Config s3;
+  private final BlockCacheConfig cache;
 
   ClusterStorage(Settings settings) {
     this.stores = ConfigBinder.bind(ClusterStorageConfig.class, settings);
     this.etcd = ConfigBinder.bind(EtcdConfig.class, settings);
     this.kafka = ConfigBinder.bind(KafkaConfig.class, settings);
     this.s3 = ConfigBinder.bind(S3Config.class, settings);
+    this.cache = ConfigBinder.bind(BlockCacheConfig.class, settings);
   }
 
   /// Describes the stores for logs and the web console, without credentials.
@@ -56,7 +66,10 @@ final class ClusterStorage {
   }
 
   private Path localDirectory() {
-    Path directory = Path.of(stores.localPath());
+    return create(Path.of(stores.localPath()));
+  }
+
+  private static Path create(Path directory) {
     try {
       PrivateDirectory.create(directory);
     } catch (IOException e) {
@@ -77,6 +90,7 @@ final class ClusterStorage {
     private @Nullable MetaStore meta;
     private @Nullable WalBackend wal;
     private @Nullable ObjectStore objects;
+    private @Nullable ObjectStore cached;
 
     LazyBackends(Threads threads) {
       this.threads = threads;
@@ -123,7 +137,25 @@ final class ClusterStorage {
     }
 
     @Override
+    public ObjectStore cachedObjects(String cacheName) {
+      if (cached == null && stores.isRemote()) {
+        Path parent =
+            cache.path().isEmpty() ? localDirectory().resolve("cache") : Path.of(cache.path());
+        Path stem = create(parent).resolve(cacheName);
+        // The address is left out, because it may change while the objects stay the same.
+        String location = s3.bucket() + "/" + s3.rootPath();
+        cached =
+            new CachedObjectStore(
+                objects(), BlockCache.open(objects(), location, stem, cache, threads));
+      }
+      return cached == null ? objects() : cached;
+    }
+
+    @Override
     public void close() {
+      if (cached != null) {
+        cached.close();
+      }
       if (wal != null) {
         wal.close();
       }

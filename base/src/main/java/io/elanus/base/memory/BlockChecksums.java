@@ -80,17 +80,30 @@ public final class BlockChecksums {
 
   /// Verifies the remaining blocks of the range `[from, to)`.
   void verify(long from, long to) {
+    int corrupt = findMismatch(from, to);
+    if (corrupt >= 0) {
+      throw mismatch.apply(corrupt);
+    }
+  }
+
+  /// Like [#verify], but returns false for a corrupt block.
+  boolean matches(long from, long to) {
+    return findMismatch(from, to) < 0;
+  }
+
+  private int findMismatch(long from, long to) {
     for (int block = blockOf(from); from < to && block <= blockOf(to - 1); block++) {
       if ((verified[block >> 6] & (1L << block)) == 0) {
         long start = startOf(block);
         CRC32C crc = new CRC32C();
         crc.update(bytes.asSlice(start, startOf(block + 1) - start).asByteBuffer());
         if ((int) crc.getValue() != expected.applyAsInt(block)) {
-          throw mismatch.apply(block);
+          return block;
         }
         long _ = (long) WORDS.getAndBitwiseOr(verified, block >> 6, 1L << block);
       }
     }
+    return -1;
   }
 
   private int blockOf(long offset) {

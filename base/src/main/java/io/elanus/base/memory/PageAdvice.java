@@ -22,6 +22,8 @@ public final class PageAdvice {
   private static final int MADV_SEQUENTIAL = 2;
   private static final int MADV_WILLNEED = 3;
 
+  private static final int MADV_REMOVE = 9;
+
   /// Since Linux 5.14. Other systems reject it, and the first access waits instead.
   private static final int MADV_POPULATE_READ = 22;
 
@@ -80,6 +82,16 @@ public final class PageAdvice {
     advise(mapped, MADV_SEQUENTIAL);
   }
 
+  /// Frees the disk blocks of a part of a shared, writable mapping, which then reads as zeros.
+  /// Returns false if the system cannot do that for exactly this part.
+  public static boolean punchHole(MemorySegment mapped) {
+    boolean isAligned = ((mapped.address() | mapped.byteSize()) & (SYSTEM.pageBytes() - 1)) == 0;
+    // The number of the advice has another meaning on other systems.
+    return isAligned
+        && System.getProperty("os.name", "").equals("Linux")
+        && madvise(mapped.address(), mapped.byteSize(), MADV_REMOVE);
+  }
+
   private static void advise(MemorySegment memory, int advice) {
     if (memory.isMapped() && memory.byteSize() > 0) {
       long from = memory.address() & -SYSTEM.pageBytes();
@@ -87,13 +99,13 @@ public final class PageAdvice {
     }
   }
 
-  private static void madvise(long address, long bytes, int advice) {
+  /// Returns whether the advice was accepted. A rejected hint affects only performance.
+  private static boolean madvise(long address, long bytes, int advice) {
     if (MADVISE == null) {
-      return;
+      return false;
     }
     try {
-      // The result is ignored, because a rejected hint affects only performance.
-      int _ = (int) MADVISE.invokeExact(address, bytes, advice);
+      return (int) MADVISE.invokeExact(address, bytes, advice) == 0;
     } catch (Throwable e) {
       throw new IllegalStateException("madvise", e);
     }

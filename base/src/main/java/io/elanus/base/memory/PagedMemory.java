@@ -1,6 +1,7 @@
 package io.elanus.base.memory;
 
 import io.elanus.base.memory.PageReader.Batch;
+import io.elanus.base.memory.RemoteMemory.Use;
 import java.lang.foreign.MemorySegment;
 import java.util.Objects;
 import java.util.function.IntToLongFunction;
@@ -10,7 +11,10 @@ import org.jspecify.annotations.Nullable;
 /// wait until it is in memory, as a [DiskWait], and to verify the checksums of its blocks unless
 /// that has been done before. A reader loads every range before it accesses it.
 ///
-/// Loading does not pin anything: a page that is evicted afterwards is read again by a page fault.
+/// A page of a local file that is evicted afterwards is read again by a page fault. If the file is
+/// a [RemoteMemory], loading also fetches the range, which then stays readable only until the
+/// current read ends, unless a method promises more. It can fail with a retriable `IO_FAILED`.
+///
 /// All methods that verify throw a `DATA_INTEGRITY` error for a corrupt block, on every attempt.
 ///
 /// Thread-safe.
@@ -18,25 +22,42 @@ public final class PagedMemory {
   /// Smaller files are left to the read-ahead of the operating system.
   private static final int MIN_PAGED_BYTES = 128 << 10;
 
+  private static final int WINDOW_BYTES = PageReader.MAX_WINDOW_BYTES;
+
   private final MemorySegment bytes;
 
   /// The offset of `bytes` in the file, to which `reader` and `checksums` refer.
   private final long base;
 
   private final @Nullable PageReader reader;
+  private final @Nullable RemoteReader remote;
 
   /// Null once all of `bytes` is verified. A stale read only takes the slower path.
   private @Nullable BlockChecksums checksums;
+
+  /// Equal to `remote` until all of `bytes` is retained. A stale read is as harmless.
+  private @Nullable RemoteReader unretained;
 
   PagedMemory(
       MemorySegment bytes,
       long base,
       @Nullable PageReader reader,
       @Nullable BlockChecksums checksums) {
+    this(bytes, base, reader, checksums, RemoteReader.of(bytes));
+  }
+
+  private PagedMemory(
+      MemorySegment bytes,
+      long base,
+      @Nullable PageReader reader,
+      @Nullable BlockChecksums checksums,
+      @Nullable RemoteReader remote) {
     this.bytes = bytes;
     this.base = base;
     this.reader = reader;
     this.checksums = checksums;
+    this.remote = remote;
+    this.unretained = remote;
   }
 
   /// Wraps memory that needs no verification. Unless it is mapped, loading does nothing.
@@ -57,7 +78,13 @@ public final class PagedMemory {
 
   /// Returns a part that shares what is known about the file.
   public PagedMemory slice(long offset, long length) {
-    return new PagedMemory(bytes.asSlice(offset, length), base + offset, reader, checksums);
+    MemorySegment part = bytes.asSlice(offset, length);
+    RemoteReader source = remote == null ? null : remote.slice(offset, length);
+    PagedMemory slice = new PagedMemory(part, base + offset, reader, checksums, source);
+    if (unretained == null) {
+      slice.unretained = null;
+    }
+    return slice;
   }
 
   /// Returns the memory without verifying it. Only loaded or verified ranges may be accessed.
@@ -65,45 +92,132 @@ public final class PagedMemory {
     return bytes;
   }
 
-  /// Verifies all blocks, which reads those that are not yet verified, and returns the memory.
+  /// Returns whether loading can wait for a remote store.
+  public boolean isRemote() {
+    return unretained != null;
+  }
+
+  /// Returns whether loading a range would start a request to a remote store.
+  public boolean needsFetch(long offset, long length) {
+    RemoteReader source = unretained;
+    return source != null && !source.isRequested(offset, offset + length);
+  }
+
+  /// Verifies all blocks, which reads those that are not yet verified, and returns the memory. It
+  /// is readable in this and all later reads.
   public MemorySegment verifyAll() {
-    if (checksums != null) {
-      for (long done = 0; done < bytes.byteSize(); done += PageReader.MAX_WINDOW_BYTES) {
-        verify(done, Math.min(PageReader.MAX_WINDOW_BYTES, bytes.byteSize() - done));
-      }
-      checksums = null;
+    if (checksums != null || unretained != null) {
+      loadAll(unretained, Use.RETAIN);
+      unretained = null;
     }
     return bytes;
+  }
+
+  /// Like [#verifyAll], but the memory is also readable outside of reads, and is never evicted from
+  /// the local disk. Meant for metadata.
+  public MemorySegment hold() {
+    loadAll(remote, Use.HOLD);
+    unretained = null;
+    return bytes;
+  }
+
+  /// Like [#verifyAll], but makes nothing readable, so the file can be larger than the cache.
+  public void warmUp() {
+    loadAll(unretained, Use.BORROW);
+  }
+
+  private void loadAll(@Nullable RemoteReader source, Use use) {
+    for (long done = 0; done < bytes.byteSize(); done += WINDOW_BYTES) {
+      long length = Math.min(WINDOW_BYTES, bytes.byteSize() - done);
+      loadRange(source, done, length, use, /* isProbed= */ false);
+    }
+    checksums = null;
+  }
+
+  /// Copies all bytes to the start of `target`.
+  public void copyTo(MemorySegment target) {
+    for (long done = 0; done < bytes.byteSize(); done += WINDOW_BYTES) {
+      long length = Math.min(WINDOW_BYTES, bytes.byteSize() - done);
+      long stamp;
+      do {
+        stamp = borrow(done, length);
+        MemorySegment.copy(bytes, done, target, done, length);
+      } while (!isIntact(stamp));
+    }
+  }
+
+  /// Makes the next load fetch the memory again if it is remote, and returns whether it is.
+  public boolean invalidate() {
+    if (remote != null) {
+      remote.invalidate(0, bytes.byteSize());
+    }
+    return remote != null;
   }
 
   /// Loads a range unless it is verified. This is the cheapest way to make one value readable, but
   /// leaves evicted pages to page faults.
   public void verify(long offset, long length) {
-    BlockChecksums pending = checksums;
-    if (pending != null && !pending.isVerified(base + offset, base + offset + length)) {
-      loadFirst(pending, offset, length);
+    RemoteReader source = unretained;
+    if (checksums != null
+        || (source != null && !source.isLoaded(offset, offset + length, Use.READ))) {
+      loadRange(source, offset, length, Use.READ, /* isProbed= */ false);
     }
   }
 
   /// Loads a range. Calls for consecutive ranges read ahead.
   public void load(long offset, long length) {
-    BlockChecksums pending = checksums;
-    if (pending != null && !pending.isVerified(base + offset, base + offset + length)) {
-      loadFirst(pending, offset, length);
-    } else if (reader != null && length > 0) {
-      reader.load(base + offset, base + offset + length, /* isFirstUse= */ false);
-    }
+    loadRange(unretained, offset, length, Use.READ, /* isProbed= */ true);
   }
 
-  private void loadFirst(BlockChecksums pending, long offset, long length) {
-    long from = base + Objects.checkFromToIndex(offset, offset + length, bytes.byteSize());
-    if (reader != null) {
-      reader.load(pending.roundDown(from), pending.roundUp(from + length), /* isFirstUse= */ true);
+  /// Like [#load] for a step of a scan, but the range can be evicted at any time, so that a scan
+  /// can be larger than the cache. The caller must tolerate arbitrary bytes, and repeat the step
+  /// unless the result [is intact][#isIntact] afterwards.
+  public long borrow(long offset, long length) {
+    return loadRange(remote, offset, length, Use.BORROW, /* isProbed= */ true);
+  }
+
+  /// Returns whether nothing has been evicted since a method that borrows returned `stamp`.
+  public boolean isIntact(long stamp) {
+    return remote == null || remote.isIntact(stamp);
+  }
+
+  private long loadRange(
+      @Nullable RemoteReader source, long offset, long length, Use use, boolean isProbed) {
+    BlockChecksums pending = checksums;
+    long from = base + offset;
+    long to = from + length;
+    if (pending != null && !pending.isVerified(from, to)) {
+      return loadFirst(pending, source, offset, length, use);
     }
+    if (isProbed && reader != null && length > 0) {
+      reader.load(from, to, /* isFirstUse= */ false);
+    }
+    return source == null ? 0 : source.load(offset, offset + length, use, use != Use.READ);
+  }
+
+  private long loadFirst(
+      BlockChecksums pending, @Nullable RemoteReader source, long offset, long length, Use use) {
+    long from = base + Objects.checkFromToIndex(offset, offset + length, bytes.byteSize());
+    long start = pending.roundDown(from);
+    long end = pending.roundUp(from + length);
+    if (reader != null) {
+      reader.load(start, end, /* isFirstUse= */ true);
+    }
+    long stamp = source == null ? 0 : source.load(start - base, end - base, use, use != Use.READ);
     verifyBlocks(pending, from, from + length);
+    return stamp;
   }
 
   private void verifyBlocks(BlockChecksums pending, long from, long to) {
+    // A borrowed block may have been evicted, and a fetched one damaged on its way.
+    for (int attempt = 0; remote != null && attempt < 2 && !pending.matches(from, to); attempt++) {
+      long start = pending.roundDown(from) - base;
+      long end = pending.roundUp(to) - base;
+      if (attempt > 0) {
+        remote.invalidate(start, end);
+      }
+      remote.load(start, end, Use.READ, /* isScan= */ false);
+    }
     pending.verify(from, to);
     if (pending.isVerified(base, base + bytes.byteSize())) {
       checksums = null;
@@ -113,9 +227,25 @@ public final class PagedMemory {
   /// Loads the first `count` rows in `ids` with one batch of parallel reads. Row `i` is the
   /// `rowBytes` at `i × rowBytes`.
   public void loadRows(int[] ids, int count, long rowBytes) {
+    loadRows(unretained, ids, count, rowBytes, Use.READ);
+  }
+
+  /// Combines [#loadRows] and [#borrow].
+  public long borrowRows(int[] ids, int count, long rowBytes) {
+    RemoteReader source = unretained;
+    long stamp = loadRows(source, ids, count, rowBytes, Use.BORROW);
+    return source == null && remote != null ? remote.stamp() : stamp;
+  }
+
+  private long loadRows(
+      @Nullable RemoteReader source, int[] ids, int count, long rowBytes, Use use) {
     if (count > 0 && reader != null && reader.wantsBatch(ids[0], count, Batch.ROWS)) {
-      readRows(ids, count, rowBytes, Batch.ROWS);
+      read(count, i -> ids[i] * rowBytes, i -> (ids[i] + 1L) * rowBytes, Batch.ROWS);
     }
+    long stamp =
+        source == null
+            ? 0
+            : fetch(source, count, i -> ids[i] * rowBytes, i -> (ids[i] + 1L) * rowBytes, use);
     BlockChecksums pending = checksums;
     for (int i = 0; pending != null && i < count; i++) {
       long from = base + ids[i] * rowBytes;
@@ -123,26 +253,33 @@ public final class PagedMemory {
         verifyBlocks(pending, from, from + rowBytes);
       }
     }
+    return stamp;
   }
 
   /// Starts the reads of a later [#loadRows] without waiting for them.
   public void prefetchRows(int[] ids, int count, long rowBytes) {
-    if (count > 0 && reader != null && reader.wantsBatch(ids[0], count, Batch.PREFETCH)) {
-      readRows(ids, count, rowBytes, Batch.PREFETCH);
-    }
-  }
-
-  private void readRows(int[] ids, int count, long rowBytes, Batch kind) {
-    read(count, i -> ids[i] * rowBytes, i -> (ids[i] + 1L) * rowBytes, kind);
+    prefetch(count, i -> ids[i] * rowBytes, i -> (ids[i] + 1L) * rowBytes);
   }
 
   /// Starts reading the ranges `[from(i), to(i))` for all `i < count` without waiting for them.
   /// They must still be loaded.
   public void prefetch(int count, IntToLongFunction from, IntToLongFunction to) {
+    RemoteReader source = unretained;
+    if (source != null) {
+      source.prefetchAll(count, startOf(from, to), endOf(from, to));
+    }
     if (count > 0
         && reader != null
         && reader.wantsBatch(from.applyAsLong(0), count, Batch.PREFETCH)) {
       read(count, from, to, Batch.PREFETCH);
+    }
+  }
+
+  /// Starts fetching the beginning of remote memory that is about to be loaded whole.
+  public void prefetchStart() {
+    RemoteReader source = unretained;
+    if (source != null) {
+      source.prefetchStart();
     }
   }
 
@@ -153,27 +290,45 @@ public final class PagedMemory {
         && reader.wantsBatch(from.applyAsLong(0), count, Batch.RANGES)) {
       read(count, from, to, Batch.RANGES);
     }
+    RemoteReader source = unretained;
+    if (source != null) {
+      fetch(source, count, from, to, Use.READ);
+    }
     for (int i = 0; checksums != null && i < count; i++) {
       verify(from.applyAsLong(i), to.applyAsLong(i) - from.applyAsLong(i));
     }
   }
 
-  /// Extends the ranges that are not verified to whole blocks, which their verification reads.
+  private long fetch(
+      RemoteReader source, int count, IntToLongFunction from, IntToLongFunction to, Use use) {
+    return source.loadAll(count, startOf(from, to), endOf(from, to), use);
+  }
+
   private void read(int count, IntToLongFunction from, IntToLongFunction to, Batch kind) {
-    BlockChecksums pending = checksums;
-    IntToLongFunction start = i -> base + from.applyAsLong(i);
-    IntToLongFunction end = i -> base + to.applyAsLong(i);
+    IntToLongFunction start = startOf(from, to);
+    IntToLongFunction end = endOf(from, to);
     Objects.requireNonNull(reader)
-        .readAll(
-            count,
-            i ->
-                pending == null || pending.isVerified(start.applyAsLong(i), end.applyAsLong(i))
-                    ? start.applyAsLong(i)
-                    : pending.roundDown(start.applyAsLong(i)),
-            i ->
-                pending == null || pending.isVerified(start.applyAsLong(i), end.applyAsLong(i))
-                    ? end.applyAsLong(i)
-                    : pending.roundUp(end.applyAsLong(i)),
-            kind);
+        .readAll(count, i -> base + start.applyAsLong(i), i -> base + end.applyAsLong(i), kind);
+  }
+
+  /// Extends the ranges that are not verified to whole blocks, which their verification reads.
+  private IntToLongFunction startOf(IntToLongFunction from, IntToLongFunction to) {
+    BlockChecksums pending = checksums;
+    return pending == null
+        ? from
+        : i ->
+            pending.isVerified(base + from.applyAsLong(i), base + to.applyAsLong(i))
+                ? from.applyAsLong(i)
+                : pending.roundDown(base + from.applyAsLong(i)) - base;
+  }
+
+  private IntToLongFunction endOf(IntToLongFunction from, IntToLongFunction to) {
+    BlockChecksums pending = checksums;
+    return pending == null
+        ? to
+        : i ->
+            pending.isVerified(base + from.applyAsLong(i), base + to.applyAsLong(i))
+                ? to.applyAsLong(i)
+                : pending.roundUp(base + to.applyAsLong(i)) - base;
   }
 }

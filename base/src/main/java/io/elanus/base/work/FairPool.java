@@ -109,9 +109,15 @@ public final class FairPool implements AutoCloseable {
 
   /// Creates a pool of `size` regular threads that queues up to `queueBound` tasks per key.
   public FairPool(Threads threads, String name, int size, int queueBound) {
+    this(threads, name, size, queueBound, /* remoteWaits= */ 0);
+  }
+
+  /// Creates a pool with substitutes for `remoteWaits` further threads, which wait for a remote
+  /// store.
+  public FairPool(Threads threads, String name, int size, int queueBound, int remoteWaits) {
     this.regular = new Workers(threads.pool(name, size, size));
     this.spare = new Workers(threads.pool(name + "/spare", SPARE_THREADS, SPARE_THREADS));
-    int maxSubstitutes = Math.max(size, SPARE_THREADS);
+    int maxSubstitutes = Math.max(size, SPARE_THREADS) + remoteWaits;
     this.substitutes =
         new Workers(threads.pool(name + "/substitute", maxSubstitutes, maxSubstitutes));
     this.source = threads;

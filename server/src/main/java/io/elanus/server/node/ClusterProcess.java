@@ -12,6 +12,9 @@ import io.elanus.base.work.FairPool;
 import io.elanus.common.inference.InferenceRuntime;
 import io.elanus.engine.segment.growing.GrowingRowStore;
 import io.elanus.engine.segment.search.HitWindowCache;
+import io.elanus.engine.storage.cache.BlockCache;
+import io.elanus.engine.storage.cache.CachedObjectStore;
+import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.text.file.FileResourceCache;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.role.data.DataNode;
@@ -192,10 +195,18 @@ public final class ClusterProcess implements AutoCloseable {
       DataNode node =
           register(
               StandaloneRoles.dataNode(
-                  threads, storage.objects(), settings, models, host.memory(), host.metrics()));
+                  threads, cachedObjects(), settings, models, host.memory(), host.metrics()));
       serve(DataNodeService.class, node);
     }
+    if ((roles.contains(Role.QUERY_NODE) || roles.contains(Role.DATA_NODE))
+        && cachedObjects() instanceof CachedObjectStore cached) {
+      CacheMetrics.register(cached.cache(), host.metrics());
+    }
     this.proxy = roles.contains(Role.PROXY) ? createProxy(models) : null;
+  }
+
+  private ObjectStore cachedObjects() {
+    return storage.cachedObjects(roles.contains(Role.QUERY_NODE) ? "query" : "data");
   }
 
   /// Registers a resource to be closed by [#close].
@@ -232,18 +243,21 @@ public final class ClusterProcess implements AutoCloseable {
   /// cache.
   private void createQueryAndStreamingNodes() {
     Threads threads = host.threads();
+    boolean isRemote =
+        roles.contains(Role.QUERY_NODE) && cachedObjects() instanceof CachedObjectStore;
     FairPool pool =
         new FairPool(
             threads,
             "query/search",
             Runtime.getRuntime().availableProcessors(),
-            SEARCH_QUEUE_CAPACITY);
+            SEARCH_QUEUE_CAPACITY,
+            isRemote ? BlockCache.MAX_WAITING_THREADS : 0);
     FilterCache filters = new FilterCache(settings.workers().query().filterCacheSize());
     HitWindowCache windows = HitWindowCache.of(host.memory());
     QueryMetrics metrics = new QueryMetrics(host.metrics());
     if (roles.contains(Role.QUERY_NODE)) {
       SegmentLoader loader =
-          settings.workers().segmentLoader(storage.objects(), host.memory(), metrics);
+          settings.workers().segmentLoader(cachedObjects(), host.memory(), metrics);
       QueryNode node = register(new QueryNode(loader, threads, pool, filters, windows, metrics));
       serve(QueryNodeService.class, node);
       queryNode = node;

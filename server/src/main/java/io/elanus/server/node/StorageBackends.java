@@ -21,6 +21,14 @@ public interface StorageBackends extends AutoCloseable {
   /// Returns the object store, connecting on first use.
   ObjectStore objects();
 
+  /// Returns the object store for the roles that read segments: a
+  /// [io.elanus.engine.storage.cache.CachedObjectStore] if it is remote.
+  ///
+  /// @param cacheName distinguishes the cache from those of processes with other roles
+  default ObjectStore cachedObjects(String cacheName) {
+    return objects();
+  }
+
   /// Returns the local directory for buffers that exceed the memory budget, if there is one.
   default Optional<Path> spillDirectory() {
     return Optional.empty();

@@ -55,7 +55,12 @@ public final class S3ObjectStore implements ObjectStore {
   private static final int CONFLICT = 409;
   private static final int PRECONDITION_FAILED = 412;
   private static final int RANGE_NOT_SATISFIABLE = 416;
-  private static final int CHUNK_BYTES = 1 << 20;
+  private static final int CHUNK_BYTES = 64 << 10;
+
+  static {
+    // The JDK keeps only five idle connections per server, and parallel range reads need more.
+    System.getProperties().putIfAbsent("http.maxConnections", "256");
+  }
 
   private final S3Config config;
   private final TempFiles temp;

@@ -13,6 +13,7 @@ import java.lang.foreign.MemorySegment;
 import java.nio.channels.Channels;
 import java.nio.channels.WritableByteChannel;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /// Writes a vector index as one immutable file, and opens such a file for searching in place. The
 /// original vectors stay in the segment's column.
@@ -67,6 +68,13 @@ public final class VectorIndexFormat {
   public static VectorIndex openPaged(
       String key, MemorySegment file, Column column, UnaryOperator<DbException> onCorruption) {
     return decode(new IndexFileReader(key, file, column, onCorruption));
+  }
+
+  /// Returns whether opening the index would fetch most of it, or its column, from a remote store.
+  public static boolean isFetchedWhole(MemorySegment file) {
+    int kind = IndexFileReader.peekRemoteKind(file);
+    return Stream.of(IndexType.HNSW, IndexType.MINHASH_LSH)
+        .anyMatch(type -> IndexFamilies.of(type).codec().reads(kind));
   }
 
   private static VectorIndex decode(IndexFileReader reader) {

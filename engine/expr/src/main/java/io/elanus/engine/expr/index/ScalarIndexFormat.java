@@ -5,6 +5,7 @@ import io.elanus.base.bytes.ByteWriter;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.FormatErrors;
+import io.elanus.base.memory.PagedMemory;
 import io.elanus.engine.expr.index.ScalarIndex.Kind;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -113,6 +114,7 @@ public final class ScalarIndexFormat {
   /// @throws DbException `DATA_INTEGRITY` if the file is corrupt or has another row count,
   ///   `OPERATION_UNSUPPORTED` if its version is newer
   public static ScalarIndex open(String key, MemorySegment file, int rows) {
+    PagedMemory.of(file).verifyAll();
     if (file.byteSize() < PREFIX_BYTES || intAt(file, 0) != MAGIC) {
       throw corrupt(key, "not a scalar index");
     }

@@ -5,6 +5,7 @@ import io.elanus.base.bytes.ByteWriter;
 import io.elanus.base.column.ColumnCodec;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.time.HybridTs;
+import io.elanus.engine.storage.object.ObjectReader;
 import io.elanus.engine.storage.object.ObjectStore;
 import java.util.zip.CRC32C;
 
@@ -60,7 +61,7 @@ public record DeltaLog(PrimaryKeys keys, long[] ticks, long[] partitions) {
   ///
   /// @throws io.elanus.base.error.DbException SEGMENT_LOAD_FAILED if the object is missing,
   ///   DATA_INTEGRITY if it is corrupt, OPERATION_UNSUPPORTED if a newer version wrote it
-  public static DeltaLog read(ObjectStore store, String key) {
+  public static DeltaLog read(ObjectReader store, String key) {
     byte[] bytes = SegmentObjects.getOrFail(store, key);
     // The last 4 bytes are the checksum. The body has at least 8: the magic and the version.
     int body = bytes.length - 4;

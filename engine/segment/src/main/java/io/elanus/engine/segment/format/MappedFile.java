@@ -1,6 +1,7 @@
 package io.elanus.engine.segment.format;
 
 import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.memory.BlockChecksums;
 import io.elanus.base.memory.PagedMemory;
 import io.elanus.engine.segment.format.SegmentManifest.FileEntry;
@@ -99,6 +100,14 @@ public final class MappedFile {
     List<MappedFile> files = new ArrayList<>();
     for (StoredObject object : manifest.objects(path)) {
       MemorySegment contents = SegmentObjects.openOrFail(memory, object);
+      int first = files.size();
+      try {
+        holdMetadata(contents, manifest.files().subList(first, first + object.files().size()));
+      } catch (DbException e) {
+        throw e.code() == ErrorCode.IO_KEY_NOT_FOUND || e.code() == ErrorCode.IO_UNEXPECTED_EOF
+            ? SegmentObjects.loadFailure(object.key(), e)
+            : e;
+      }
       long offset = 0;
       for (StoredFile stored : object.files()) {
         MemorySegment bytes =
@@ -116,6 +125,33 @@ public final class MappedFile {
     return files;
   }
 
+  /// Fetches the headers, zone maps and checksum tables of a remote object in one round trip. Zone
+  /// maps are read on threads that must not wait for the store.
+  private static void holdMetadata(MemorySegment object, List<FileEntry> entries) {
+    PagedMemory pages = PagedMemory.of(object);
+    if (!pages.isRemote()) {
+      return;
+    }
+    // Each part is the end of one file and the header of the next.
+    List<PagedMemory> parts = new ArrayList<>();
+    long from = 0;
+    long offset = 0;
+    for (FileEntry entry : entries) {
+      long size = entry.sizeBytes();
+      long headerBytes = Math.min(size, SegmentFormat.HEADER_BYTES);
+      parts.add(pages.slice(from, offset + headerBytes - from));
+      long tail =
+          entry.has(SegmentManifest.ZONES)
+              ? entry.offsetOf(SegmentManifest.ZONES)
+              : entry.tableOffset() == 0 ? size : entry.tableOffset();
+      from = offset + Math.clamp(tail, headerBytes, size);
+      offset += size;
+    }
+    parts.add(pages.slice(from, offset - from));
+    parts.forEach(PagedMemory::prefetchStart);
+    parts.forEach(PagedMemory::hold);
+  }
+
   /// Opens a file that is not part of a segment's directory, and checks its header.
   static MappedFile open(String key, FileEntry entry, MemorySegment bytes, int rows) {
     StoredFile stored =
@@ -127,7 +163,8 @@ public final class MappedFile {
 
   private void checkHeader(int rows) {
     // A page fault would read far more than the header.
-    PagedMemory.of(bytes).load(0, Math.min(bytes.byteSize(), SegmentFormat.HEADER_BYTES));
+    long headerBytes = Math.min(bytes.byteSize(), SegmentFormat.HEADER_BYTES);
+    PagedMemory.of(bytes).slice(0, headerBytes).load(0, headerBytes);
     boolean hasMagic =
         bytes.byteSize() >= SegmentFormat.HEADER_BYTES && bytes.get(INT, 0) == SegmentFormat.MAGIC;
     if (hasMagic && bytes.get(INT, VERSION_OFFSET) != SegmentFormat.VERSION) {
@@ -172,7 +209,7 @@ public final class MappedFile {
 
   /// Like [#section], but also fails with DATA_INTEGRITY if the section is missing.
   public MemorySegment sectionOrFail(int section) {
-    return pagesOf(section).verifyAll();
+    return pagesOf(section).hold();
   }
 
   /// Returns a section without reading it. Fails with DATA_INTEGRITY if it is missing.
@@ -186,7 +223,12 @@ public final class MappedFile {
   /// Verifies all blocks that are not yet verified. If a checksum does not match, fails with a
   /// DATA_INTEGRITY error that names the object, the file and the block.
   public void verify() {
-    pages.verifyAll();
+    pages.warmUp();
+  }
+
+  /// Like [#verify], and keeps a remote file on the local disk for as long as it is open.
+  public void hold() {
+    pages.hold();
   }
 
   /// Returns the checksum table. Its checksum in the manifest ties the file to the manifest.
@@ -194,14 +236,19 @@ public final class MappedFile {
     MemorySegment verified = table;
     if (verified == null) {
       verified = bytes.asSlice(entry.tableOffset());
-      PagedMemory.of(verified).load(0, verified.byteSize());
-      CRC32C crc = new CRC32C();
-      crc.update(verified.asByteBuffer());
-      if ((int) crc.getValue() != entry.checksums()[0]) {
+      if (!isTable(verified) && !(PagedMemory.of(verified).invalidate() && isTable(verified))) {
         throw corrupt("checksum of the checksum table does not match");
       }
       table = verified;
     }
     return verified;
+  }
+
+  private boolean isTable(MemorySegment candidate) {
+    PagedMemory memory = PagedMemory.of(candidate);
+    memory.load(0, candidate.byteSize());
+    CRC32C crc = new CRC32C();
+    crc.update(memory.hold().asByteBuffer());
+    return (int) crc.getValue() == entry.checksums()[0];
   }
 }

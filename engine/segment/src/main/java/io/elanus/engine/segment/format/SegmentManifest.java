@@ -10,7 +10,7 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.segment.format.StoredFile.Kind;
-import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.engine.storage.object.ObjectReader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.CRC32C;
@@ -167,7 +167,7 @@ public record SegmentManifest(
   ///
   /// @throws DbException SEGMENT_LOAD_FAILED if it is missing, DATA_INTEGRITY if it is corrupt,
   ///   OPERATION_UNSUPPORTED if a newer version wrote it
-  public static SegmentManifest read(ObjectStore store, String path) {
+  public static SegmentManifest read(ObjectReader store, String path) {
     String key = SegmentFormat.key(path, SegmentFormat.MANIFEST);
     return decode(key, SegmentObjects.getOrFail(store, key));
   }

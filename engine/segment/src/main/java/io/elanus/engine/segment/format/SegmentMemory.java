@@ -3,6 +3,7 @@ package io.elanus.engine.segment.format;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.Workspace;
+import io.elanus.engine.segment.memory.ReadEpochs;
 import io.elanus.engine.storage.object.ObjectStore;
 import java.lang.foreign.MemorySegment;
 
@@ -24,6 +25,15 @@ public interface SegmentMemory extends AutoCloseable {
   /// Declares that a part of an opened file is accessed at random, and only through
   /// [io.elanus.base.memory.PagedMemory], so that it needs no read-ahead.
   default void adviseRandom(MemorySegment bytes) {}
+
+  /// Returns the tracker of the segment's reads. Called once.
+  default ReadEpochs reads() {
+    return new ReadEpochs();
+  }
+
+  /// Fetches what earlier reads have [retained][io.elanus.base.memory.PagedMemory#verifyAll] and a
+  /// cache has evicted since. Any thread may call this during a read.
+  default void restore() {}
 
   /// Returns the budget for the segment's deletes, terms and computed fields.
   default MemoryBudget budget() {

@@ -2,7 +2,7 @@ package io.elanus.engine.segment.format;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
-import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.engine.storage.object.ObjectReader;
 import java.lang.foreign.MemorySegment;
 
 /// Reads a segment's objects and converts storage failures to SEGMENT_LOAD_FAILED errors that name
@@ -13,7 +13,7 @@ public final class SegmentObjects {
   private SegmentObjects() {}
 
   /// Reads a whole object. Blocks on the object store.
-  public static byte[] getOrFail(ObjectStore store, String key) {
+  public static byte[] getOrFail(ObjectReader store, String key) {
     try {
       return store.get(key);
     } catch (DbException e) {
@@ -36,8 +36,10 @@ public final class SegmentObjects {
     return bytes;
   }
 
-  private static DbException loadFailure(String key, DbException cause) {
-    if (cause.code() == ErrorCode.MEMORY_LIMIT_EXCEEDED) {
+  /// Returns the error for an object that could not be read.
+  static DbException loadFailure(String key, DbException cause) {
+    if (cause.code() == ErrorCode.MEMORY_LIMIT_EXCEEDED
+        || (cause.code() == ErrorCode.IO_FAILED && cause.isRetriable())) {
       return cause; // The object itself is intact.
     }
     String detail = cause.code() == ErrorCode.IO_KEY_NOT_FOUND ? "is missing" : cause.getMessage();

@@ -40,7 +40,8 @@ final class TaskSegmentMemory implements SegmentMemory {
     task.checkCancelled();
     if (budget().mappings().tryAcquire()) {
       mappings++;
-      MemorySegment mapped = store.map(object.key(), arena);
+      MemorySegment mapped =
+          store.mapForTask(object.key(), object.sizeBytes(), arena, cancellation());
       PageAdvice.adviseReadOnce(mapped); // The pages that searches use are evicted last.
       return mapped;
     }

@@ -2,6 +2,7 @@ package io.elanus.engine.segment.format;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.id.FieldId;
+import io.elanus.base.memory.PagedMemory;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
@@ -126,14 +127,13 @@ public final class TermFile {
   ///   rows
   public static MappedFile open(String key, MemorySegment object, int rows) {
     long end = object.byteSize() - Integer.BYTES;
-    int length = end < 0 ? -1 : object.get(INT, end);
+    int length = end < 0 ? -1 : PagedMemory.of(object.asSlice(end)).verifyAll().get(INT, 0);
     if (length < 0 || length > Math.min(end, MAX_MANIFEST_BYTES)) {
       throw SegmentManifest.corrupt(key, "invalid manifest length");
     }
+    MemorySegment manifest = PagedMemory.of(object.asSlice(end - length, length)).verifyAll();
     List<FileEntry> files =
-        SegmentManifest.decode(
-                key, object.asSlice(end - length, length).toArray(ValueLayout.JAVA_BYTE))
-            .files();
+        SegmentManifest.decode(key, manifest.toArray(ValueLayout.JAVA_BYTE)).files();
     if (files.size() != 1
         || !files.getFirst().isTerms()
         || files.getFirst().sizeBytes() != end - length) {
@@ -154,6 +154,9 @@ public final class TermFile {
     }
     int terms = sizes.get(INT, 8L * block);
     int postingsBytes = sizes.get(INT, 8L * block + 4);
+    // Reads go through the blocks in order, so the dictionaries are fetched together.
+    file.pagesOf(TERMS).prefetchStart();
+    file.pagesOf(STARTS).prefetchStart();
     // Each block has one more start than terms, so its starts begin at index term + block.
     return new PackedTerms(
         file.pagesOf(TERMS).slice(8 * term, 8L * terms).verifyAll(),

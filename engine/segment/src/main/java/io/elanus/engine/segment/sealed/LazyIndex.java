@@ -1,7 +1,11 @@
 package io.elanus.engine.segment.sealed;
 
 import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.memory.DiskWait;
 import io.elanus.base.work.WorkScope;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -11,7 +15,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: opened and discarded under `lock`.
 public final class LazyIndex<T> {
-  private final Object lock = new Object();
+  private static final long POLL_MS = 50;
+
+  private final ReentrantLock lock = new ReentrantLock();
   private final Supplier<T> opener;
   private final Consumer<DbException> onFailure;
   private volatile boolean attempted;
@@ -37,31 +43,59 @@ public final class LazyIndex<T> {
   }
 
   /// Returns the index, or null if it is unreadable. The first call blocks while it opens the
-  /// index.
+  /// index. If it fails with IO_FAILED, which says nothing about the index, the next one tries
+  /// again.
   public @Nullable T get() {
     if (!attempted) {
-      synchronized (lock) {
+      if (!lock.tryLock()) {
+        // The thread that opens the index may be waiting for the disk or the object store.
+        DiskWait.run(this::lockUnlessCancelled);
+      }
+      try {
         if (!attempted) {
-          // The index is shared, so it must not fail with the request that first needs it.
-          try (var _ = WorkScope.detached()) {
-            index = opener.get();
-          } catch (DbException e) {
-            onFailure.accept(e);
-          }
-          attempted = true;
+          open();
         }
+      } finally {
+        lock.unlock();
       }
     }
     return index;
   }
 
+  private void lockUnlessCancelled() {
+    try {
+      while (!lock.tryLock(POLL_MS, TimeUnit.MILLISECONDS)) {
+        WorkScope.checkCancelled();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw DbException.of(ErrorCode.SERVICE_UNAVAILABLE).causedBy(e);
+    }
+  }
+
+  private void open() {
+    // The index is shared, so it must not fail with the request that first needs it.
+    try (var _ = WorkScope.detached()) {
+      index = opener.get();
+    } catch (DbException e) {
+      if (e.code() == ErrorCode.IO_FAILED) {
+        throw e;
+      }
+      onFailure.accept(e);
+    }
+    attempted = true;
+  }
+
   /// Stops handing out an open index that has turned out to be corrupt.
   public void discard(DbException error) {
-    synchronized (lock) {
+    lock.lock();
+    try {
       if (index != null) {
         index = null;
         onFailure.accept(error);
       }
+    } finally {
+      lock.unlock();
     }
   }
 

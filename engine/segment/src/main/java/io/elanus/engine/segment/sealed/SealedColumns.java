@@ -150,7 +150,9 @@ final class SealedColumns {
     }
     MappedFile file = files.get(field);
     if (file != null) {
-      return columns.computeIfAbsent(field, id -> open(file));
+      // Opening may wait for the object store, so it must not hold a lock of the map.
+      Column opened = open(file);
+      return Objects.requireNonNullElse(columns.putIfAbsent(field, opened), opened);
     }
     GrowingColumn computed = backfill.column(field);
     return computed == null ? null : computed.view(rows());

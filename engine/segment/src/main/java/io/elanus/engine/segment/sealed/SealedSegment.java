@@ -41,6 +41,7 @@ import io.elanus.engine.segment.format.StoredFile;
 import io.elanus.engine.segment.memory.DeletedRows;
 import io.elanus.engine.segment.memory.ReadEpochs;
 import io.elanus.engine.segment.memory.SegmentRefCount;
+import io.elanus.engine.storage.object.ObjectReader;
 import io.elanus.engine.storage.object.ObjectStore;
 import java.util.Arrays;
 import java.util.List;
@@ -62,7 +63,8 @@ public final class SealedSegment implements Segment {
   private final SealedColumns columns;
   private final SegmentIndexes indexes = new SegmentIndexes();
   private final SealedFilterEvaluator filters;
-  private final ReadEpochs indexReads = new ReadEpochs();
+  private final SegmentMemory memory;
+  private final ReadEpochs indexReads;
   private final DeletedRows deletes;
   private final SegmentRefCount refCount;
   private final GroupOrdinals.Cache groups = new GroupOrdinals.Cache();
@@ -70,6 +72,8 @@ public final class SealedSegment implements Segment {
 
   private SealedSegment(String path, SegmentManifest manifest, SegmentMemory memory) {
     this.manifest = manifest;
+    this.memory = memory;
+    this.indexReads = memory.reads();
     this.columns = new SealedColumns(path, manifest, memory);
     this.filters = new SealedFilterEvaluator(columns, indexes);
     this.deletes = new DeletedRows(columns.allocator());
@@ -87,7 +91,7 @@ public final class SealedSegment implements Segment {
   /// @param memory opens the files; closed with the segment, or immediately if this method fails
   /// @throws io.elanus.base.error.DbException SEGMENT_LOAD_FAILED if an object is missing,
   ///   DATA_INTEGRITY if one is corrupt, OPERATION_UNSUPPORTED if a newer version wrote it
-  public static SealedSegment open(ObjectStore store, String path, SegmentMemory memory) {
+  public static SealedSegment open(ObjectReader store, String path, SegmentMemory memory) {
     try {
       return new SealedSegment(path, SegmentManifest.read(store, path), memory);
     } catch (RuntimeException e) {
@@ -106,8 +110,13 @@ public final class SealedSegment implements Segment {
     columns.allFiles().filter(mapped -> mapped.stored().equals(file)).forEach(MappedFile::verify);
   }
 
-  /// Prepares the primary key index, so that the first delete or lookup does not have to. Blocks.
+  /// Prepares the primary key index, so that the first delete or lookup does not have to. From now
+  /// on they do not wait for the object store either. Blocks.
   public void openKeyIndex() {
+    columns
+        .allFiles()
+        .filter(file -> file.stored().kind() == StoredFile.Kind.KEY)
+        .forEach(MappedFile::hold);
     columns.keyIndex();
   }
 
@@ -190,8 +199,9 @@ public final class SealedSegment implements Segment {
     indexes.attachVector(field, index);
   }
 
-  /// Tracks the reads that use vector indexes, so that the file of a replaced one can be freed. A
-  /// read holds a pin from before it obtains an index until its last use.
+  /// Tracks the reads that use vector indexes, so that the file of a replaced one can be freed, and
+  /// those that use cached blocks, so that these can be evicted. A read holds a pin from before it
+  /// obtains an index or a value until its last use. Keys and zone maps need none.
   public ReadEpochs indexReads() {
     return indexReads;
   }
@@ -236,6 +246,7 @@ public final class SealedSegment implements Segment {
 
   /// Returns the plan that evaluates `filter` with scalar indexes, or null if it needs a scan.
   public @Nullable IndexPlan plan(SegmentFilter filter) {
+    memory.restore();
     return filters.plan(filter);
   }
 
@@ -253,6 +264,7 @@ public final class SealedSegment implements Segment {
 
   /// Opens and returns the field's vector index, or returns null if searches use brute force.
   public @Nullable VectorIndex index(FieldId field) {
+    memory.restore();
     return indexes.vectorIndex(field);
   }
 
@@ -309,6 +321,7 @@ public final class SealedSegment implements Segment {
 
   @Override
   public Selection select(ReadPoint point, @Nullable SegmentFilter filter) {
+    memory.restore();
     if (coversNone(point)) {
       return Selection.ofList(rows(), new int[0]);
     }
@@ -359,6 +372,7 @@ public final class SealedSegment implements Segment {
   @Override
   public void search(
       SearchSpec spec, Selection selection, int fromQuery, int toQuery, TopK[] outs) {
+    memory.restore();
     Column column = column(spec.field());
     if (selection.isEmpty() || column == null) { // A segment that predates the field has no column.
       for (int q = fromQuery; q < toQuery; q++) {
@@ -429,6 +443,7 @@ public final class SealedSegment implements Segment {
   @Override
   public void collectTermStatistics(FieldId field, Selection selection, TermStatistics out) {
     if (!selection.isEmpty()) {
+      memory.restore();
       Column vectors = columns.columnOrFail(field).vectors();
       out.add(indexes.forSearch(field, MetricType.BM25, vectors), selection.asSet());
     }
@@ -486,12 +501,14 @@ public final class SealedSegment implements Segment {
 
   @Override
   public FieldReader reader(FieldSchema field) {
+    memory.restore();
     Column column = column(field.id());
     return column == null ? FieldReader.ofDefault(field) : FieldReader.of(column);
   }
 
   @Override
   public GroupOrdinals groupOrdinals(GroupKey key) {
+    memory.restore();
     return groups.of(this, key);
   }
 }

@@ -1,5 +1,6 @@
 package io.elanus.engine.storage.object;
 
+import io.elanus.base.cancel.Cancellation;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -22,7 +23,7 @@ import java.util.OptionalLong;
 /// durable.
 ///
 /// Thread-safe. Calls block on I/O, so they must not run on a non-blocking event loop.
-public interface ObjectStore extends AutoCloseable {
+public interface ObjectStore extends ObjectReader, AutoCloseable {
   /// Creates or replaces an object.
   ///
   /// @param content a buffer whose remaining bytes are stored; its position is left unchanged
@@ -55,6 +56,7 @@ public interface ObjectStore extends AutoCloseable {
   ///
   /// @return a new array that the caller owns
   /// @throws io.elanus.base.error.DbException IO_KEY_NOT_FOUND if the object does not exist
+  @Override
   byte[] get(String key);
 
   /// Reads part of an object.
@@ -82,6 +84,28 @@ public interface ObjectStore extends AutoCloseable {
   ///   deleted or replaced
   /// @throws io.elanus.base.error.DbException IO_KEY_NOT_FOUND if the object does not exist
   MemorySegment map(String key, Arena arena);
+
+  @Override
+  default MemorySegment mapLazily(String key, long sizeBytes, Arena arena) {
+    return map(key, arena);
+  }
+
+  /// Like [#mapLazily], for a background task that reads most of each file that it touches.
+  ///
+  /// @param task ends the waits for the object's bytes
+  default MemorySegment mapForTask(String key, long sizeBytes, Arena arena, Cancellation task) {
+    return map(key, arena);
+  }
+
+  @Override
+  default void copy(String key, MemorySegment target) {
+    readInto(key, 0, target);
+  }
+
+  @Override
+  default long sizeOrFail(String key) {
+    return size(key).orElseThrow(() -> ObjectKeys.notFound(key));
+  }
 
   /// Lists objects recursively. The listing is not a snapshot with respect to concurrent writes.
   ///

@@ -2,10 +2,10 @@ package io.elanus.role.query.load;
 
 import io.elanus.base.memory.MappingBudget;
 import io.elanus.base.memory.PageAdvice;
-import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.base.memory.PagedMemory;
+import io.elanus.engine.storage.object.ObjectReader;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
-import java.util.function.LongSupplier;
 
 /// Loaded objects that are freed together, with their share of the memory and mapping budgets. An
 /// object is *mapped*, or *resident*: copied into memory.
@@ -21,14 +21,14 @@ final class FileArena implements AutoCloseable {
   /// The smallest range that is worth mappings of its own.
   private static final long MIN_ADVISED_BYTES = 8 << 20;
 
-  private final ObjectStore store;
+  private final ObjectReader store;
   private final LoadedDataMemory memory;
   private final Arena arena = Arena.ofShared();
   private long residentBytes;
   private long mappedBytes;
   private int mappings;
 
-  FileArena(ObjectStore store, LoadedDataMemory memory) {
+  FileArena(ObjectReader store, LoadedDataMemory memory) {
     this.store = store;
     this.memory = memory;
   }
@@ -36,14 +36,14 @@ final class FileArena implements AutoCloseable {
   /// Returns the read-only contents of an object. One that should be mapped becomes resident if it
   /// is small and mappings are scarce, or if none is left.
   ///
-  /// @param size returns the size of the object in bytes; called only if it may become resident
+  /// @param expectedBytes the size of the object, or -1 if it is not known
   /// @throws io.elanus.base.error.DbException `MEMORY_LIMIT_EXCEEDED` if there is no room for it
-  MemorySegment load(String key, LongSupplier size, boolean shouldMap) {
+  MemorySegment load(String key, long expectedBytes, boolean shouldMap) {
     MappingBudget budget = memory.budget().mappings();
     if (shouldMap && !budget.isScarce() && budget.tryAcquireForLoad()) {
-      return map(key);
+      return map(key, expectedBytes);
     }
-    long sizeBytes = size.getAsLong();
+    long sizeBytes = expectedBytes < 0 ? store.sizeOrFail(key) : expectedBytes;
     if (!shouldMap) {
       memory.reserve(sizeBytes);
       return read(key, sizeBytes);
@@ -53,7 +53,7 @@ final class FileArena implements AutoCloseable {
       return read(key, sizeBytes);
     }
     if (budget.tryAcquireForLoad()) {
-      return map(key);
+      return map(key, sizeBytes);
     }
     if (memory.tryReserve(sizeBytes)) {
       return read(key, sizeBytes);
@@ -64,7 +64,9 @@ final class FileArena implements AutoCloseable {
   /// Returns a resident copy of `bytes`, or throws `MEMORY_LIMIT_EXCEEDED`.
   MemorySegment copyOf(MemorySegment bytes) {
     memory.reserve(bytes.byteSize());
-    return allocateReserved(bytes.byteSize()).copyFrom(bytes).asReadOnly();
+    MemorySegment copy = allocateReserved(bytes.byteSize());
+    PagedMemory.of(bytes).copyTo(copy);
+    return copy.asReadOnly();
   }
 
   /// Disables read-ahead for a large part of a mapped object, unless mappings are scarce. The
@@ -83,9 +85,9 @@ final class FileArena implements AutoCloseable {
     PageAdvice.adviseRandom(bytes);
   }
 
-  private MemorySegment map(String key) {
+  private MemorySegment map(String key, long expectedBytes) {
     mappings++;
-    MemorySegment bytes = store.map(key, arena);
+    MemorySegment bytes = store.mapLazily(key, expectedBytes, arena);
     memory.addMapped(bytes.byteSize());
     mappedBytes += bytes.byteSize();
     return bytes;
@@ -93,7 +95,7 @@ final class FileArena implements AutoCloseable {
 
   private MemorySegment read(String key, long sizeBytes) {
     MemorySegment bytes = allocateReserved(sizeBytes);
-    store.readInto(key, 0, bytes);
+    store.copy(key, bytes);
     return bytes.asReadOnly();
   }
 

@@ -1,11 +1,19 @@
 package io.elanus.role.query.load;
 
+import io.elanus.base.column.SegmentStats;
 import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.PagedMemory;
 import io.elanus.engine.segment.format.SegmentMemory;
 import io.elanus.engine.segment.format.StoredFile;
 import io.elanus.engine.segment.format.StoredObject;
+import io.elanus.engine.segment.memory.ReadEpochs;
+import io.elanus.engine.storage.cache.CacheSession;
+import io.elanus.engine.storage.cache.CachedObjectStore;
+import io.elanus.engine.storage.object.ObjectReader;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.query.load.LoadDefaults.FileMode;
+import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.meta.WarmupPolicy;
 import java.lang.foreign.MemorySegment;
 import java.util.Map;
 import java.util.TreeMap;
@@ -17,7 +25,8 @@ import java.util.function.Function;
 /// Confined to the segment's loader loop, except that the thread that drops the last reference
 /// closes it.
 final class LoadedFiles implements SegmentMemory {
-  private final ObjectStore store;
+  private final ReadEpochs reads = new ReadEpochs();
+  private final ObjectReader store;
   private final LoadedDataMemory memory;
   private final Function<StoredFile, FileMode> modes;
   private final FileArena data;
@@ -27,16 +36,76 @@ final class LoadedFiles implements SegmentMemory {
 
   private record IndexFile(FileArena arena, MemorySegment bytes) {}
 
-  LoadedFiles(ObjectStore store, LoadedDataMemory memory, Function<StoredFile, FileMode> modes) {
-    this.store = store;
+  LoadedFiles(
+      ObjectStore source,
+      SegmentMeta segment,
+      LoadedDataMemory memory,
+      Function<StoredFile, FileMode> modes) {
+    this.store =
+        source instanceof CachedObjectStore cached
+            ? cached.cache().session(versionOf(segment.stats()), reads::retire)
+            : source;
     this.memory = memory;
     this.modes = modes;
     this.data = new FileArena(store, memory);
   }
 
+  /// Distinguishes the segments that one path may have held, in this or an earlier deployment.
+  private static String versionOf(SegmentStats stats) {
+    return stats.rows()
+        + " "
+        + stats.sizeBytes()
+        + " "
+        + stats.minTs().value()
+        + " "
+        + stats.maxTs().value();
+  }
+
+  /// Returns the source of the segment's objects.
+  ObjectReader store() {
+    return store;
+  }
+
+  /// Lets the first request for an index overlap with those for other objects.
+  void announceIndex(String key) {
+    if (store instanceof CacheSession session && !key.isEmpty()) {
+      session.announce(key);
+    }
+  }
+
+  /// Removes the objects from the cache, and returns whether there is one.
+  boolean discardCached() {
+    if (store instanceof CacheSession session) {
+      session.discard();
+    }
+    return store instanceof CacheSession;
+  }
+
+  @Override
+  public ReadEpochs reads() {
+    return reads;
+  }
+
+  @Override
+  public void restore() {
+    if (store instanceof CacheSession session) {
+      session.restore();
+    }
+  }
+
+  /// Also starts fetching the files that the load will read.
   @Override
   public MemorySegment open(StoredObject object) {
-    return data.load(object.key(), object::sizeBytes, hasMappedFile(object));
+    MemorySegment bytes = data.load(object.key(), object.sizeBytes(), hasMappedFile(object));
+    long offset = 0;
+    for (StoredFile file : object.files()) {
+      if (bytes.byteSize() == object.sizeBytes()
+          && modes.apply(file).warmup() == WarmupPolicy.SYNC) {
+        PagedMemory.of(bytes.asSlice(offset, file.sizeBytes())).prefetchStart();
+      }
+      offset += file.sizeBytes();
+    }
+    return bytes;
   }
 
   /// Copies a resident file out of an object that is mapped for the sake of its other files.
@@ -65,9 +134,7 @@ final class LoadedFiles implements SegmentMemory {
     if (index == null) {
       FileArena arena = new FileArena(store, memory);
       try {
-        // If the object is missing, the read reports that.
-        index =
-            new IndexFile(arena, arena.load(key, () -> store.size(key).orElse(0), mode.isMapped()));
+        index = new IndexFile(arena, arena.load(key, /* expectedBytes= */ -1, mode.isMapped()));
       } catch (RuntimeException e) {
         arena.close();
         throw e;

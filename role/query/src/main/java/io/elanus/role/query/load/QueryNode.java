@@ -417,12 +417,14 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
       return CompletableFuture.failedFuture(e);
     }
     Execution execution = execution(context, acquired);
+    ReadEpochs.Pin pin = SegmentTarget.pinIndexes(acquired.stream().map(LoadedSegment::segment));
     CompletableFuture<ColumnBatch> fields =
         execution
             .submit(0, () -> outputs(request, acquired, sourceIndexes))
             .thenCompose(outputs -> outputs.fetchIn(execution));
     return execution
         .finishAfter(fields, ColumnBatch::sizeBytes)
+        .whenComplete((_, _) -> pin.close())
         .whenComplete((_, _) -> finish(execution, acquired))
         .thenApply(batch -> new FetchedRows(batch, execution.counts()));
   }

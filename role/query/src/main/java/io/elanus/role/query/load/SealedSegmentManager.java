@@ -40,6 +40,10 @@ import org.slf4j.LoggerFactory;
 final class SealedSegmentManager implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(SealedSegmentManager.class);
   private static final int LOADERS = 4;
+
+  /// Loads from a remote store mostly wait for it.
+  private static final int REMOTE_LOADERS = 16;
+
   private static final int LOADER_MAILBOX = 16_384;
 
   /// Bounds the delta log ids in one listing, because each segment may have thousands.
@@ -62,7 +66,7 @@ final class SealedSegmentManager implements AutoCloseable {
     this.loader = loader;
     this.metrics = metrics;
     this.clock = threads.clock();
-    for (int i = 0; i < LOADERS; i++) {
+    for (int i = 0; i < (loader.isRemote() ? REMOTE_LOADERS : LOADERS); i++) {
       loops.add(threads.blockingLoop("query/load/" + i, LOADER_MAILBOX));
     }
     this.warmups = threads.pool("query/warmup", 1, LOADER_MAILBOX);
@@ -150,7 +154,7 @@ final class SealedSegmentManager implements AutoCloseable {
   }
 
   private Loop loopOf(SegmentId id) {
-    return loops.get((int) Long.remainderUnsigned(id.value(), LOADERS));
+    return loops.get((int) Long.remainderUnsigned(id.value(), loops.size()));
   }
 
   private synchronized void addPending(SegmentId id) {
@@ -243,6 +247,7 @@ final class SealedSegmentManager implements AutoCloseable {
       return;
     }
     try (var _ = segment.segment().indexReads().pin()) {
+      segment.files.restore();
       read.run();
     } catch (DbException e) {
       // Logging is enough: reads that need this file fail with the same error.

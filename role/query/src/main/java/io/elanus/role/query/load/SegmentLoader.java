@@ -17,6 +17,8 @@ import io.elanus.engine.segment.format.StoredFile;
 import io.elanus.engine.segment.format.TermFile;
 import io.elanus.engine.segment.sealed.LazyIndex;
 import io.elanus.engine.segment.sealed.SealedSegment;
+import io.elanus.engine.storage.cache.CacheSession;
+import io.elanus.engine.storage.cache.CachedObjectStore;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.query.load.LoadDefaults.DataKind;
 import io.elanus.role.query.load.LoadDefaults.FileMode;
@@ -74,12 +76,43 @@ public final class SegmentLoader {
   LoadedSegment load(LoadSegment request) {
     try {
       memory.checkHeapForSegment();
-      Function<StoredFile, FileMode> modes = file -> modeOf(file, request.modes());
-      LoadedFiles files = new LoadedFiles(store, memory, modes);
-      SealedSegment segment = SealedSegment.open(store, request.segment().path(), files);
+      LoadedFiles files = filesOf(request);
+      try {
+        return open(request, files);
+      } catch (DbException e) {
+        if (isCorruption(e) && files.discardCached()) {
+          return open(request, filesOf(request));
+        }
+        throw e;
+      }
+    } catch (DbException e) {
+      throw loadFailed(request, e);
+    }
+  }
+
+  /// Returns whether the error may be due to bytes that were damaged before they were cached.
+  private static boolean isCorruption(DbException error) {
+    return error.code() == ErrorCode.DATA_INTEGRITY || error.code() == ErrorCode.IO_UNEXPECTED_EOF;
+  }
+
+  /// Returns whether loads wait for a remote store.
+  boolean isRemote() {
+    return store instanceof CachedObjectStore;
+  }
+
+  private LoadedFiles filesOf(LoadSegment request) {
+    return new LoadedFiles(store, request.segment(), memory, file -> modeOf(file, request.modes()));
+  }
+
+  private LoadedSegment open(LoadSegment request, LoadedFiles files) {
+    request.segment().indexes().forEach(index -> files.announceIndex(index.path()));
+    try (var _ = files.reads().pin()) {
+      SealedSegment segment = SealedSegment.open(files.store(), request.segment().path(), files);
       try {
         LoadedSegment loaded = new LoadedSegment(request.segment(), segment, files);
-        segment.files().forEach(file -> warmUp(loaded, file, modes.apply(file).warmup()));
+        segment
+            .files()
+            .forEach(file -> warmUp(loaded, file, modeOf(file, request.modes()).warmup()));
         segment.openKeyIndex();
         update(loaded, request);
         return loaded;
@@ -87,8 +120,6 @@ public final class SegmentLoader {
         segment.release();
         throw e;
       }
-    } catch (DbException e) {
-      throw loadFailed(request, e);
     }
   }
 
@@ -113,9 +144,12 @@ public final class SegmentLoader {
   /// Attaches new indexes and delta logs and detaches dropped scalar indexes. Throws like [#load],
   /// in which case the segment remains usable.
   void refresh(LoadedSegment loaded, LoadSegment request) {
-    try {
+    try (var _ = loaded.files.reads().pin()) {
       update(loaded, request);
     } catch (DbException e) {
+      if (isCorruption(e)) {
+        loaded.files.discardCached();
+      }
       throw loadFailed(request, e);
     }
   }
@@ -140,6 +174,7 @@ public final class SegmentLoader {
         // Searches may still use the file of a vector index that an earlier request attached.
         boolean isShared = loaded.files.hasIndex(index.path());
         try {
+          loaded.files.restore();
           if (index.indexId().isTermIndex()) {
             attachTerms(loaded, index.path(), request.modes().of(index.fieldId()));
           } else {
@@ -191,7 +226,8 @@ public final class SegmentLoader {
     if (segment.isVector(field)) {
       FileMode mode = defaults.resolve(DataKind.VECTOR_INDEX, requested);
       MemorySegment file = withPathInErrors(path, () -> loaded.files.openIndex(path, mode));
-      // By default, a large index is opened during the load but not warmed up.
+      // By default, a large index is opened during the load but not warmed up. A remote graph is
+      // not even opened.
       WarmupPolicy warmup =
           defaults.resolve(DataKind.VECTOR_INDEX, requested, file.byteSize()).warmup();
       AtomicReference<LazyIndex<VectorIndex>> attached = new AtomicReference<>();
@@ -205,7 +241,12 @@ public final class SegmentLoader {
           () ->
               segment.openIndex(
                   field, vectors -> withPathInErrors(path, () -> decoder.apply(vectors)));
-      LazyIndex<VectorIndex> lazy = openIndex(loaded, path, mode.warmup(), opener);
+      boolean isDeferred =
+          defaults.resolve(DataKind.VECTOR_INDEX, requested, Long.MAX_VALUE).warmup()
+                  == WarmupPolicy.DISABLE
+              && VectorIndexFormat.isFetchedWhole(file);
+      LazyIndex<VectorIndex> lazy =
+          openIndex(loaded, path, isDeferred ? WarmupPolicy.DISABLE : mode.warmup(), opener);
       attached.set(lazy);
       segment.attachIndex(field, lazy);
       String replaced = loaded.vectorIndexes.put(field, path);
@@ -273,10 +314,26 @@ public final class SegmentLoader {
   private DeltaLog read(DeltaLogMeta meta) {
     DeltaLog existing = deltas.getIfPresent(meta.path());
     if (existing == null) {
-      existing = DeltaLog.read(store, meta.path());
+      existing =
+          store instanceof CachedObjectStore cached
+              ? readCached(cached, meta)
+              : DeltaLog.read(store, meta.path());
       deltas.put(meta.path(), existing);
     }
     return existing;
+  }
+
+  private static DeltaLog readCached(CachedObjectStore cached, DeltaLogMeta meta) {
+    String version = meta.entries() + " " + meta.minTs().value() + " " + meta.maxTs().value();
+    CacheSession session = cached.cache().session(version, Runnable::run);
+    try {
+      return DeltaLog.read(session, meta.path());
+    } catch (DbException e) {
+      if (isCorruption(e)) {
+        session.discard();
+      }
+      throw e;
+    }
   }
 
   /// Applies the deletes of `log` that cover the segment's partition.

@@ -17,7 +17,10 @@ import io.elanus.engine.index.vector.util.ScratchPool;
 import java.lang.foreign.MemorySegment;
 import java.lang.ref.Reference;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /// Searches the [ClusteredIndex]es of several segments as if they were one: their lists are probed
@@ -47,6 +50,9 @@ public final class ClusteredSearcher implements AutoCloseable {
 
   /// The pages up to this one probe the lists of the second.
   private static final int FIRST_PAGES = 8;
+
+  /// The lists in the first batch of requests to a remote store.
+  private static final int MIN_FETCHED_LISTS = 64;
 
   private static final ScratchPool<Scratch> SCRATCH =
       new ScratchPool<>(Scratch::new, Scratch::sizeBytes);
@@ -170,6 +176,38 @@ public final class ClusteredSearcher implements AutoCloseable {
     }
   }
 
+  /// If the list that has just left the queue is remote, fetches it together with the next ones, at
+  /// least as many as have been probed.
+  private void prefetchFrom(int part, int slot) {
+    if (!scanners[part].needsFetch(slot)) {
+      return;
+    }
+    LongHeap queue = scratch.lists;
+    int probed = firstLists[scanners.length] - queue.size();
+    long[] next = new long[Math.min(queue.size(), Math.max(MIN_FETCHED_LISTS, probed))];
+    BitSet wanted = new BitSet();
+    wanted.set(firstLists[part] + slot);
+    Arrays.setAll(next, _ -> queue.pop());
+    for (long list : next) {
+      wanted.set(ScoredId.id(list));
+      queue.push(list);
+    }
+    for (int i = 0; i < scanners.length; i++) {
+      int first = firstLists[i];
+      scanners[i].prefetch(other -> wanted.get(first + other));
+    }
+  }
+
+  /// If a list is remote, fetches all lists that satisfy `isWanted`.
+  private void prefetchWith(
+      ListScanner scanner, int slot, BiPredicate<ListScanner, Integer> isWanted) {
+    if (scanner.needsFetch(slot)) {
+      for (ListScanner other : scanners) {
+        other.prefetch(otherSlot -> isWanted.test(other, otherSlot));
+      }
+    }
+  }
+
   /// Probes lists by the rules of [IvfIndex]. They hardly depend on `k`, and the margin is safe, so
   /// that a result is a prefix of a longer one.
   private void probeFixed(int k, SearchParams params) {
@@ -184,6 +222,7 @@ public final class ClusteredSearcher implements AutoCloseable {
       int list = ScoredId.id(scratch.lists.pop());
       int part = Candidates.partOf(firstLists, list);
       int slot = list - firstLists[part];
+      prefetchFrom(part, slot);
       scanners[part].scan(slot, RaBitQQuery.SAFE_MARGIN, scratch.candidates, scratch.cutoff);
       missingRows -= missingRows > 0 ? scanners[part].acceptedRows(slot) : 0;
       isRangeCovered |= scratch.cutoff.endList();
@@ -218,6 +257,7 @@ public final class ClusteredSearcher implements AutoCloseable {
       int list = ScoredId.id(scratch.lists.pop());
       int part = Candidates.partOf(firstLists, list);
       int slot = list - firstLists[part];
+      prefetchFrom(part, slot);
       scanners[part].scan(slot, margin, scratch.candidates, scratch.cutoff);
       if (scratch.cutoff.endList() && scratch.candidates.canFillResult()) {
         probeWideLists(margin);
@@ -246,6 +286,7 @@ public final class ClusteredSearcher implements AutoCloseable {
       WorkScope.checkCancelled();
       for (int slot = 0; slot < scanner.slots(); slot++) {
         if (!scanner.isScanned(slot) && scanner.requiredCosine(slot, cutoff.floor()) < average) {
+          prefetchWith(scanner, slot, (s, i) -> s.requiredCosine(i, cutoff.floor()) < average);
           scanner.scan(slot, margin, scratch.candidates, cutoff);
         }
       }
@@ -260,6 +301,7 @@ public final class ClusteredSearcher implements AutoCloseable {
       WorkScope.checkCancelled();
       for (int slot = 0; slot < scanner.slots(); slot++) {
         if (scanner.isBlurredAndInReach(slot, candidates.floor()) && !scanner.isScanned(slot)) {
+          prefetchWith(scanner, slot, (s, i) -> s.isBlurredAndInReach(i, candidates.floor()));
           scanner.scan(slot, RaBitQQuery.SAFE_MARGIN, candidates, scratch.cutoff);
         }
       }

@@ -11,6 +11,8 @@ import io.elanus.engine.index.vector.rabitq.RaBitQQuery;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 import java.util.Objects;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// Ranks and scans the lists of one index under one filter, for one query at a time.
@@ -206,6 +208,26 @@ final class ListScanner {
 
   boolean isScanned(int slot) {
     return isScanned[slot];
+  }
+
+  /// Returns whether a scan of the list would start a request to the object store.
+  boolean needsFetch(int slot) {
+    return index.codes().needsFetch(startOf(slot), endOf(slot) - startOf(slot));
+  }
+
+  /// Starts reading the codes of the lists that have not been scanned and satisfy `isWanted`.
+  void prefetch(IntPredicate isWanted) {
+    int[] wanted =
+        IntStream.range(0, slots()).filter(s -> !isScanned[s] && isWanted.test(s)).toArray();
+    index.codes().prefetch(wanted.length, i -> startOf(wanted[i]), i -> endOf(wanted[i]));
+  }
+
+  private long startOf(int slot) {
+    return (long) centroids.firstGroup(lists[slot]) * index.space().groupBytes();
+  }
+
+  private long endOf(int slot) {
+    return (long) centroids.endGroup(lists[slot]) * index.space().groupBytes();
   }
 
   /// Offers the competitive rows of a list to `candidates` and to `cutoff`.

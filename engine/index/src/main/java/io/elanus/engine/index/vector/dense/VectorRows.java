@@ -41,6 +41,7 @@ import org.jspecify.annotations.Nullable;
 /// Immutable.
 public final class VectorRows {
   private static final VectorKernels KERNELS = VectorKernels.BEST;
+  private static final long NORM_STEP_BYTES = 1 << 20;
 
   private final Column column;
   private final MetricType metric;
@@ -90,7 +91,16 @@ public final class VectorRows {
     MemorySegment wide = workspace.allocate(4L * column.dim());
     try {
       NormWriter writer = new NormWriter(column.type(), NativeMemory.addressOf(wide));
-      writer.write(rows.matrix(), 0, column.rows(), NativeMemory.addressOf(norms));
+      long stride = rows.strideBytes();
+      int step = (int) Math.max(1, NORM_STEP_BYTES / stride);
+      for (int from = 0; from < column.rows(); from += step) {
+        int count = Math.min(step, column.rows() - from);
+        long stamp;
+        do {
+          stamp = rows.memory.borrow(from * stride, count * stride);
+          writer.write(rows.matrix, from, count, NativeMemory.addressOf(norms) + 4L * from);
+        } while (!rows.memory.isIntact(stamp));
+      }
     } finally {
       Reference.reachabilityFence(wide);
     }
@@ -286,15 +296,18 @@ public final class VectorRows {
   /// @param out receives the results; its length is at least `count` rounded up to a multiple of 4
   public void scoreRows(long query, float factor, int[] ids, int count, float[] out) {
     WorkScope.countRescored(count);
-    memory.loadRows(ids, count, matrix.strideBytes());
-    if (!isFloat32) {
-      scoreNonFloat32(query, new NarrowKernels.Rows(matrix, ids, 0, count), out);
-    } else if (isDistance) {
-      KERNELS.squaredL2Gather(query, matrix, ids, count, out);
-      negate(count, out);
-    } else {
-      KERNELS.dotGather(query, matrix, ids, count, out);
-    }
+    long stamp;
+    do {
+      stamp = memory.borrowRows(ids, count, matrix.strideBytes());
+      if (!isFloat32) {
+        scoreNonFloat32(query, new NarrowKernels.Rows(matrix, ids, 0, count), out);
+      } else if (isDistance) {
+        KERNELS.squaredL2Gather(query, matrix, ids, count, out);
+        negate(count, out);
+      } else {
+        KERNELS.dotGather(query, matrix, ids, count, out);
+      }
+    } while (!memory.isIntact(stamp));
     if (normsAddress != 0) {
       for (int i = 0; i < count; i++) {
         out[i] *= factor * rowFactor(ids[i]);
@@ -308,15 +321,18 @@ public final class VectorRows {
   /// Like [#scoreRows], for the rows `[from, from + count)`.
   void scoreRange(long query, float factor, int from, int count, float[] out) {
     WorkScope.countRescored(count);
-    load(from, count);
-    if (!isFloat32) {
-      scoreNonFloat32(query, new NarrowKernels.Rows(matrix, null, from, count), out);
-    } else if (isDistance) {
-      KERNELS.squaredL2Block(query, matrix, from, count, out);
-      negate(count, out);
-    } else {
-      KERNELS.dotBlock(query, matrix, from, count, out);
-    }
+    long stamp;
+    do {
+      stamp = memory.borrow(from * matrix.strideBytes(), count * matrix.strideBytes());
+      if (!isFloat32) {
+        scoreNonFloat32(query, new NarrowKernels.Rows(matrix, null, from, count), out);
+      } else if (isDistance) {
+        KERNELS.squaredL2Block(query, matrix, from, count, out);
+        negate(count, out);
+      } else {
+        KERNELS.dotBlock(query, matrix, from, count, out);
+      }
+    } while (!memory.isIntact(stamp));
     if (normsAddress != 0) {
       for (int i = 0; i < count; i++) {
         out[i] *= factor * rowFactor(from + i);

@@ -69,8 +69,10 @@ public final class IndexFileReader {
     this.pages = PagedMemory.of(bytes);
     this.onLateCorruption = onLateCorruption;
     // A page fault would read far more than the header.
-    pages.load(0, Math.min(bytes.byteSize(), IndexFileLayout.headerBytes(MAX_SECTIONS)));
+    long headerBytes = Math.min(bytes.byteSize(), IndexFileLayout.headerBytes(MAX_SECTIONS));
+    pages.slice(0, headerBytes).load(0, headerBytes);
     checkHeader();
+    prefetchUnpagedSections();
     this.vectors = indexedVectors(column, intAt(METRIC_OFFSET) >>> 16);
     if (intAt(DIM_OFFSET) != vectors.dim() || intAt(ROWS_OFFSET) != vectors.rows()) {
       throw corrupt(
@@ -83,6 +85,28 @@ public final class IndexFileReader {
               vectors.dim()));
     }
     this.metric = metricOf(intAt(METRIC_OFFSET) & 0xFFFF, vectors.type());
+  }
+
+  /// Lets the sections of a remote file arrive in one round trip.
+  private void prefetchUnpagedSections() {
+    for (int i = 0; pages.isRemote() && i < intAt(SECTION_COUNT_OFFSET); i++) {
+      long entry =
+          IndexFileLayout.SECTION_TABLE_OFFSET + (long) IndexFileLayout.SECTION_ENTRY_BYTES * i;
+      int id = intAt(entry);
+      long length = bytes.get(LONG, entry + ENTRY_LENGTH_OFFSET);
+      if (!hasSection(IndexFileLayout.tableId(id))) {
+        pages.slice(offsetOf(id, length), length).prefetchStart();
+      }
+    }
+  }
+
+  /// Returns the kind of a remote file without verifying it, or 0 if it is local or too short.
+  public static int peekRemoteKind(MemorySegment file) {
+    if (file.byteSize() < IndexFileLayout.headerBytes(0)) {
+      return 0;
+    }
+    PagedMemory kind = PagedMemory.of(file.asSlice(KIND_OFFSET, Integer.BYTES));
+    return kind.isRemote() ? kind.verifyAll().get(INT, 0) : 0;
   }
 
   /// Returns the number that identifies the file's layout.
@@ -128,9 +152,13 @@ public final class IndexFileReader {
   public MemorySegment section(int id, long length) {
     long offset = offsetOf(id, length);
     // The rest of a large section is left to the read-ahead of the operating system.
-    pages.load(offset, Math.min(length, IndexFileLayout.CHUNK_BYTES));
-    MemorySegment section = bytes.asSlice(offset, length);
-    if (IndexFileLayout.checksum(section) != intAt(entryOf(id) + ENTRY_CHECKSUM_OFFSET)) {
+    PagedMemory part = pages.slice(offset, length);
+    part.load(0, Math.min(length, IndexFileLayout.CHUNK_BYTES));
+    MemorySegment section = part.verifyAll();
+    int expected = intAt(entryOf(id) + ENTRY_CHECKSUM_OFFSET);
+    if (IndexFileLayout.checksum(section) != expected
+        && !(part.invalidate()
+            && IndexFileLayout.checksum(PagedMemory.of(section).verifyAll()) == expected)) {
       throw corrupt("checksum of section " + id + " does not match");
     }
     return section;
@@ -156,7 +184,7 @@ public final class IndexFileReader {
             new BlockChecksums(
                 section, IndexFileLayout.BLOCK_BYTES, /* skewBytes= */ 0, table::get, mismatch));
     if (onLateCorruption == null) {
-      paged.verifyAll();
+      paged.warmUp();
     }
     return paged;
   }

@@ -1,0 +1,411 @@
+package io.elanus.engine.storage.cache;
+
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Threads;
+import io.elanus.base.loop.WorkPool;
+import io.elanus.base.time.Clock;
+import io.elanus.base.time.Timers;
+import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.engine.storage.object.TempFiles;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.SequencedMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Keeps the pages of remote objects that readers have needed on the local disk, across restarts.
+///
+/// Eviction follows the CLOCK algorithm. Its hand moves from file to file: it deletes a closed file
+/// that has not been used since the last visit, and frees the unused pages of an open one. Pages
+/// that running reads may access are never evicted. If these alone exceed the configured limit, the
+/// cache does so too until the reads end, provided that the disk has room.
+///
+/// Thread-safe.
+public final class BlockCache implements AutoCloseable {
+  /// The most threads that wait for the object store. Further reads of uncached data fail at once,
+  /// so a pool that can replace this many threads always has some left for cached data.
+  public static final int MAX_WAITING_THREADS = 192;
+
+  static final long MAX_READ_AHEAD_BYTES = 16 << 20;
+
+  private static final Logger log = LoggerFactory.getLogger(BlockCache.class);
+
+  /// One part in this many of the limit is left to the file system's metadata, and an eviction
+  /// frees another.
+  private static final int SLACK_DIVISOR = 64;
+
+  /// The hand clears the marks in its first round, and finds the unmarked pages in its second.
+  private static final int ROUNDS = 2;
+
+  private static final long MIN_CHECK_SECONDS = 15;
+  private static final long MAX_CHECK_SECONDS = 600;
+  private static final int CHECKS_PER_SECOND = 20;
+
+  private final CacheDirectory directory;
+  private final String location;
+  private final BlockCacheConfig config;
+  private final Fetcher fetcher;
+  private final Clock clock;
+  private final WorkPool maintenance;
+  private final AtomicLong sizeBytes = new AtomicLong();
+  private final LongAdder evictedBytes = new LongAdder();
+  private final AtomicBoolean isChecking = new AtomicBoolean();
+  private final AtomicLong temporaryFiles = new AtomicLong();
+
+  /// In the order in which the hand visits them. Guarded by `this`.
+  private final SequencedMap<Path, CacheEntry> entries = new LinkedHashMap<>();
+
+  private final long startNanos;
+  private Timers.@Nullable Cancellable timer;
+  private volatile long seconds;
+  private volatile long diskLimitBytes = Long.MAX_VALUE;
+
+  /// After an eviction has fallen short, the size below which another one would too.
+  private volatile long futileBelowBytes;
+
+  /// The size of a cache, and its counters since the start.
+  ///
+  /// @param misses the number of times that a reader has waited for the object store
+  /// @param failures the number of these waits that have failed
+  public record Stats(
+      long sizeBytes,
+      long limitBytes,
+      long requests,
+      long fetchedBytes,
+      long evictedBytes,
+      long misses,
+      long failures) {}
+
+  private BlockCache(
+      ObjectStore store,
+      String location,
+      CacheDirectory directory,
+      BlockCacheConfig config,
+      Threads threads) {
+    this.directory = directory;
+    this.location = location + " ";
+    this.config = config;
+    this.fetcher = new Fetcher(store, config.fetchTimeout(), threads);
+    this.clock = threads.clock();
+    this.startNanos = clock.nanoTime();
+    this.maintenance = threads.pool("cache/maintenance", 1, 4);
+  }
+
+  /// Opens a cache in a directory that no other process uses, and adopts the files in it.
+  ///
+  /// @param location identifies `store`; the files of other stores are deleted
+  /// @param stem the path of the directory without its final `-<number>`
+  /// @throws DbException IO_FAILED if the directory is not usable
+  public static BlockCache open(
+      ObjectStore store, String location, Path stem, BlockCacheConfig config, Threads threads) {
+    try {
+      BlockCache cache =
+          new BlockCache(store, location, CacheDirectory.lock(stem), config, threads);
+      cache.start(threads.timers());
+      return cache;
+    } catch (IOException e) {
+      throw DbException.withMessageSuffix(
+              ErrorCode.IO_FAILED, "cache directory " + stem + " cannot be opened: " + e)
+          .causedBy(e);
+    }
+  }
+
+  private synchronized void start(Timers timers) throws IOException {
+    for (CacheEntry entry : directory.scan(location)) {
+      entry.usedSeconds = 0;
+      scheduleCheck(entry);
+      entries.put(entry.path, entry);
+      sizeBytes.addAndGet(entry.allocatedBytes.get());
+    }
+    maintain();
+    timer = timers.every(Duration.ofSeconds(1), maintenance, this::maintain);
+    log.atInfo()
+        .addKeyValue("directory", directory)
+        .addKeyValue("bytes", sizeBytes.get())
+        .addKeyValue("limitBytes", limitBytes())
+        .log("block cache opened");
+  }
+
+  /// Starts reading objects through the cache.
+  ///
+  /// @param version must differ whenever the content of one of the keys may
+  /// @param afterReads runs a command once the reads that are running at the time have ended
+  public CacheSession session(String version, Executor afterReads) {
+    return new CacheSession(this, location + version, afterReads);
+  }
+
+  public Stats stats() {
+    return new Stats(
+        sizeBytes.get(),
+        limitBytes(),
+        fetcher.requests.sum(),
+        fetcher.fetchedBytes.sum(),
+        evictedBytes.sum(),
+        fetcher.misses.sum(),
+        fetcher.failures.sum());
+  }
+
+  Fetcher fetcher() {
+    return fetcher;
+  }
+
+  /// Returns the age of the cache, as of the last maintenance.
+  long seconds() {
+    return seconds;
+  }
+
+  private long limitBytes() {
+    return config.maxBytes() == 0 ? diskLimitBytes : Math.min(config.maxBytes(), diskLimitBytes);
+  }
+
+  long maxReadAheadBytes() {
+    return Math.clamp(limitBytes() / 16, CacheFile.PAGE_BYTES, MAX_READ_AHEAD_BYTES);
+  }
+
+  /// Returns the size of an object that has a file, or -1.
+  synchronized long sizeOf(String key, String identity) {
+    CacheEntry entry = entries.get(directory.fileOf(key, identity));
+    return entry == null ? -1 : entry.header.sizeBytes();
+  }
+
+  /// Opens an object, creating its file if necessary. The caller must [#leave] it.
+  synchronized CachedObject enter(CacheFile.Header header, Executor user) {
+    Path path = directory.fileOf(header.key(), header.identity());
+    CacheEntry entry = entries.get(path);
+    if (entry != null && (entry.isDiscarded || !entry.header.equals(header))) {
+      remove(entry);
+      entry = null;
+    }
+    if (entry == null) {
+      entry = new CacheEntry(path, header, /* isTemporary= */ false);
+      reserve(entry, header.dataOffset());
+      entries.put(path, entry);
+    }
+    entry.usedSeconds = seconds;
+    return enter(entry, user, /* task= */ null);
+  }
+
+  /// Opens an object in a file of its own, which has no name and from which nothing is evicted.
+  synchronized CachedObject enterTemporary(
+      String key, long objectBytes, Executor user, Cancellation task) {
+    String identity = "task " + temporaryFiles.incrementAndGet();
+    CacheFile.Header header = new CacheFile.Header(key, identity, objectBytes);
+    CacheEntry entry =
+        new CacheEntry(directory.fileOf(key, identity), header, /* isTemporary= */ true);
+    try {
+      return enter(entry, user, task);
+    } finally {
+      TempFiles.discard(entry.path);
+    }
+  }
+
+  private CachedObject enter(CacheEntry entry, Executor user, @Nullable Cancellation task) {
+    CachedObject object = entry.open;
+    if (object == null) {
+      try {
+        object = new CachedObject(this, entry, CacheFile.open(entry.path, entry.header), task);
+      } catch (IOException e) {
+        remove(entry);
+        throw Fetcher.failure(entry.header.key(), "cannot write to the cache: " + e).causedBy(e);
+      }
+      entry.open = object;
+    }
+    object.users.add(user);
+    object.references.incrementAndGet();
+    return object;
+  }
+
+  void leave(CachedObject object, Executor user) {
+    object.users.remove(user);
+    release(object);
+  }
+
+  /// Drops a reference, and closes the file with the last one.
+  synchronized void release(CachedObject object) {
+    if (object.references.decrementAndGet() > 0) {
+      return;
+    }
+    CacheEntry entry = object.entry();
+    entry.open = null;
+    entry.isRecent = true;
+    scheduleCheck(entry);
+    try {
+      object.close();
+    } catch (IOException e) {
+      entry.isDiscarded = true;
+    }
+    if (entry.isDiscarded) {
+      remove(entry);
+    }
+    onEvictable();
+  }
+
+  /// Makes later users of an object start with an empty file.
+  synchronized void discard(String key, String identity) {
+    CacheEntry entry = entries.get(directory.fileOf(key, identity));
+    if (entry != null) {
+      remove(entry);
+    }
+  }
+
+  /// Deletes a file. An open one takes its space until it is closed.
+  private void remove(CacheEntry entry) {
+    entry.isDiscarded = true;
+    if (entries.remove(entry.path, entry)) {
+      TempFiles.discard(entry.path);
+    }
+    if (entry.open == null) {
+      account(entry, -entry.allocatedBytes.get());
+    }
+  }
+
+  void account(CacheEntry entry, long deltaBytes) {
+    entry.allocatedBytes.addAndGet(deltaBytes);
+    sizeBytes.addAndGet(entry.isTemporary ? 0 : deltaBytes);
+  }
+
+  /// Makes room for `bytes` of an entry and accounts for them.
+  synchronized void reserve(CacheEntry entry, long bytes) {
+    if (!entry.isTemporary) {
+      makeRoom(bytes);
+      if (sizeBytes.get() + bytes > diskLimitBytes) {
+        throw Fetcher.failure(
+            entry.header.key(), "the disk of the cache in " + directory + " is full");
+      }
+    }
+    account(entry, bytes);
+  }
+
+  void onEvictable() {
+    futileBelowBytes = 0;
+  }
+
+  private void makeRoom(long bytes) {
+    long slack = limitBytes() / SLACK_DIVISOR;
+    long ceiling = limitBytes() - slack - bytes;
+    if (sizeBytes.get() <= ceiling || sizeBytes.get() < futileBelowBytes) {
+      return;
+    }
+    long target = ceiling - slack;
+    for (int steps = ROUNDS * entries.size(); steps > 0 && sizeBytes.get() > target; steps--) {
+      if (!entries.isEmpty()) {
+        visit(entries.firstEntry().getValue(), sizeBytes.get() - target);
+      }
+    }
+    futileBelowBytes = sizeBytes.get() > ceiling ? sizeBytes.get() + slack : 0;
+  }
+
+  /// Evicts up to about `wantedBytes` of an entry. If that is all it can give, the hand moves on.
+  private void visit(CacheEntry entry, long wantedBytes) {
+    CachedObject object = entry.open;
+    if (object == null && !entry.isRecent) {
+      evictedBytes.add(entry.allocatedBytes.get());
+      remove(entry);
+      return;
+    }
+    if (object != null && config.isEvictionEnabled()) {
+      long freed = object.evict(wantedBytes);
+      evictedBytes.add(freed);
+      if (freed >= wantedBytes) {
+        return;
+      }
+      object.age();
+    }
+    entry.isRecent = false;
+    entries.putLast(entry.path, entry);
+  }
+
+  /// Adapts to the free disk space, and removes what has expired or been deleted from the store.
+  synchronized void maintain() {
+    seconds = Duration.ofNanos(clock.nanoTime() - startNanos).toSeconds();
+    try {
+      diskLimitBytes = directory.capacityBytes(sizeBytes.get());
+    } catch (IOException e) {
+      log.atDebug().setCause(e).log("failed to read the free space of the cache's disk");
+    }
+    onEvictable();
+    makeRoom(0);
+    if (config.isEvictionEnabled() && config.ttl().isPositive()) {
+      long oldest = seconds - config.ttl().toSeconds();
+      entries.values().stream().filter(e -> e.usedSeconds < oldest).toList().forEach(this::expire);
+    }
+    List<CacheEntry> due =
+        entries.values().stream()
+            .filter(entry -> entry.open == null && entry.checkSeconds <= seconds)
+            .limit(CHECKS_PER_SECOND)
+            .toList();
+    if (!due.isEmpty() && isChecking.compareAndSet(false, true)) {
+      fetcher.submit("", () -> due.forEach(this::checkExists), _ -> isChecking.set(false));
+    }
+  }
+
+  private void expire(CacheEntry entry) {
+    CachedObject object = entry.open;
+    if (object == null) {
+      evictedBytes.add(entry.allocatedBytes.get());
+      remove(entry);
+    } else {
+      object.age();
+      evictedBytes.add(object.evict(entry.allocatedBytes.get()));
+      entry.usedSeconds = object.isDraining() ? entry.usedSeconds : seconds;
+    }
+  }
+
+  /// Checks an object less often the longer it has been unused. One of a single page is rarely
+  /// worth a request, and is checked when another object of its directory turns out to be deleted.
+  private void scheduleCheck(CacheEntry entry) {
+    long delay = entry.header.pages() > 1 ? (seconds - entry.usedSeconds) / 4 : MAX_CHECK_SECONDS;
+    entry.checkSeconds = seconds + Math.clamp(delay, MIN_CHECK_SECONDS, MAX_CHECK_SECONDS);
+  }
+
+  private void checkExists(CacheEntry entry) {
+    synchronized (this) {
+      scheduleCheck(entry);
+    }
+    try {
+      long _ = fetcher.size(entry.header.key());
+    } catch (DbException e) {
+      if (e.code() != ErrorCode.IO_KEY_NOT_FOUND) {
+        throw e;
+      }
+      onDeleted(entry);
+    }
+  }
+
+  private synchronized void onDeleted(CacheEntry deleted) {
+    remove(deleted);
+    String prefix = deleted.directory();
+    for (CacheEntry entry : entries.values()) {
+      if (entry.header.pages() <= 1 && entry.header.key().startsWith(prefix)) {
+        entry.checkSeconds = seconds;
+      }
+    }
+  }
+
+  /// Stops all fetches and unlocks the directory. The files stay.
+  @Override
+  public void close() {
+    synchronized (this) {
+      if (timer != null) {
+        timer.cancel();
+      }
+    }
+    maintenance.close();
+    fetcher.close();
+    try {
+      directory.close();
+    } catch (IOException e) {
+      log.atWarn().setCause(e).log("failed to unlock the cache directory");
+    }
+  }
+}

@@ -1,0 +1,150 @@
+package io.elanus.engine.storage.cache;
+
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.error.DbException;
+import io.elanus.base.memory.PagedMemory;
+import io.elanus.engine.storage.object.ObjectReader;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+
+/// Reads objects that are used together, such as those of one segment, through a [BlockCache].
+///
+/// A mapped object must be accessed through [PagedMemory], and only during a *read*: a period that
+/// the executor of [BlockCache#session] waits for, and in which [#restore] has been called.
+///
+/// Thread-safe.
+public final class CacheSession implements ObjectReader {
+  /// An object up to this size is fetched whole when it is announced.
+  private static final long SMALL_OBJECT_BYTES = 1 << 20;
+
+  private final BlockCache cache;
+  private final String identity;
+  private final Executor afterReads;
+  private final List<CachedObject> mapped = new CopyOnWriteArrayList<>();
+  private final Map<String, CompletableFuture<Long>> announced = new ConcurrentHashMap<>();
+  private final Set<String> keys = ConcurrentHashMap.newKeySet();
+
+  CacheSession(BlockCache cache, String identity, Executor afterReads) {
+    this.cache = cache;
+    this.identity = identity;
+    this.afterReads = afterReads;
+  }
+
+  /// Loads what earlier reads have retained and has been evicted since. Nearly free otherwise.
+  public void restore() {
+    long now = cache.seconds();
+    for (CachedObject object : mapped) {
+      if (object.entry().usedSeconds != now) {
+        object.entry().usedSeconds = now;
+      }
+      object.restore();
+    }
+  }
+
+  /// Starts the request for the size of an object that will be opened soon.
+  public void announce(String key) {
+    CompletableFuture<Long> size = new CompletableFuture<>();
+    if (cache.sizeOf(key, identity) < 0 && announced.putIfAbsent(key, size) == null) {
+      cache
+          .fetcher()
+          .submit(
+              key,
+              () -> size.complete(cache.fetcher().size(key)),
+              error -> {
+                if (error != null) {
+                  announced.remove(key, size);
+                  size.completeExceptionally(error);
+                }
+              });
+    }
+  }
+
+  /// Removes the objects of this session from the cache, because they may be corrupt.
+  public void discard() {
+    keys.forEach(key -> cache.discard(key, identity));
+    announced.clear();
+  }
+
+  @Override
+  public long sizeOrFail(String key) {
+    long cached = cache.sizeOf(key, identity);
+    CompletableFuture<Long> requested = announced.get(key);
+    if (cached >= 0 || requested == null) {
+      return cached >= 0 ? cached : cache.fetcher().size(key);
+    }
+    cache.fetcher().await(key, List.of(requested), Cancellation.NONE);
+    return requested.join();
+  }
+
+  @Override
+  public byte[] get(String key) {
+    long size = cache.sizeOf(key, identity);
+    if (size >= 0) {
+      byte[] bytes = new byte[Math.toIntExact(size)];
+      copy(key, MemorySegment.ofArray(bytes));
+      return bytes;
+    }
+    byte[] bytes = cache.fetcher().get(key);
+    CachedObject object;
+    try {
+      object = enter(key, bytes.length);
+    } catch (DbException _) {
+      return bytes; // The disk is full, which matters only to those who map objects.
+    }
+    try {
+      object.install(bytes);
+    } finally {
+      cache.leave(object, afterReads);
+    }
+    return bytes;
+  }
+
+  @Override
+  public void copy(String key, MemorySegment target) {
+    // The copy may need pages to stay, although it is not a read.
+    CompletableFuture<Boolean> copied = new CompletableFuture<>();
+    Executor afterCopy = command -> copied.thenRun(command);
+    keys.add(key);
+    CachedObject object =
+        cache.enter(new CacheFile.Header(key, identity, target.byteSize()), afterCopy);
+    try {
+      PagedMemory.of(object.bytes()).copyTo(target);
+    } finally {
+      copied.complete(true);
+      cache.leave(object, afterCopy);
+    }
+  }
+
+  @Override
+  public MemorySegment mapLazily(String key, long sizeBytes, Arena arena) {
+    CachedObject object = enter(key, sizeBytes < 0 ? sizeOrFail(key) : sizeBytes);
+    mapped.add(object);
+    onClose(
+        arena,
+        () -> {
+          mapped.remove(object);
+          cache.leave(object, afterReads);
+        });
+    if (object.bytes().byteSize() <= SMALL_OBJECT_BYTES) {
+      PagedMemory.of(object.bytes()).prefetchStart();
+    }
+    return object.bytes();
+  }
+
+  private CachedObject enter(String key, long sizeBytes) {
+    keys.add(key);
+    return cache.enter(new CacheFile.Header(key, identity, sizeBytes), afterReads);
+  }
+
+  @SuppressWarnings("restricted") // The segment is empty.
+  static void onClose(Arena arena, Runnable action) {
+    MemorySegment _ = MemorySegment.NULL.reinterpret(arena, _ -> action.run());
+  }
+}

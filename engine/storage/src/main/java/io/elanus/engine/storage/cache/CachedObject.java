@@ -1,0 +1,514 @@
+package io.elanus.engine.storage.cache;
+
+import static io.elanus.engine.storage.cache.CacheFile.PAGE_BYTES;
+
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.error.DbException;
+import io.elanus.base.memory.DiskWait;
+import io.elanus.base.memory.RemoteMemory;
+import io.elanus.base.work.WorkScope;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/// An open object of the cache: the state of its pages, and the fetches that fill them.
+///
+/// Readers access the mapping without locks, so a page is evicted in two steps. [#age] clears the
+/// marks of all pages, which sends later readers to [#load], where they mark their pages again.
+/// Once the reads that were running at that time have ended, [#evict] may free the unmarked pages.
+///
+/// Thread-safe. The flags are written under the instance's lock, which is never held during a
+/// fetch, and may be taken under that of the [BlockCache].
+final class CachedObject extends RemoteMemory {
+  /// The table has an entry for the page, and the page counts toward the size of the cache.
+  private static final int PRESENT = 1;
+
+  /// The page has been fetched or compared with its entry since the file was opened.
+  private static final int VALID = 1 << 1;
+
+  /// The page has been used since the last [#age].
+  private static final int USED = 1 << 2;
+
+  /// Running reads may access the page.
+  private static final int READABLE = 1 << 3;
+
+  /// Reads that started before the last [#age] may access the page.
+  private static final int DRAINING = 1 << 4;
+
+  private static final int RETAINED = 1 << 5;
+  private static final int HELD = 1 << 6;
+
+  /// Larger ranges are split, because parallel requests are faster.
+  private static final int MAX_FETCH_PAGES = 256;
+
+  /// Fetching this many pages in vain is cheaper than another request.
+  private static final int MAX_GAP_PAGES = 16;
+
+  private static final int RESTORE_BATCH_PAGES = 4096;
+
+  /// After this many fetches of which a part was evicted at once, a reader stops borrowing.
+  private static final int MAX_BORROW_ROUNDS = 2;
+
+  private static final VarHandle FLAGS = MethodHandles.arrayElementVarHandle(byte[].class);
+
+  private final BlockCache cache;
+  private final CacheEntry entry;
+  private final CacheFile file;
+  private final long address;
+  private final byte[] flags;
+
+  /// The task that has the object to itself, if any.
+  private final @Nullable Cancellation task;
+
+  /// For each user, runs a command once the reads that are running now have ended.
+  final List<Executor> users = new CopyOnWriteArrayList<>();
+
+  /// The number of users and fetches.
+  final AtomicInteger references = new AtomicInteger();
+
+  /// The running fetches by their first page. They do not overlap, and cover only absent pages.
+  private final TreeMap<Integer, Fetch> fetches = new TreeMap<>();
+
+  private final AtomicLong evictions = new AtomicLong();
+  private final AtomicLong ages = new AtomicLong();
+
+  /// The value of `ages` at which all retained pages were readable.
+  private volatile long restoredAge;
+
+  /// The checksums of all pages that have been valid. Readers verify a block only once, so a page
+  /// must not change when it is fetched again. Allocated by the first eviction.
+  private int @Nullable [] evictedChecksums;
+
+  private boolean isDraining;
+
+  /// The page at which the next eviction continues.
+  private int hand;
+
+  private record Fetch(int first, int end, CompletableFuture<@Nullable Void> done) {
+    long bytes() {
+      return (long) (end - first) * PAGE_BYTES;
+    }
+  }
+
+  CachedObject(BlockCache cache, CacheEntry entry, CacheFile file, @Nullable Cancellation task) {
+    super(file.data().asSlice(0, entry.header.sizeBytes()));
+    this.cache = cache;
+    this.entry = entry;
+    this.file = file;
+    this.task = task;
+    this.address = file.data().address();
+    this.flags = new byte[entry.header.pages()];
+    long bytes = entry.header.dataOffset();
+    for (int page = 0; page < flags.length; page++) {
+      if (file.entryOf(page) != 0) {
+        flags[page] = PRESENT;
+        bytes += PAGE_BYTES;
+      }
+    }
+    cache.account(entry, bytes - entry.allocatedBytes.get());
+    register();
+  }
+
+  CacheEntry entry() {
+    return entry;
+  }
+
+  private int pageOf(long position) {
+    return (int) ((position - address) / PAGE_BYTES);
+  }
+
+  private int endPageOf(long from, long to) {
+    return from >= to ? pageOf(from) : pageOf(to - 1) + 1;
+  }
+
+  private long addressOf(int page) {
+    return address + (long) page * PAGE_BYTES;
+  }
+
+  private boolean has(int page, int anyOf) {
+    return (flags[page] & anyOf) != 0;
+  }
+
+  private void update(int page, int set, int cleared) {
+    FLAGS.setRelease(flags, page, (byte) ((flags[page] | set) & ~cleared));
+  }
+
+  private static int marksOf(Use use) {
+    return switch (use) {
+      case BORROW -> USED;
+      case READ -> USED | READABLE;
+      case RETAIN -> USED | READABLE | RETAINED;
+      case HOLD -> USED | READABLE | HELD;
+    };
+  }
+
+  @Override
+  protected boolean isLoaded(long from, long to, Use use) {
+    int marks = marksOf(use);
+    for (int page = pageOf(from), last = pageOf(to - 1); page <= last; page++) {
+      if (((byte) FLAGS.getAcquire(flags, page) & marks) != marks) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  @Override
+  protected synchronized boolean isRequested(long from, long to) {
+    return IntStream.range(pageOf(from), endPageOf(from, to)).noneMatch(this::isMissing);
+  }
+
+  private boolean isMissing(int page) {
+    return !has(page, PRESENT) && fetchOf(page) == null;
+  }
+
+  private @Nullable Fetch fetchOf(int page) {
+    Map.Entry<Integer, Fetch> floor = fetches.floorEntry(page);
+    return floor != null && page < floor.getValue().end ? floor.getValue() : null;
+  }
+
+  @Override
+  protected long load(long[] ranges, Use use) {
+    int rounds = 0;
+    while (true) {
+      int[] unchecked;
+      List<Fetch> created = List.of();
+      List<CompletableFuture<?>> awaited = new ArrayList<>();
+      synchronized (this) {
+        int[] invalid = mark(ranges, marksOf(use) | (rounds > MAX_BORROW_ROUNDS ? READABLE : 0));
+        if (invalid.length == 0) {
+          return evictions.get();
+        }
+        unchecked = IntStream.of(invalid).filter(page -> has(page, PRESENT)).toArray();
+        if (unchecked.length == 0) {
+          created = claim(invalid);
+          int covered = 0;
+          for (int page : invalid) {
+            if (page >= covered) {
+              Fetch fetch = Objects.requireNonNull(fetchOf(page));
+              awaited.add(fetch.done);
+              covered = fetch.end;
+            }
+          }
+        }
+      }
+      if (unchecked.length > 0) {
+        DiskWait.run(() -> check(unchecked));
+      } else {
+        start(created);
+        cache.fetcher().await(entry.header.key(), awaited, cancellation());
+        rounds++;
+      }
+    }
+  }
+
+  private Cancellation cancellation() {
+    return task == null ? WorkScope.cancellation() : task;
+  }
+
+  /// Marks the valid pages of the ranges, and returns the others in ascending order.
+  private int[] mark(long[] ranges, int marks) {
+    IntStream.Builder invalid = IntStream.builder();
+    for (int i = 0; i < ranges.length; i += 2) {
+      for (int page = pageOf(ranges[i]); page < endPageOf(ranges[i], ranges[i + 1]); page++) {
+        if (!has(page, VALID)) {
+          invalid.add(page);
+        } else if (marks != 0) {
+          update(page, marks, 0);
+        }
+      }
+    }
+    return invalid.build().sorted().distinct().toArray();
+  }
+
+  /// Compares pages that an earlier user of the file has left with their entries.
+  private void check(int[] pages) {
+    MemorySegment data = file.data();
+    for (int page : pages) {
+      boolean matches = file.checksumOf(page, data, (long) page * PAGE_BYTES) == file.entryOf(page);
+      synchronized (this) {
+        // Another thread may have checked, evicted or fetched the page meanwhile.
+        if (has(page, PRESENT) && !has(page, VALID)) {
+          if (matches) {
+            update(page, VALID, 0);
+          } else {
+            forget(page);
+          }
+        }
+      }
+    }
+  }
+
+  /// Treats a page as absent without changing its bytes, which the next fetch overwrites.
+  private void forget(int page) {
+    if (has(page, PRESENT)) {
+      update(page, 0, PRESENT | VALID | USED | READABLE);
+      cache.account(entry, -PAGE_BYTES);
+    }
+  }
+
+  @Override
+  protected synchronized void invalidate(long from, long to) {
+    for (int page = pageOf(from); page < endPageOf(from, to); page++) {
+      if (has(page, READABLE)) {
+        update(page, DRAINING, 0);
+      }
+      forget(page);
+      if (evictedChecksums != null) {
+        evictedChecksums[page] = 0;
+      }
+    }
+    ages.incrementAndGet();
+  }
+
+  @Override
+  protected void prefetch(long[] ranges) {
+    List<Fetch> created;
+    synchronized (this) {
+      created = claim(mark(ranges, 0));
+    }
+    start(created);
+  }
+
+  /// Creates the fetches for those of the ascending pages that are missing.
+  private List<Fetch> claim(int[] pages) {
+    int[] missing = IntStream.of(pages).filter(this::isMissing).toArray();
+    List<Fetch> created = new ArrayList<>();
+    int next = 0;
+    while (next < missing.length) {
+      int first = missing[next++];
+      int end = first + 1;
+      while (next < missing.length
+          && missing[next] - first < MAX_FETCH_PAGES
+          && missing[next] - end <= MAX_GAP_PAGES
+          && IntStream.range(end, missing[next]).allMatch(this::isMissing)) {
+        end = missing[next++] + 1;
+      }
+      created.add(new Fetch(first, end, new CompletableFuture<>()));
+      fetches.put(first, created.getLast());
+      references.incrementAndGet();
+    }
+    return created;
+  }
+
+  private void start(Collection<Fetch> created) {
+    for (Fetch fetch : created) {
+      long offset = (long) fetch.first * PAGE_BYTES;
+      String key = entry.header.key();
+      cache
+          .fetcher()
+          .submit(
+              key,
+              () -> fill(fetch, target -> cache.fetcher().read(key, offset, target)),
+              error -> finish(fetch, error));
+    }
+  }
+
+  /// Stores the content of an object that has just been created.
+  void install(byte[] content) {
+    List<Fetch> created;
+    synchronized (this) {
+      created = claim(IntStream.range(0, flags.length).toArray());
+    }
+    for (Fetch fetch : created) {
+      MemorySegment source =
+          MemorySegment.ofArray(content).asSlice(fetch.first * (long) PAGE_BYTES);
+      DbException error = null;
+      try {
+        fill(fetch, target -> target.copyFrom(source.asSlice(0, target.byteSize())));
+      } catch (DbException e) {
+        error = e;
+      } finally {
+        finish(fetch, error);
+      }
+    }
+  }
+
+  private void fill(Fetch fetch, Consumer<MemorySegment> source) {
+    if (users.isEmpty()) {
+      return;
+    }
+    cache.reserve(entry, fetch.bytes());
+    boolean isStored = false;
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment pages = arena.allocate(fetch.bytes());
+      long rest = entry.header.sizeBytes() - (long) fetch.first * PAGE_BYTES;
+      source.accept(pages.asSlice(0, Math.min(fetch.bytes(), rest)));
+      int[] checksums = new int[fetch.end - fetch.first];
+      Arrays.setAll(checksums, i -> file.checksumOf(fetch.first + i, pages, (long) i * PAGE_BYTES));
+      checkUnchanged(fetch, checksums);
+      file.write(fetch.first, pages, checksums);
+      synchronized (this) {
+        IntStream.range(fetch.first, fetch.end).forEach(p -> update(p, PRESENT | VALID | USED, 0));
+        fetches.remove(fetch.first);
+      }
+      isStored = true;
+    } catch (IOException e) {
+      throw Fetcher.failure(entry.header.key(), "cannot write to the cache: " + e).causedBy(e);
+    } finally {
+      if (!isStored) {
+        cache.account(entry, -fetch.bytes());
+      }
+    }
+  }
+
+  private synchronized void checkUnchanged(Fetch fetch, int[] checksums) {
+    for (int i = 0; evictedChecksums != null && i < checksums.length; i++) {
+      int before = evictedChecksums[fetch.first + i];
+      if (before != 0 && before != checksums[i]) {
+        throw Fetcher.failure(entry.header.key(), "its content has changed since it was loaded");
+      }
+    }
+  }
+
+  private void finish(Fetch fetch, @Nullable Throwable error) {
+    synchronized (this) {
+      fetches.remove(fetch.first, fetch);
+    }
+    cache.release(this);
+    if (error == null) {
+      fetch.done.complete(null);
+    } else {
+      fetch.done.completeExceptionally(error);
+    }
+  }
+
+  /// Makes all retained pages readable for the current read.
+  void restore() {
+    long age = ages.get();
+    if (age == restoredAge) {
+      return;
+    }
+    for (int first = 0; first < flags.length; first += RESTORE_BATCH_PAGES) {
+      long[] ranges;
+      synchronized (this) {
+        ranges =
+            IntStream.range(first, Math.min(flags.length, first + RESTORE_BATCH_PAGES))
+                .filter(page -> has(page, RETAINED) && !has(page, READABLE))
+                .mapToLong(this::addressOf)
+                .mapMulti((start, out) -> {
+                  out.accept(start);
+                  out.accept(start + 1);
+                })
+                .toArray();
+      }
+      load(ranges, Use.RETAIN);
+    }
+    restoredAge = age;
+  }
+
+  /// Makes the pages that are not used again evictable once the running reads have ended.
+  void age() {
+    List<Executor> readers;
+    synchronized (this) {
+      boolean hasReaders = false;
+      for (int page = 0; page < flags.length; page++) {
+        boolean drains = !isDraining && has(page, READABLE | DRAINING) && !has(page, HELD);
+        hasReaders |= drains;
+        if (drains) {
+          update(page, DRAINING, USED | READABLE);
+        } else if (has(page, USED) && !has(page, READABLE)) {
+          update(page, 0, USED);
+        }
+      }
+      if (!hasReaders) {
+        return;
+      }
+      isDraining = true;
+      ages.incrementAndGet();
+      readers = List.copyOf(users);
+    }
+    AtomicInteger pending = new AtomicInteger(readers.size() + 1);
+    Runnable onEnded =
+        () -> {
+          if (pending.decrementAndGet() == 0) {
+            onDrained();
+          }
+        };
+    readers.forEach(afterReads -> afterReads.execute(onEnded));
+    onEnded.run();
+  }
+
+  synchronized boolean isDraining() {
+    return isDraining;
+  }
+
+  private synchronized void onDrained() {
+    for (int page = 0; page < flags.length; page++) {
+      update(page, 0, DRAINING);
+    }
+    isDraining = false;
+    cache.onEvictable();
+  }
+
+  /// Frees unmarked pages until they amount to `wantedBytes`, and returns how many bytes they had.
+  synchronized long evict(long wantedBytes) {
+    long freed = 0;
+    int start = hand;
+    for (int step = 0; step < flags.length && freed < wantedBytes; ) {
+      int first = (start + step) % flags.length;
+      int limit = (int) Math.min(flags.length, first + 1 + (wantedBytes - freed) / PAGE_BYTES);
+      int end = first;
+      while (end < limit && has(end, PRESENT) && !has(end, USED | READABLE | DRAINING | HELD)) {
+        end++;
+      }
+      if (end > first && free(first, end)) {
+        freed += (long) (end - first) * PAGE_BYTES;
+        hand = end % flags.length;
+      }
+      step += Math.max(1, end - first);
+    }
+    return freed;
+  }
+
+  private boolean free(int first, int end) {
+    int[] checksums = evictedChecksums == null ? new int[flags.length] : evictedChecksums;
+    evictedChecksums = checksums;
+    for (int page = first; page < end; page++) {
+      checksums[page] = has(page, VALID) ? file.entryOf(page) : checksums[page];
+    }
+    evictions.incrementAndGet();
+    if (!file.free(first, end)) {
+      return false;
+    }
+    IntStream.range(first, end).forEach(this::forget);
+    return true;
+  }
+
+  @Override
+  protected long evictions() {
+    return evictions.get();
+  }
+
+  @Override
+  protected long maxReadAheadBytes() {
+    return task == null ? cache.maxReadAheadBytes() : BlockCache.MAX_READ_AHEAD_BYTES;
+  }
+
+  @Override
+  protected boolean isReadWhole() {
+    return task != null;
+  }
+
+  void close() throws IOException {
+    unregister();
+    file.close();
+  }
+}

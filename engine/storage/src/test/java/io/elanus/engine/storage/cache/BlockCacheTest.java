@@ -1,0 +1,407 @@
+package io.elanus.engine.storage.cache;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.SystemThreads;
+import io.elanus.base.loop.Threads;
+import io.elanus.base.loop.WorkPool;
+import io.elanus.base.memory.BlockChecksums;
+import io.elanus.base.memory.PagedMemory;
+import io.elanus.base.time.Clock;
+import io.elanus.base.time.Timers;
+import io.elanus.base.work.WorkScope;
+import io.elanus.engine.storage.object.MemoryObjectStore;
+import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.testkit.TestThreads;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class BlockCacheTest {
+  private static final int MIB = 1 << 20;
+  private static final int SIZE = 4 * MIB + 123;
+
+  @TempDir Path directory;
+
+  private final SystemThreads system = new SystemThreads("test", (_, _) -> {});
+  private final TestThreads manual = new TestThreads();
+  private final MemoryObjectStore store = new MemoryObjectStore();
+  private final List<BlockCache> caches = new ArrayList<>();
+  private final List<Runnable> afterRead = new ArrayList<>();
+  private final byte[] content = put("s/1/a", 1);
+
+  /// The store answers once this is complete.
+  private volatile CompletableFuture<Boolean> outage = CompletableFuture.completedFuture(true);
+
+  private volatile boolean isReading;
+  private Duration timeout = Duration.ofMinutes(1);
+  private Duration ttl = Duration.ZERO;
+  private Arena arena = Arena.ofShared();
+
+  /// Has real threads, but a manual clock and no timers.
+  private final class MixedThreads implements Threads {
+    @Override
+    public Loop loop(String name, int bound) {
+      return system.loop(name, bound);
+    }
+
+    @Override
+    public Loop blockingLoop(String name, int bound) {
+      return system.blockingLoop(name, bound);
+    }
+
+    @Override
+    public WorkPool pool(String name, int threads, int bound) {
+      return system.pool(name, threads, bound);
+    }
+
+    @Override
+    public Executor blocking(String name) {
+      return system.blocking(name);
+    }
+
+    @Override
+    public Timers timers() {
+      return (_, _, _) -> () -> {};
+    }
+
+    @Override
+    public Clock clock() {
+      return manual.clock();
+    }
+
+    @Override
+    public void close() {}
+  }
+
+  @AfterEach
+  void close() {
+    outage.complete(true);
+    arena.close();
+    caches.forEach(BlockCache::close);
+    system.close();
+  }
+
+  private byte[] put(String key, long seed) {
+    byte[] bytes = new byte[SIZE];
+    new Random(seed).nextBytes(bytes);
+    store.put(key, bytes);
+    return bytes;
+  }
+
+  private BlockCache open(long maxBytes) {
+    Object remote =
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(),
+            new Class<?>[] {ObjectStore.class},
+            (_, method, arguments) -> {
+              outage.join();
+              try {
+                return method.invoke(store, arguments);
+              } catch (InvocationTargetException e) {
+                throw e.getCause();
+              }
+            });
+    BlockCacheConfig config = new BlockCacheConfig("", maxBytes, timeout, true, ttl);
+    caches.add(
+        BlockCache.open(
+            (ObjectStore) remote, "bucket", directory.resolve("c"), config, new MixedThreads()));
+    return caches.getLast();
+  }
+
+  @SuppressWarnings("MustBeClosedChecker") // Closed after each test.
+  private void closeObjects() {
+    arena.close();
+    arena = Arena.ofShared();
+  }
+
+  private BlockCache restart() {
+    closeObjects();
+    caches.removeLast().close();
+    return open(0);
+  }
+
+  private CacheSession session(BlockCache cache, String version) {
+    return cache.session(
+        version,
+        command -> {
+          if (isReading) {
+            afterRead.add(command);
+          } else {
+            command.run();
+          }
+        });
+  }
+
+  private PagedMemory map(BlockCache cache, String key) {
+    return PagedMemory.of(session(cache, "v1").mapLazily(key, -1, arena));
+  }
+
+  private static byte[] readAll(PagedMemory memory) {
+    byte[] bytes = new byte[(int) memory.unverified().byteSize()];
+    memory.copyTo(MemorySegment.ofArray(bytes));
+    return bytes;
+  }
+
+  private void assertHasContent(PagedMemory memory, int from, int length) {
+    MemorySegment expected = MemorySegment.ofArray(content).asSlice(from, length);
+    assertThat(memory.unverified().asSlice(from, length).mismatch(expected)).isEqualTo(-1);
+  }
+
+  private List<Path> files() throws IOException {
+    try (Stream<Path> all = Files.walk(directory)) {
+      return all.filter(file -> file.toString().endsWith(".blocks")).toList();
+    }
+  }
+
+  private void advance(BlockCache cache, Duration duration) {
+    manual.advance(duration);
+    cache.maintain();
+  }
+
+  @Test
+  void fetchesOnlyTheRowsOfABatchAndJoinsNeighbors() {
+    BlockCache cache = open(0);
+    PagedMemory memory = map(cache, "s/1/a");
+    long before = cache.stats().requests();
+    int[] rows = {900, 3, 5, 400};
+
+    memory.loadRows(rows, rows.length, 4096);
+
+    IntStream.of(rows).forEach(row -> assertHasContent(memory, row * 4096, 4096));
+    assertThat(cache.stats().requests() - before).isEqualTo(3);
+    assertThat(cache.stats().fetchedBytes()).isEqualTo(5 * 4096);
+    assertThat(cache.stats().misses()).isEqualTo(1);
+  }
+
+  @Test
+  void fetchesNothingAgainAfterARestart() {
+    store.put("s/1/manifest", new byte[] {1, 2, 3});
+    BlockCache first = open(0);
+    readAll(map(first, "s/1/a"));
+    session(first, "v1").get("s/1/manifest");
+    long size = first.stats().sizeBytes();
+
+    BlockCache cache = restart();
+
+    assertThat(cache.stats().sizeBytes()).isEqualTo(size);
+    assertThat(readAll(map(cache, "s/1/a"))).isEqualTo(content);
+    assertThat(session(cache, "v1").get("s/1/manifest")).containsExactly(1, 2, 3);
+    assertThat(cache.stats().requests()).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"header", "table", "page", "unwritten", "truncated", "deleted"})
+  void fetchesDamagedPagesAgain(String damage) throws IOException {
+    readAll(map(open(0), "s/1/a"));
+    closeObjects();
+    caches.removeLast().close();
+    try (RandomAccessFile file = new RandomAccessFile(files().getFirst().toFile(), "rw")) {
+      switch (damage) {
+        case "truncated" -> file.setLength(MIB);
+        case "deleted" -> Files.delete(files().getFirst());
+        default -> {
+          file.seek(damage.equals("header") ? 9 : damage.equals("table") ? 2100 : MIB);
+          file.write(damage.equals("unwritten") ? new byte[MIB] : new byte[] {7, 7, 7, 7, 7});
+        }
+      }
+    }
+
+    assertThat(readAll(map(open(0), "s/1/a"))).isEqualTo(content);
+  }
+
+  @Test
+  void keepsVersionsOfAKeyApart() {
+    BlockCache cache = open(0);
+    readAll(map(cache, "s/1/a"));
+    byte[] rewritten = put("s/1/a", 2);
+
+    assertThat(readAll(PagedMemory.of(session(cache, "v2").mapLazily("s/1/a", SIZE, arena))))
+        .isEqualTo(rewritten);
+  }
+
+  @Test
+  void fetchesABlockThatFailsItsChecksumAgainBeforeReportingIt() {
+    put("s/1/a", 2);
+    MemorySegment bytes = map(open(0), "s/1/a").verifyAll();
+    CRC32C crc = new CRC32C();
+    crc.update(content, 0, 4096);
+    PagedMemory checked =
+        PagedMemory.of(
+            new BlockChecksums(
+                bytes,
+                4096,
+                0,
+                _ -> (int) crc.getValue(),
+                _ -> DbException.of(ErrorCode.DATA_INTEGRITY)));
+    assertThatThrownBy(() -> checked.load(0, 10)).isInstanceOf(DbException.class);
+    store.put("s/1/a", content);
+
+    checked.load(0, 10);
+
+    assertHasContent(checked, 0, 10);
+  }
+
+  @Test
+  void scansAnObjectThatIsLargerThanTheCacheInOneRead() {
+    BlockCache cache = open(MIB);
+    PagedMemory memory = map(cache, "s/1/a");
+    isReading = true;
+    for (int from = 0; from < 4 * MIB; from += 32_768) {
+      long stamp;
+      byte value;
+      do {
+        stamp = memory.borrow(from, 32_768);
+        value = memory.unverified().get(ValueLayout.JAVA_BYTE, from);
+      } while (!memory.isIntact(stamp));
+      assertThat(value).isEqualTo(content[from]);
+      assertThat(cache.stats().sizeBytes()).isLessThanOrEqualTo(MIB);
+    }
+  }
+
+  @Test
+  void evictsThePagesOfAReadOnlyAfterItHasEnded() {
+    BlockCache cache = open(MIB);
+    PagedMemory memory = map(cache, "s/1/a");
+    isReading = true;
+    memory.load(0, 2 * MIB);
+    cache.maintain();
+    assertHasContent(memory, 0, 2 * MIB);
+
+    isReading = false;
+    afterRead.forEach(Runnable::run);
+    cache.maintain();
+
+    assertThat(cache.stats().sizeBytes()).isLessThanOrEqualTo(MIB);
+    assertThat(memory.unverified().get(ValueLayout.JAVA_LONG, 0)).isZero();
+  }
+
+  @Test
+  void restoresRetainedPagesAndKeepsHeldOnes() {
+    ttl = Duration.ofSeconds(5);
+    BlockCache cache = open(0);
+    CacheSession session = session(cache, "v1");
+    PagedMemory memory = PagedMemory.of(session.mapLazily("s/1/a", SIZE, arena));
+    memory.slice(0, 8192).hold();
+    memory.slice(MIB, MIB).verifyAll();
+
+    advance(cache, Duration.ofSeconds(6));
+
+    assertThat(cache.stats().evictedBytes()).isEqualTo(MIB);
+    assertHasContent(memory, 0, 8192);
+    session.restore();
+    assertHasContent(memory, MIB, MIB);
+  }
+
+  @Test
+  void rejectsContentThatHasChangedSinceItWasEvicted() {
+    ttl = Duration.ofSeconds(5);
+    BlockCache cache = open(0);
+    PagedMemory memory = map(cache, "s/1/a");
+    memory.load(0, 10);
+    advance(cache, Duration.ofSeconds(6));
+    put("s/1/a", 2);
+
+    assertThatThrownBy(() -> memory.load(0, 10)).hasMessageContaining("content has changed");
+  }
+
+  @Test
+  void failsReadsOfColdPagesDuringAnOutageAndServesCachedOnes() {
+    BlockCache warm = open(0);
+    map(warm, "s/1/a").load(0, 10);
+    timeout = Duration.ofMillis(20);
+    PagedMemory memory = map(restart(), "s/1/a");
+    outage = new CompletableFuture<>();
+
+    assertThatThrownBy(() -> memory.load(MIB, 10))
+        .isInstanceOfSatisfying(DbException.class, e -> assertThat(e.isRetriable()).isTrue());
+    memory.load(0, 10);
+    assertHasContent(memory, 0, 10);
+  }
+
+  @Test
+  void endsAWaitWhenItsRequestIsCancelled() {
+    PagedMemory memory = map(open(0), "s/1/a");
+    outage = new CompletableFuture<>();
+    Cancellation cancellation = new Cancellation();
+    DbException reason = DbException.of(ErrorCode.DEADLINE_EXCEEDED);
+    cancellation.cancel(reason);
+
+    try (var _ = WorkScope.cancelledBy(cancellation)) {
+      assertThatThrownBy(() -> memory.load(0, 10)).isSameAs(reason);
+    }
+    outage.complete(true);
+    memory.load(0, 10);
+    assertHasContent(memory, 0, 10);
+  }
+
+  @Test
+  void removesTheFilesOfObjectsThatWereDeletedWhileItWasDown() throws IOException {
+    put("s/2/a", 2);
+    BlockCache first = open(0);
+    map(first, "s/1/a").load(0, 10);
+    map(first, "s/2/a").load(0, 10);
+    store.delete("s/2/a");
+    BlockCache cache = restart();
+
+    advance(cache, Duration.ofMinutes(1));
+    while (cache.stats().requests() < 2 || files().size() > 1) {
+      Thread.onSpinWait();
+    }
+
+    outage = new CompletableFuture<>();
+    map(cache, "s/1/a").load(0, 10);
+  }
+
+  @Test
+  void givesEachCacheThatSharesAPathItsOwnDirectory() throws IOException {
+    map(open(0), "s/1/a").load(0, 10);
+    map(open(0), "s/1/a").load(0, 10);
+
+    assertThat(files().stream().map(Path::getParent).distinct()).hasSize(2);
+  }
+
+  @Test
+  void fetchesOnlyTheFileThatATaskReadsAndKeepsNothing() throws IOException {
+    BlockCache cache = open(MIB);
+    MemorySegment bytes =
+        new CachedObjectStore(store, cache).mapForTask("s/1/a", SIZE, arena, Cancellation.NONE);
+    PagedMemory memory = PagedMemory.of(bytes);
+
+    memory.slice(MIB, 2 * MIB).load(5, 1);
+    memory.load(MIB, 2 * MIB);
+
+    assertHasContent(memory, MIB, 2 * MIB);
+    assertThat(cache.stats().fetchedBytes()).isEqualTo(2 * MIB);
+    assertThat(cache.stats().requests()).isEqualTo(2);
+    assertThat(cache.stats().sizeBytes()).isZero();
+    assertThat(files()).isEmpty();
+  }
+}
