@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 /// page that is not loaded reads as arbitrary bytes. Readers use [PagedMemory], which finds the
 /// instance by the address of the memory that it wraps.
 ///
-/// All positions are addresses. An array of *ranges* has the start and the end of each range.
+/// Positions are offsets in the object. An array of *ranges* has the start and the end of each
+/// range.
 ///
 /// Thread-safe.
 public abstract class RemoteMemory {

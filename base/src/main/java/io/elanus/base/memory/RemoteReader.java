@@ -22,7 +22,10 @@ final class RemoteReader {
   private static final int SCAN_DENSITY = 16;
 
   private final RemoteMemory memory;
-  private final long address;
+
+  /// The offset of the part in the object.
+  private final long base;
+
   private final long sizeBytes;
 
   /// The range that the last miss has requested.
@@ -30,28 +33,30 @@ final class RemoteReader {
 
   private long windowEnd = -1;
 
-  private RemoteReader(RemoteMemory memory, long address, long sizeBytes) {
+  private RemoteReader(RemoteMemory memory, long base, long sizeBytes) {
     this.memory = memory;
-    this.address = address;
+    this.base = base;
     this.sizeBytes = sizeBytes;
   }
 
   /// Returns null for local memory.
   static @Nullable RemoteReader of(MemorySegment part) {
     RemoteMemory memory = RemoteMemory.of(part);
-    return memory == null ? null : new RemoteReader(memory, part.address(), part.byteSize());
+    return memory == null
+        ? null
+        : new RemoteReader(memory, part.address() - memory.bytes().address(), part.byteSize());
   }
 
   RemoteReader slice(long offset, long length) {
-    return new RemoteReader(memory, address + offset, length);
+    return new RemoteReader(memory, base + offset, length);
   }
 
   boolean isLoaded(long from, long to, Use use) {
-    return from >= to || memory.isLoaded(address + from, address + to, use);
+    return from >= to || memory.isLoaded(base + from, base + to, use);
   }
 
   boolean isRequested(long from, long to) {
-    return isLoaded(from, to, Use.BORROW) || memory.isRequested(address + from, address + to);
+    return isLoaded(from, to, Use.BORROW) || memory.isRequested(base + from, base + to);
   }
 
   /// Loads a range, which may extend to the checksum blocks around the part. Returns the stamp for
@@ -64,7 +69,7 @@ final class RemoteReader {
       return stamp;
     }
     readAhead(from, to, isScan);
-    return memory.load(new long[] {address + from, address + to}, use);
+    return memory.load(new long[] {base + from, base + to}, use);
   }
 
   /// Like [#load], for the ranges `[from(i), to(i))` of all `i < count`.
@@ -81,8 +86,7 @@ final class RemoteReader {
 
   /// Starts fetching as much of the part as a scan would.
   void prefetchStart() {
-    memory.prefetch(
-        new long[] {address, address + Math.min(sizeBytes, memory.maxReadAheadBytes())});
+    memory.prefetch(new long[] {base, base + Math.min(sizeBytes, memory.maxReadAheadBytes())});
   }
 
   long stamp() {
@@ -96,7 +100,7 @@ final class RemoteReader {
   }
 
   void invalidate(long from, long to) {
-    memory.invalidate(address + from, address + to);
+    memory.invalidate(base + from, base + to);
   }
 
   private boolean areLoaded(int count, IntToLongFunction from, IntToLongFunction to, Use use) {
@@ -108,24 +112,24 @@ final class RemoteReader {
     return true;
   }
 
-  /// Returns the address ranges of a batch, and reads ahead if it is part of a scan.
+  /// Returns the ranges of a batch in the object, and reads ahead if it is part of a scan.
   private long[] batch(int count, IntToLongFunction from, IntToLongFunction to) {
     long[] ranges = new long[2 * count];
     long total = 0;
     boolean isAscending = true;
     for (int i = 0; i < count; i++) {
-      ranges[2 * i] = address + from.applyAsLong(i);
-      ranges[2 * i + 1] = address + to.applyAsLong(i);
+      ranges[2 * i] = base + from.applyAsLong(i);
+      ranges[2 * i + 1] = base + to.applyAsLong(i);
       total += ranges[2 * i + 1] - ranges[2 * i];
       isAscending &= i == 0 || ranges[2 * i] > ranges[2 * i - 2];
     }
-    long first = ranges[0] - address;
-    long end = ranges[ranges.length - 1] - address;
+    long first = ranges[0] - base;
+    long end = ranges[ranges.length - 1] - base;
     if (isAscending && count >= SCAN_DENSITY && end - first <= SCAN_DENSITY * total) {
       readAhead(first, end, /* isScan= */ true);
     } else if (memory.isReadWhole() || sizeBytes <= SMALL_PART_BYTES) {
       for (int i = 0; i < ranges.length; i += 2) {
-        readAhead(ranges[i] - address, ranges[i + 1] - address, /* isScan= */ false);
+        readAhead(ranges[i] - base, ranges[i + 1] - base, /* isScan= */ false);
       }
     }
     return ranges;
@@ -147,7 +151,7 @@ final class RemoteReader {
     long start = Math.min(from, from / unit * unit);
     long stop = Math.ceilDiv(Math.max(to, from + Math.min(ahead, most)), unit) * unit;
     long end = Math.max(to, Math.min(stop, sizeBytes));
-    memory.prefetch(new long[] {address + start, address + end});
+    memory.prefetch(new long[] {base + start, base + end});
     windowStart = start;
     windowEnd = end;
   }

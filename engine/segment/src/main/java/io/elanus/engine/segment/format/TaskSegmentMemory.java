@@ -7,6 +7,8 @@ import io.elanus.base.memory.Workspace;
 import io.elanus.engine.storage.object.ObjectStore;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// The memory of a segment that a background task reads. Objects are mapped, or copied into the
@@ -17,6 +19,7 @@ final class TaskSegmentMemory implements SegmentMemory {
   private final ObjectStore store;
   private final Workspace task;
   private final Arena arena = Arena.ofShared();
+  private final List<Runnable> closers = new ArrayList<>();
   private @Nullable Workspace copies;
   private int mappings;
 
@@ -41,7 +44,7 @@ final class TaskSegmentMemory implements SegmentMemory {
     if (budget().mappings().tryAcquire()) {
       mappings++;
       MemorySegment mapped =
-          store.mapForTask(object.key(), object.sizeBytes(), arena, cancellation());
+          store.mapForTask(object.key(), object.sizeBytes(), arena, closers::add, cancellation());
       PageAdvice.adviseReadOnce(mapped); // The pages that searches use are evicted last.
       return mapped;
     }
@@ -56,6 +59,7 @@ final class TaskSegmentMemory implements SegmentMemory {
   @Override
   public void close() {
     arena.close();
+    closers.forEach(Runnable::run);
     budget().mappings().release(mappings);
     if (copies != null) {
       copies.close();

@@ -322,7 +322,9 @@ public final class BlockCache implements AutoCloseable {
       object.age();
     }
     entry.isRecent = false;
-    entries.putLast(entry.path, entry);
+    if (!entry.isDiscarded) {
+      entries.putLast(entry.path, entry);
+    }
   }
 
   /// Adapts to the free disk space, and removes what has expired or been deleted from the store.

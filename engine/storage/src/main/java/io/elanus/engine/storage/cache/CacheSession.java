@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 
 /// Reads objects that are used together, such as those of one segment, through a [BlockCache].
 ///
@@ -123,15 +124,14 @@ public final class CacheSession implements ObjectReader {
   }
 
   @Override
-  public MemorySegment mapLazily(String key, long sizeBytes, Arena arena) {
+  public MemorySegment mapLazily(
+      String key, long sizeBytes, Arena arena, Consumer<Runnable> closers) {
     CachedObject object = enter(key, sizeBytes < 0 ? sizeOrFail(key) : sizeBytes);
     mapped.add(object);
-    onClose(
-        arena,
-        () -> {
-          mapped.remove(object);
-          cache.leave(object, afterReads);
-        });
+    closers.accept(() -> {
+      mapped.remove(object);
+      cache.leave(object, afterReads);
+    });
     if (object.bytes().byteSize() <= SMALL_OBJECT_BYTES) {
       PagedMemory.of(object.bytes()).prefetchStart();
     }
@@ -141,10 +141,5 @@ public final class CacheSession implements ObjectReader {
   private CachedObject enter(String key, long sizeBytes) {
     keys.add(key);
     return cache.enter(new CacheFile.Header(key, identity, sizeBytes), afterReads);
-  }
-
-  @SuppressWarnings("restricted") // The segment is empty.
-  static void onClose(Arena arena, Runnable action) {
-    MemorySegment _ = MemorySegment.NULL.reinterpret(arena, _ -> action.run());
   }
 }

@@ -71,7 +71,6 @@ final class CachedObject extends RemoteMemory {
   private final BlockCache cache;
   private final CacheEntry entry;
   private final CacheFile file;
-  private final long address;
   private final byte[] flags;
 
   /// The task that has the object to itself, if any.
@@ -113,7 +112,6 @@ final class CachedObject extends RemoteMemory {
     this.entry = entry;
     this.file = file;
     this.task = task;
-    this.address = file.data().address();
     this.flags = new byte[entry.header.pages()];
     long bytes = entry.header.dataOffset();
     for (int page = 0; page < flags.length; page++) {
@@ -130,16 +128,12 @@ final class CachedObject extends RemoteMemory {
     return entry;
   }
 
-  private int pageOf(long position) {
-    return (int) ((position - address) / PAGE_BYTES);
+  private static int pageOf(long offset) {
+    return (int) (offset / PAGE_BYTES);
   }
 
-  private int endPageOf(long from, long to) {
+  private static int endPageOf(long from, long to) {
     return from >= to ? pageOf(from) : pageOf(to - 1) + 1;
-  }
-
-  private long addressOf(int page) {
-    return address + (long) page * PAGE_BYTES;
   }
 
   private boolean has(int page, int anyOf) {
@@ -402,7 +396,7 @@ final class CachedObject extends RemoteMemory {
         ranges =
             IntStream.range(first, Math.min(flags.length, first + RESTORE_BATCH_PAGES))
                 .filter(page -> has(page, RETAINED) && !has(page, READABLE))
-                .mapToLong(this::addressOf)
+                .mapToLong(page -> (long) page * PAGE_BYTES)
                 .mapMulti((start, out) -> {
                   out.accept(start);
                   out.accept(start + 1);

@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 
 /// A remote store together with its cache. Only [#mapForTask] and the sessions of the cache use the
 /// local disk; all other calls go to the store.
@@ -21,9 +22,10 @@ public record CachedObjectStore(ObjectStore store, BlockCache cache) implements 
   /// Fetches large ranges of the files that the task touches into a temporary file, so that a task
   /// evicts nothing that searches need.
   @Override
-  public MemorySegment mapForTask(String key, long sizeBytes, Arena arena, Cancellation task) {
+  public MemorySegment mapForTask(
+      String key, long sizeBytes, Arena arena, Consumer<Runnable> closers, Cancellation task) {
     CachedObject object = cache.enterTemporary(key, sizeBytes, NEVER, task);
-    CacheSession.onClose(arena, () -> cache.leave(object, NEVER));
+    closers.accept(() -> cache.leave(object, NEVER));
     return object.bytes();
   }
 

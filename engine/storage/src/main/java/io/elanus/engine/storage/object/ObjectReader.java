@@ -2,6 +2,7 @@ package io.elanus.engine.storage.object;
 
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.util.function.Consumer;
 
 /// Reads immutable objects, either from an [ObjectStore] or through a cache. Methods block, and
 /// throw IO_KEY_NOT_FOUND for a missing object and IO_FAILED if the store fails.
@@ -17,9 +18,10 @@ public interface ObjectReader {
   /// Reads an entire object into `target`, which has its size.
   void copy(String key, MemorySegment target);
 
-  /// Maps an object until `arena` is closed. Its bytes may be fetched on demand, so they must be
-  /// accessed through [io.elanus.base.memory.PagedMemory].
+  /// Maps an object. Its bytes may be fetched on demand, so they must be accessed through
+  /// [io.elanus.base.memory.PagedMemory].
   ///
   /// @param sizeBytes the expected size, which saves a request, or -1
-  MemorySegment mapLazily(String key, long sizeBytes, Arena arena);
+  /// @param closers may receive an action, which the caller must run when it closes `arena`
+  MemorySegment mapLazily(String key, long sizeBytes, Arena arena, Consumer<Runnable> closers);
 }

@@ -6,6 +6,7 @@ import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.function.Consumer;
 
 /// The service provider interface of the object store, which holds segments, indexes and delta logs
 /// as byte sequences under `/`-separated keys.
@@ -86,14 +87,16 @@ public interface ObjectStore extends ObjectReader, AutoCloseable {
   MemorySegment map(String key, Arena arena);
 
   @Override
-  default MemorySegment mapLazily(String key, long sizeBytes, Arena arena) {
+  default MemorySegment mapLazily(
+      String key, long sizeBytes, Arena arena, Consumer<Runnable> closers) {
     return map(key, arena);
   }
 
   /// Like [#mapLazily], for a background task that reads most of each file that it touches.
   ///
   /// @param task ends the waits for the object's bytes
-  default MemorySegment mapForTask(String key, long sizeBytes, Arena arena, Cancellation task) {
+  default MemorySegment mapForTask(
+      String key, long sizeBytes, Arena arena, Consumer<Runnable> closers, Cancellation task) {
     return map(key, arena);
   }
 

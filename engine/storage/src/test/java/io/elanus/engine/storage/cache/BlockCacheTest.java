@@ -63,7 +63,7 @@ class BlockCacheTest {
   private volatile boolean isReading;
   private Duration timeout = Duration.ofMinutes(1);
   private Duration ttl = Duration.ZERO;
-  private Arena arena = Arena.ofShared();
+  private final List<Runnable> closers = new ArrayList<>();
 
   /// Has real threads, but a manual clock and no timers.
   private final class MixedThreads implements Threads {
@@ -104,7 +104,7 @@ class BlockCacheTest {
   @AfterEach
   void close() {
     outage.complete(true);
-    arena.close();
+    closeObjects();
     caches.forEach(BlockCache::close);
     system.close();
   }
@@ -136,10 +136,9 @@ class BlockCacheTest {
     return caches.getLast();
   }
 
-  @SuppressWarnings("MustBeClosedChecker") // Closed after each test.
   private void closeObjects() {
-    arena.close();
-    arena = Arena.ofShared();
+    closers.forEach(Runnable::run);
+    closers.clear();
   }
 
   private BlockCache restart() {
@@ -161,7 +160,7 @@ class BlockCacheTest {
   }
 
   private PagedMemory map(BlockCache cache, String key) {
-    return PagedMemory.of(session(cache, "v1").mapLazily(key, -1, arena));
+    return PagedMemory.of(session(cache, "v1").mapLazily(key, -1, Arena.global(), closers::add));
   }
 
   private static byte[] readAll(PagedMemory memory) {
@@ -243,7 +242,10 @@ class BlockCacheTest {
     readAll(map(cache, "s/1/a"));
     byte[] rewritten = put("s/1/a", 2);
 
-    assertThat(readAll(PagedMemory.of(session(cache, "v2").mapLazily("s/1/a", SIZE, arena))))
+    assertThat(
+            readAll(
+                PagedMemory.of(
+                    session(cache, "v2").mapLazily("s/1/a", SIZE, Arena.global(), closers::add))))
         .isEqualTo(rewritten);
   }
 
@@ -308,7 +310,8 @@ class BlockCacheTest {
     ttl = Duration.ofSeconds(5);
     BlockCache cache = open(0);
     CacheSession session = session(cache, "v1");
-    PagedMemory memory = PagedMemory.of(session.mapLazily("s/1/a", SIZE, arena));
+    PagedMemory memory =
+        PagedMemory.of(session.mapLazily("s/1/a", SIZE, Arena.global(), closers::add));
     memory.slice(0, 8192).hold();
     memory.slice(MIB, MIB).verifyAll();
 
@@ -392,7 +395,8 @@ class BlockCacheTest {
   void fetchesOnlyTheFileThatATaskReadsAndKeepsNothing() throws IOException {
     BlockCache cache = open(MIB);
     MemorySegment bytes =
-        new CachedObjectStore(store, cache).mapForTask("s/1/a", SIZE, arena, Cancellation.NONE);
+        new CachedObjectStore(store, cache)
+            .mapForTask("s/1/a", SIZE, Arena.global(), closers::add, Cancellation.NONE);
     PagedMemory memory = PagedMemory.of(bytes);
 
     memory.slice(MIB, 2 * MIB).load(5, 1);

@@ -6,6 +6,8 @@ import io.elanus.base.memory.PagedMemory;
 import io.elanus.engine.storage.object.ObjectReader;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.List;
 
 /// Loaded objects that are freed together, with their share of the memory and mapping budgets. An
 /// object is *mapped*, or *resident*: copied into memory.
@@ -24,6 +26,7 @@ final class FileArena implements AutoCloseable {
   private final ObjectReader store;
   private final LoadedDataMemory memory;
   private final Arena arena = Arena.ofShared();
+  private final List<Runnable> closers = new ArrayList<>(0);
   private long residentBytes;
   private long mappedBytes;
   private int mappings;
@@ -87,7 +90,7 @@ final class FileArena implements AutoCloseable {
 
   private MemorySegment map(String key, long expectedBytes) {
     mappings++;
-    MemorySegment bytes = store.mapLazily(key, expectedBytes, arena);
+    MemorySegment bytes = store.mapLazily(key, expectedBytes, arena, closers::add);
     memory.addMapped(bytes.byteSize());
     mappedBytes += bytes.byteSize();
     return bytes;
@@ -107,6 +110,7 @@ final class FileArena implements AutoCloseable {
   @Override
   public void close() {
     arena.close();
+    closers.forEach(Runnable::run);
     memory.release(residentBytes);
     memory.addMapped(-mappedBytes);
     memory.budget().mappings().release(mappings);
