@@ -12,6 +12,7 @@ import io.elanus.base.schema.StructSchema;
 import io.elanus.engine.expr.eval.CompiledFilter;
 import io.elanus.engine.expr.eval.FilterCompiler;
 import io.elanus.engine.expr.parse.FilterExpressions;
+import io.elanus.engine.expr.rewrite.FilterRewriter;
 import io.elanus.engine.expr.source.ColumnSource;
 import io.elanus.engine.expr.tree.Expr;
 import io.elanus.engine.expr.tree.Geometries;
@@ -178,7 +179,7 @@ public final class TestTable {
   }
 
   public List<Object> select(Expr expr) {
-    CompiledFilter predicate = FilterCompiler.compile(expr);
+    CompiledFilter predicate = FilterCompiler.compile(FilterRewriter.rewrite(expr));
     long[] bits = predicate.evaluate(ColumnSource.of(batch()));
     predicate.sample(bits);
     List<Object> ids = new ArrayList<>();

@@ -7,6 +7,7 @@ import io.elanus.engine.expr.eval.CompiledFilter;
 import io.elanus.engine.expr.eval.ElementFilter;
 import io.elanus.engine.expr.eval.FilterCompiler;
 import io.elanus.engine.expr.parse.FilterExpressions;
+import io.elanus.engine.expr.rewrite.FilterRewriter;
 import io.elanus.engine.expr.tree.Expr;
 import io.elanus.engine.expr.tree.ExprAnalysis;
 import io.elanus.engine.expr.tree.PrimaryKeyLookup;
@@ -31,7 +32,8 @@ public final class SegmentFilter {
   private final List<ZonePredicate> zonePredicates;
   private final @Nullable ElementFilter elementFilter;
 
-  private SegmentFilter(Expr expr, CollectionSchema schema) {
+  private SegmentFilter(Expr parsed, CollectionSchema schema) {
+    Expr expr = FilterRewriter.rewrite(parsed);
     this.predicate = FilterCompiler.compile(expr);
     this.fields = fieldsOf(expr, schema);
     this.lookup = ExprAnalysis.primaryKeyLookup(expr);
@@ -39,7 +41,7 @@ public final class SegmentFilter {
     this.residual = rest == null ? null : FilterCompiler.compile(rest);
     this.residualFields = rest == null ? List.of() : fieldsOf(rest, schema);
     this.zonePredicates = ZonePredicate.of(expr);
-    Expr.Match filter = ExprAnalysis.elementFilter(expr);
+    Expr.Match filter = ExprAnalysis.elementFilter(parsed);
     this.elementFilter = filter == null ? null : FilterCompiler.compileElements(filter);
   }
 

@@ -19,6 +19,7 @@ import io.elanus.engine.expr.node.SpatialNode;
 import io.elanus.engine.expr.node.StringNodes;
 import io.elanus.engine.expr.node.TextMatchNode;
 import io.elanus.engine.expr.node.TimestampNode;
+import io.elanus.engine.expr.rewrite.FilterRewriter;
 import io.elanus.engine.expr.tree.Expr;
 import io.elanus.engine.expr.tree.ExprAnalysis;
 import io.elanus.engine.expr.tree.FieldRef;
@@ -42,7 +43,7 @@ public final class FilterCompiler {
 
   private FilterCompiler() {}
 
-  /// Compiles a parsed filter.
+  /// Compiles a filter as it is; see [FilterRewriter].
   ///
   /// @throws DbException `UNIMPLEMENTED` if the filter contains an unsupported predicate
   public static CompiledFilter compile(Expr expr) {
@@ -75,7 +76,7 @@ public final class FilterCompiler {
     return switch (expr) {
       case Expr.Constant(boolean value) -> new LogicNodes.Constant(value);
       case Expr.And(List<Expr> operands) -> new LogicNodes.And(nodes(operands));
-      case Expr.Or(List<Expr> operands) -> or(operands);
+      case Expr.Or(List<Expr> operands) -> new LogicNodes.Or(nodes(operands));
       case Expr.Not(Expr operand) -> not(operand);
       case Expr.Compare e ->
           e.field().isJson()
@@ -129,9 +130,9 @@ public final class FilterCompiler {
     };
   }
 
-  /// Compiles an `element_filter` for an element-level search.
+  /// Rewrites and compiles an `element_filter` for an element-level search.
   public static ElementFilter compileElements(Expr.Match filter) {
-    return new FilterCompiler().elements(filter);
+    return new FilterCompiler().elements((Expr.Match) FilterRewriter.rewrite(filter));
   }
 
   private ElementFilter elements(Expr.Match e) {
@@ -192,10 +193,5 @@ public final class FilterCompiler {
     FilterNode node = node(operand);
     negated = !negated;
     return new LogicNodes.Not(node);
-  }
-
-  private FilterNode or(List<Expr> operands) {
-    List<Expr> merged = ScalarNodes.mergeEqualities(operands);
-    return merged.size() == 1 ? node(merged.get(0)) : new LogicNodes.Or(nodes(merged));
   }
 }

@@ -63,33 +63,22 @@ final class JsonEquality {
   ///
   /// Immutable.
   static final class ConstantSet {
-    private final Map<Object, Integer> scalars = new HashMap<>();
-    private final List<Value.ListOf> lists = new ArrayList<>();
-    private final List<Integer> listIndexes = new ArrayList<>();
+    private final Map<Object, Integer> indexes = new HashMap<>();
 
     /// The nesting depth of the deepest list constant. A deeper array cannot match.
     private final int maxDepth;
 
-    private int size;
-
     ConstantSet(List<Value> values) {
       int depth = 0;
       for (Value value : values) {
-        if (value instanceof Value.ListOf list) {
-          if (!lists.contains(list)) {
-            lists.add(list);
-            listIndexes.add(size++);
-            depth = Math.max(depth, depth(list));
-          }
-        } else if (scalars.putIfAbsent(key(value), size) == null) {
-          size++;
-        }
+        indexes.putIfAbsent(key(value), indexes.size());
+        depth = Math.max(depth, depth(value));
       }
       maxDepth = depth;
     }
 
     int size() {
-      return size;
+      return indexes.size();
     }
 
     private static int depth(Value value) {
@@ -105,14 +94,13 @@ final class JsonEquality {
 
     /// Returns a map key that is equal for numerically equal integers and doubles.
     private static Object key(Value value) {
-      return value instanceof Value.Real(double real)
-          ? realKey(real)
-          : switch (value) {
-            case Value.Bool(boolean v) -> v;
-            case Value.Int(long v) -> v;
-            case Value.Text(String v) -> v;
-            case Value.Real _, Value.ListOf _ -> value;
-          };
+      return switch (value) {
+        case Value.Bool(boolean v) -> v;
+        case Value.Int(long v) -> v;
+        case Value.Real(double v) -> realKey(v);
+        case Value.Text(String v) -> v;
+        case Value.ListOf(List<Value> elements) -> elements.stream().map(ConstantSet::key).toList();
+      };
     }
 
     /// Returns a `Long` if `real` is an integer in the int64 range, and otherwise a `Double`.
@@ -126,87 +114,33 @@ final class JsonEquality {
     /// Returns the index of the constant that equals the current value, or -1. Leaves the parser on
     /// the value's last token.
     int find(JsonParser parser, JsonToken token) {
+      Object key = readKey(parser, token, maxDepth);
+      return key == null ? -1 : indexes.getOrDefault(key, -1);
+    }
+
+    /// Reads the current value as a [#key]. Returns null if no constant can equal it.
+    private static @Nullable Object readKey(JsonParser parser, JsonToken token, int depthLeft) {
+      if (token == JsonToken.START_ARRAY && depthLeft > 0) {
+        List<@Nullable Object> elements = new ArrayList<>();
+        for (JsonToken next = parser.nextToken();
+            next != null && next != JsonToken.END_ARRAY;
+            next = parser.nextToken()) {
+          elements.add(readKey(parser, next, depthLeft - 1));
+        }
+        return elements;
+      }
       return switch (token) {
-        case VALUE_TRUE -> index(true);
-        case VALUE_FALSE -> index(false);
-        case VALUE_STRING -> index(parser.getString());
+        case VALUE_TRUE, VALUE_FALSE -> token == JsonToken.VALUE_TRUE;
+        case VALUE_STRING -> parser.getString();
         case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT ->
-            index(
-                JsonPredicates.isLong(parser, token)
-                    ? (Object) parser.getLongValue()
-                    : realKey(parser.getDoubleValue()));
-        case START_ARRAY -> findList(parser);
+            JsonPredicates.isLong(parser, token)
+                ? (Object) parser.getLongValue()
+                : realKey(parser.getDoubleValue());
         default -> {
           parser.skipChildren();
-          yield -1;
+          yield null;
         }
       };
-    }
-
-    private int index(Object key) {
-      Integer index = scalars.get(key);
-      return index == null ? -1 : index;
-    }
-
-    private int findList(JsonParser parser) {
-      if (lists.isEmpty()) {
-        parser.skipChildren();
-        return -1;
-      }
-      Value array = read(parser, JsonToken.START_ARRAY, maxDepth);
-      for (int i = 0; i < lists.size(); i++) {
-        if (isSame(array, lists.get(i))) {
-          return listIndexes.get(i);
-        }
-      }
-      return -1;
-    }
-
-    /// Reads the current value as a constant. Returns null if no constant can equal it.
-    private static @Nullable Value read(JsonParser parser, JsonToken token, int depthLeft) {
-      switch (token) {
-        case VALUE_TRUE, VALUE_FALSE -> {
-          return Value.of(token == JsonToken.VALUE_TRUE);
-        }
-        case VALUE_STRING -> {
-          return Value.of(parser.getString());
-        }
-        case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> {
-          return JsonPredicates.isLong(parser, token)
-              ? Value.of(parser.getLongValue())
-              : Value.of(parser.getDoubleValue());
-        }
-        default -> {
-          if (token != JsonToken.START_ARRAY || depthLeft == 0) {
-            parser.skipChildren();
-            return null;
-          }
-        }
-      }
-      List<Value> elements = new ArrayList<>();
-      boolean representable = true;
-      for (JsonToken next = parser.nextToken();
-          next != null && next != JsonToken.END_ARRAY;
-          next = parser.nextToken()) {
-        Value element = read(parser, next, depthLeft - 1);
-        if (element == null) {
-          representable = false;
-        } else {
-          elements.add(element);
-        }
-      }
-      return representable ? Value.of(elements) : null;
-    }
-
-    private static boolean isSame(@Nullable Value a, Value b) {
-      if (a instanceof Value.ListOf(List<Value> x) && b instanceof Value.ListOf(List<Value> y)) {
-        boolean same = x.size() == y.size();
-        for (int i = 0; same && i < x.size(); i++) {
-          same = isSame(x.get(i), y.get(i));
-        }
-        return same;
-      }
-      return a != null && key(a).equals(key(b));
     }
   }
 }

@@ -5,14 +5,11 @@ import io.elanus.base.schema.DataType;
 import io.elanus.engine.expr.tree.ArithOp;
 import io.elanus.engine.expr.tree.CompareOp;
 import io.elanus.engine.expr.tree.Expr;
-import io.elanus.engine.expr.tree.FieldRef;
 import io.elanus.engine.expr.tree.Value;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 
 /// Creates the nodes for predicates on boolean, numeric and string columns. Constants must already
 /// be cast to the column's type. A `slot` is the index of a field among those that the filter
@@ -216,37 +213,5 @@ public final class ScalarNodes {
           : longInterval(slot, 1, 0, /* inverted= */ false);
     }
     return new NumberNodes.LongArithmetic(slot, e.arith(), k, e.op(), v);
-  }
-
-  /// Rewrites the operands of an `or` so that equalities and `in` lists on the same non-JSON field
-  /// become one `in`.
-  public static List<Expr> mergeEqualities(List<Expr> operands) {
-    Map<FieldRef, List<Value>> groups = new LinkedHashMap<>();
-    List<Expr> rest = new ArrayList<>();
-    int joined = 0;
-    for (Expr operand : operands) {
-      FieldRef field = null;
-      List<Value> values = List.of();
-      if (operand instanceof Expr.Compare(FieldRef f, CompareOp op, Value value)
-          && op == CompareOp.EQ) {
-        field = f;
-        values = List.of(value);
-      } else if (operand instanceof Expr.In(FieldRef f, List<Value> expected)) {
-        field = f;
-        values = expected;
-      }
-      if (field == null || field.isJson()) {
-        rest.add(operand);
-      } else {
-        groups.computeIfAbsent(field, _ -> new ArrayList<>()).addAll(values);
-        joined++;
-      }
-    }
-    // No field occurs twice, so there is nothing to merge.
-    if (joined == groups.size()) {
-      return operands;
-    }
-    groups.forEach((field, values) -> rest.add(new Expr.In(field, values)));
-    return rest;
   }
 }

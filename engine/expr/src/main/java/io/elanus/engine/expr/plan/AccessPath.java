@@ -2,8 +2,10 @@ package io.elanus.engine.expr.plan;
 
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.index.ScalarIndex;
+import io.elanus.engine.expr.index.ValueIndex;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.IdentityHashMap;
 import java.util.List;
 
 /// A way to find the rows of a predicate in scalar indexes. No postings are read until [#addTo] is
@@ -71,15 +73,12 @@ public abstract sealed class AccessPath {
       out.append(field).append(':').append(postingCount);
     }
 
-    /// Returns whether both paths read one range of the same single-valued index.
-    boolean canIntersect(KeyRanges other) {
-      return index.values() == other.index.values()
-          && index.isSingleValued()
-          && ordinalRanges.length == 2
-          && other.ordinalRanges.length == 2;
+    /// Returns whether this path reads one range of a single-valued index.
+    boolean canIntersect() {
+      return index.isSingleValued() && ordinalRanges.length == 2;
     }
 
-    /// Returns the overlap of both ranges. Requires [#canIntersect].
+    /// Returns the overlap of two ranges of the same index. Requires [#canIntersect].
     KeyRanges intersect(KeyRanges other) {
       int from = Math.max(ordinalRanges[0], other.ordinalRanges[0]);
       int to = Math.max(from, Math.min(ordinalRanges[1], other.ordinalRanges[1]));
@@ -186,16 +185,13 @@ public abstract sealed class AccessPath {
     /// Combines ranges of the same index, so that `a > 1 and a < 5` reads a single range.
     private static List<AccessPath> intersectRanges(List<AccessPath> children) {
       List<AccessPath> joined = new ArrayList<>();
+      IdentityHashMap<ValueIndex, Integer> slots = new IdentityHashMap<>();
       for (AccessPath child : children) {
-        WorkScope.checkCancelled();
-        int slot = 0;
-        while (slot < joined.size()
-            && !(child instanceof KeyRanges ranges
-                && joined.get(slot) instanceof KeyRanges other
-                && ranges.canIntersect(other))) {
-          slot++;
-        }
-        if (slot == joined.size()) {
+        Integer slot =
+            child instanceof KeyRanges ranges && ranges.canIntersect()
+                ? slots.putIfAbsent(ranges.index.values(), joined.size())
+                : null;
+        if (slot == null) {
           joined.add(child);
         } else {
           joined.set(slot, ((KeyRanges) child).intersect((KeyRanges) joined.get(slot)));

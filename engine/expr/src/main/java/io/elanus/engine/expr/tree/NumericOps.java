@@ -66,7 +66,7 @@ public final class NumericOps {
   }
 
   /// Compares an integer exactly with a double that is not NaN.
-  static int compare(long a, double b) {
+  public static int compare(long a, double b) {
     if (b >= 0x1p63) {
       return -1;
     }

@@ -6,12 +6,14 @@ import io.elanus.base.random.Rng;
 import io.elanus.base.schema.DataType;
 import io.elanus.engine.expr.TestTable;
 import io.elanus.engine.expr.plan.IndexPlan;
+import io.elanus.engine.expr.rewrite.FilterRewriter;
 import io.elanus.engine.expr.source.ColumnSource;
 import io.elanus.engine.expr.tree.CanonicalFormatter;
 import io.elanus.engine.expr.tree.Expr;
 import io.elanus.engine.expr.tree.FilterFormatter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Test;
 
 /// Checks scans and index plans against [NaiveEvaluator] on random filters and rows.
@@ -21,12 +23,40 @@ final class FilterProperties {
 
   @Test
   void agreesWithTheNaiveEvaluator() {
+    forEachSeed(FilterProperties::run);
+  }
+
+  /// Comparing the negations too distinguishes false from unknown.
+  @Test
+  void rewritingPreservesResults() {
+    forEachSeed((rng, replay) -> {
+      RandomFilters filters = new RandomFilters(rng);
+      TestTable table = filters.table(/* rows= */ 150);
+      ColumnSource source = ColumnSource.of(table.batch());
+      ColumnSource indexed = IndexedSource.of(table.schema(), table.batch(), rng);
+      for (int f = 0; f < 40; f++) {
+        String text = f % 8 == 0 ? filters.filter(/* depth= */ 3) : filters.chains();
+        Expr parsed = table.parse(text, RandomFilters.TEMPLATES);
+        for (Expr expr : List.of(parsed, new Expr.Not(parsed))) {
+          String description = replay + ", filter " + (expr.equals(parsed) ? "" : "not ") + text;
+          long[] expected = FilterCompiler.compile(expr).evaluate(source);
+          Expr rewritten = FilterRewriter.rewrite(expr);
+          assertThat(FilterCompiler.compile(rewritten).evaluate(source))
+              .as("%s", description)
+              .isEqualTo(expected);
+          compareIndexed(rewritten, indexed, expected, description);
+        }
+      }
+    });
+  }
+
+  private static void forEachSeed(BiConsumer<Rng, String> property) {
     Long fixed = Boolean.getBoolean("elanus.long") ? null : Long.getLong("elanus.seed");
     Rng seeds = new Rng(Long.getLong("elanus.seed", 0x5EED)).split("FilterProperties");
     int rounds = fixed != null ? 1 : Integer.getInteger("elanus.rounds", ROUNDS);
     for (int i = 0; i < rounds; i++) {
       long seed = fixed != null ? fixed : seeds.nextLong();
-      run(new Rng(seed), "replay with -Delanus.seed=" + seed);
+      property.accept(new Rng(seed), "replay with -Delanus.seed=" + seed);
     }
   }
 

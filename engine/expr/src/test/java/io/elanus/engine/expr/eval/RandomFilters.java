@@ -3,8 +3,13 @@ package io.elanus.engine.expr.eval;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.DataType;
 import io.elanus.engine.expr.TestTable;
+import io.elanus.engine.expr.tree.Value;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.StringJoiner;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +39,9 @@ public final class RandomFilters {
   private static final String[] MATCHES = {
     "match_all", "match_any", "match_least", "match_most", "match_exact"
   };
+
+  public static final Map<String, Value> TEMPLATES =
+      Map.of("nan", Value.of(Double.NaN), "inf", Value.of(Double.POSITIVE_INFINITY));
 
   private final Rng rng;
 
@@ -182,6 +190,81 @@ public final class RandomFilters {
       }
     }
     return leaf();
+  }
+
+  /// Returns a filter whose nested chains test a few operands many times. Its constants include the
+  /// [#TEMPLATES].
+  public String chains() {
+    inElement = rng.nextInt(8) == 0;
+    List<Supplier<String>> predicates = new ArrayList<>();
+    for (int n = 1 + rng.nextInt(2); n > 0; n--) {
+      predicates.add(predicatesOfOneOperand());
+    }
+    String chain = chain(predicates, rng.nextInt(3));
+    String filter = inElement ? "match_any(" + STRUCT + ", " + chain + ")" : chain;
+    inElement = false;
+    return filter;
+  }
+
+  private String chain(List<Supplier<String>> predicates, int depth) {
+    StringJoiner chain = new StringJoiner(rng.nextInt(2) == 0 ? " and " : " or ", "(", ")");
+    for (int n = 2 + rng.nextInt(3); n > 0; n--) {
+      String operand =
+          depth > 0 && rng.nextInt(3) == 0
+              ? chain(predicates, depth - 1)
+              : rng.nextInt(12) == 0 ? leaf() : pick(predicates).get();
+      chain.add(rng.nextInt(5) == 0 ? "not (" + operand + ")" : operand);
+    }
+    return chain.toString();
+  }
+
+  private <T> T pick(List<T> choices) {
+    return choices.get(rng.nextInt(choices.size()));
+  }
+
+  private Supplier<String> predicatesOfOneOperand() {
+    boolean json = !inElement && rng.nextInt(3) == 0;
+    boolean array = !inElement && !json && rng.nextInt(2) == 0;
+    DataType type = json ? DataType.JSON : pick(MEMBERS);
+    String operand =
+        array
+            ? STRUCT + "[" + rng.nextInt(3) + "]" + member(type)
+            : field(type) + (json ? pick(List.of(KEYS)) : "");
+    int family = rng.nextInt(json || array ? 5 : 4);
+    return () ->
+        switch (family) {
+          case 0, 1 ->
+              rng.nextInt(4) == 0
+                  ? operand + (family == 0 ? " in [" : " not in [") + constants(type) + "]"
+                  : operand + (family == 0 ? " == " : " != ") + edgeConstant(type);
+          case 2, 3 -> {
+            String range = rng.nextInt(3) == 0 ? range(type, operand) : null;
+            yield range != null ? range : operand + " " + op() + " " + edgeConstant(type);
+          }
+          default -> {
+            String list = "(" + (json ? operand : STRUCT + member(type)) + ", ";
+            yield rng.nextInt(3) == 0
+                ? "array_contains"
+                    + pick(List.of("_any", "_all"))
+                    + list
+                    + "["
+                    + constants(type)
+                    + "])"
+                : "array_contains" + list + edgeConstant(type) + ")";
+          }
+        };
+  }
+
+  /// Like [#constant], with numbers that differ only before rounding or only in their type.
+  private String edgeConstant(DataType type) {
+    if ((!type.isFloating() && type != DataType.JSON) || rng.nextInt(2) == 0) {
+      return constant(type);
+    }
+    return pick(
+        List.of(
+            ("0 -0.0 0.1 0.1000000001 0.0999999999 1 1.0 1e39 -1e39 9007199254740992.0"
+                    + " 9007199254740993 9223372036854775807 9223372036854775808.0 {nan} {inf}")
+                .split(" ", -1)));
   }
 
   /// Returns a single predicate. If the drawn kind does not apply to the drawn type, it is a
