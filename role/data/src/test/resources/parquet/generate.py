@@ -68,6 +68,26 @@ def table(rows):
     return made.cast(pa.schema([f.with_nullable(f.name not in ("id", "v")) for f in made.schema]))
 
 
+VECTORS = {"f16": np.float16, "f32": np.float32, "f64": np.float64, "i8": np.int8, "u8": np.uint8, "i64": np.int64}
+ELEMENTS = [name + ".list.element" for name in VECTORS]
+VECTOR_LAYOUTS = {
+    "dictionary": {},
+    "fallback": dict(dictionary_pagesize_limit=40),
+    "delta": encoded(DELTA_BYTE_ARRAY=ELEMENTS[:1], DELTA_BINARY_PACKED=ELEMENTS[3:]),
+    "split": encoded(BYTE_STREAM_SPLIT=ELEMENTS),
+}
+
+
+def vectors():
+    """Returns lists that are long enough for runs of levels, among them null and empty ones and null elements."""
+    def column(kind):
+        full = [[kind((7 * row + 11 * i) % 100) for i in range(20)] for row in range(4)]
+        rows = [full[0], None, full[1], [], full[2][:17] + [None] + full[2][17:], [None, kind(1)], full[3] * 2]
+        return pa.array(rows, pa.list_(pa.from_numpy_dtype(kind)))
+
+    return pa.table({name: column(kind) for name, kind in VECTORS.items()})
+
+
 def to_json(value):
     if isinstance(value, bytes):
         return base64.b64encode(value).decode()
@@ -134,6 +154,7 @@ def hostile(out):
     nulls = prefixed(b"\2\0" + varint(2 * count - 2) + b"\1") + prefixed(varint(2 * count) + b"\1")
     optional = [LIST, {3: 2, 4: "list", 5: 1}, {1: 4, 3: 1, 4: "element"}]
     by_hand(out / "huge-row.parquet", optional, nulls, len(nulls), values=count, rows=1)
+    pq.write_table(pa.table({"v": [np.zeros(4_000_000, np.float32)]}), out / "huge-vector.parquet")
     pq.write_table(pa.table({"s": ["x" * 60000] * 1000}), out / "large-group.parquet", compression="zstd", use_dictionary=False)
     pq.write_table(pa.table({"s": pa.array([b"\xff"]).view(pa.string()), "raw": [b"\xff"]}), out / "not-utf8.parquet")
 
@@ -152,6 +173,13 @@ def main():
                               write_statistics=full, store_schema=False, **LAYOUTS[layout]) as writer:
             for part in (rows[:1], rows[:0], rows[1:]):
                 writer.write_table(part)
+    expect(out / "vectors.jsonl", vectors().to_pylist())
+    variants = (itertools.product(VECTOR_LAYOUTS, CODECS, ["1.0", "2.0"]) if full
+                else zip(VECTOR_LAYOUTS, CODECS, ["1.0", "2.0"] * 2))
+    for layout, codec, version in variants:
+        pq.write_table(vectors(), out / f"vectors-{layout}-{codec}-v{version[0]}.parquet", compression=codec,
+                       data_page_version=version, write_batch_size=30, data_page_size=1, write_statistics=False,
+                       store_schema=False, **VECTOR_LAYOUTS[layout])
     legacy(out)
     if not full:
         hostile(out.parent / "hostile")

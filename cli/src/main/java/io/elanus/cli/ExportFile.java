@@ -1,15 +1,19 @@
 package io.elanus.cli;
 
 import dev.hardwood.OutputFile;
+import dev.hardwood.Validity;
 import dev.hardwood.metadata.CompressionCodec;
 import dev.hardwood.metadata.LogicalType;
 import dev.hardwood.metadata.PhysicalType;
 import dev.hardwood.metadata.RepetitionType;
 import dev.hardwood.schema.FileSchema;
-import dev.hardwood.writer.ListBuilder;
+import dev.hardwood.writer.ColumnBatch;
+import dev.hardwood.writer.ColumnEncoding;
 import dev.hardwood.writer.ParquetFileWriter;
-import dev.hardwood.writer.StructBuilder;
 import dev.hardwood.writer.WriterConfig;
+import io.elanus.base.column.ArrayRows;
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
@@ -19,13 +23,17 @@ import io.elanus.cli.client.Page;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.frontend.rest.convert.RestRowWriter;
 import java.io.IOException;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.node.ObjectNode;
 
 /// Writes rows to a Parquet file that `elanus import` and import jobs can read.
 ///
@@ -41,6 +49,12 @@ import tools.jackson.databind.node.ObjectNode;
 final class ExportFile {
   private static final long ROW_GROUP_BYTES = 32 << 20;
 
+  /// The path from a list to its elements.
+  private static final String ELEMENT = ".list.element";
+
+  private static final ValueLayout.OfFloat FLOAT =
+      ValueLayout.JAVA_FLOAT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
+
   private final CollectionSchema schema;
   private final List<FieldSchema> fields = new ArrayList<>();
   private final boolean hasPartitions;
@@ -51,14 +65,15 @@ final class ExportFile {
     hasPartitions = definition.partitions().size() > 1;
     List<String> stored = definition.storedFields();
     schema.fields().stream().filter(field -> stored.contains(field.name())).forEach(fields::add);
-    writer =
-        ParquetFileWriter.create(
-            OutputFile.of(file),
-            layout(),
-            WriterConfig.builder()
-                .codec(CompressionCodec.SNAPPY)
-                .rowGroupBufferTargetBytes(ROW_GROUP_BYTES)
-                .build());
+    WriterConfig.Builder config =
+        WriterConfig.builder()
+            .codec(CompressionCodec.SNAPPY)
+            .rowGroupBufferTargetBytes(ROW_GROUP_BYTES);
+    // Components rarely repeat, so looking them up in a dictionary would be wasted.
+    fields.stream()
+        .filter(field -> field.type() == DataType.FLOAT_VECTOR)
+        .forEach(field -> config.encoding(field.name() + ELEMENT, ColumnEncoding.PLAIN));
+    writer = ParquetFileWriter.create(OutputFile.of(file), layout(), config.build());
     writer.keyValueMetadata(CollectionDefinition.METADATA_KEY, definition.encode());
   }
 
@@ -136,91 +151,135 @@ final class ExportFile {
   }
 
   void write(Page page, String partition) throws IOException {
-    // The dynamic field stays one column instead of being merged into the row.
-    RestRowWriter rows =
-        new RestRowWriter(
-            page.columns().stream()
-                .map(column ->
-                    column.dynamic()
-                        ? new NamedColumn(column.name(), /* dynamic= */ false, column.column())
-                        : column)
-                .toList(),
-            /* int64AsNumber= */ true);
-    for (int i = 0; i < page.rows(); i++) {
-      ObjectNode row = rows.row(i);
-      writer
-          .rowWriter()
-          .writeRow(out -> {
-            fields.forEach(field ->
-                set(out, field.name(), field.type(), field.elementType(), row.path(field.name())));
-            schema.structs().forEach(struct -> setStructs(out, struct, row.path(struct.name())));
-            if (hasPartitions) {
-              out.setString(CollectionDefinition.PARTITION_COLUMN, partition);
+    writer
+        .columnWriter()
+        .writeBatch(batch -> {
+          for (FieldSchema field : fields) {
+            NamedColumn values = column(page, field);
+            if (field.type() == DataType.ARRAY) {
+              int[] offsets = setElements(batch, field.name() + ELEMENT, field, values);
+              setList(batch, field.name(), offsets, values.column());
+            } else {
+              setValues(batch, field.name(), field.type(), values.column());
             }
-          });
-    }
-  }
-
-  private void setStructs(StructBuilder out, StructSchema struct, JsonNode elements) {
-    if (elements.isNull()) {
-      out.setNull(struct.name());
-      return;
-    }
-    out.setList(
-        struct.name(),
-        list -> {
-          for (JsonNode element : elements) {
-            list.addStruct(members -> {
-              for (FieldSchema member : schema.membersOf(struct)) {
-                String name = struct.memberName(member);
-                set(
-                    members,
-                    name,
-                    Objects.requireNonNull(member.elementType()),
-                    /* element= */ null,
-                    element.path(name));
-              }
-            });
+          }
+          schema.structs().forEach(struct -> setStructs(batch, struct, page));
+          if (hasPartitions) {
+            byte[][] names = new byte[page.rows()][];
+            Arrays.fill(names, partition.getBytes(StandardCharsets.UTF_8));
+            batch.bytes(CollectionDefinition.PARTITION_COLUMN, names);
           }
         });
   }
 
-  private static void set(
-      StructBuilder out, String name, DataType type, @Nullable DataType element, JsonNode value) {
-    if (value.isNull()) {
-      out.setNull(name);
-      return;
-    }
-    switch (type.clientType()) {
-      case BOOL -> out.setBoolean(name, value.booleanValue());
-      case INT8, INT16, INT32 -> out.setInt(name, value.intValue());
-      case INT64 -> out.setLong(name, value.longValue());
-      case FLOAT -> out.setFloat(name, value.floatValue());
-      case DOUBLE -> out.setDouble(name, value.doubleValue());
-      case VARCHAR, JSON -> out.setString(name, value.stringValue());
-      case SPARSE_FLOAT_VECTOR -> out.setString(name, value.toString());
-      case FLOAT_VECTOR ->
-          out.setList(name, list -> value.forEach(each -> list.addFloat(each.floatValue())));
-      case ARRAY ->
-          out.setList(
-              name,
-              list ->
-                  value
-                      .findPath("data")
-                      .forEach(each -> add(list, Objects.requireNonNull(element), each)));
-      default -> out.setBinary(name, value.binaryValue());
+  private static NamedColumn column(Page page, FieldSchema field) {
+    return page.columns().stream()
+        .filter(column -> column.name().equals(field.name()))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private void setStructs(ColumnBatch batch, StructSchema struct, Page page) {
+    List<FieldSchema> members = schema.membersOf(struct);
+    for (FieldSchema member : members) {
+      NamedColumn values = column(page, member);
+      String path = struct.name() + ELEMENT + "." + struct.memberName(member);
+      int[] offsets = setElements(batch, path, member, values);
+      if (member.equals(members.getFirst())) {
+        setList(batch, struct.name(), offsets, values.column());
+      }
     }
   }
 
-  private static void add(ListBuilder list, DataType type, JsonNode value) {
-    switch (type) {
-      case BOOL -> list.addBoolean(value.booleanValue());
-      case INT8, INT16, INT32 -> list.addInt(value.intValue());
-      case INT64 -> list.addLong(value.longValue());
-      case FLOAT -> list.addFloat(value.floatValue());
-      case DOUBLE -> list.addDouble(value.doubleValue());
-      default -> list.addString(value.stringValue());
+  /// Sets the elements of all arrays as one column. Returns the index of the first element of each
+  /// array, followed by the number of elements.
+  private static int[] setElements(
+      ColumnBatch batch, String path, FieldSchema field, NamedColumn arrays) {
+    Column column = arrays.column();
+    DataType element = Objects.requireNonNullElse(arrays.elementType(), field.arrayElement());
+    ColumnBuilder flat = new ColumnBuilder(element, field.dim(), column.rows());
+    int[] offsets = new int[column.rows() + 1];
+    for (int row = 0; row < column.rows(); row++) {
+      offsets[row + 1] = offsets[row];
+      if (element.isVector()) {
+        Column vectors = column.elements(element, row, row + 1);
+        IntStream.range(0, vectors.rows()).forEach(i -> flat.addFrom(vectors, i));
+        offsets[row + 1] += vectors.rows();
+      } else if (!column.isNull(row)) {
+        byte[] array = column.bytesAt(row);
+        for (ByteBuffer value : ArrayRows.elements(element, array)) {
+          flat.addBytes(Arrays.copyOfRange(array, value.position(), value.limit()));
+          offsets[row + 1]++;
+        }
+      }
     }
+    setValues(batch, path, field.arrayElement(), flat.build());
+    return offsets;
+  }
+
+  // The writer rejects even an empty null mask for a required column.
+  private static ColumnBatch setList(ColumnBatch batch, String path, int[] offsets, Column rows) {
+    Validity nulls = nulls(rows);
+    return nulls == null ? batch.list(path, offsets) : batch.list(path, offsets, nulls);
+  }
+
+  private static @Nullable Validity nulls(Column column) {
+    boolean[] nulls = new boolean[column.rows()];
+    IntStream.range(0, nulls.length).forEach(row -> nulls[row] = column.isNull(row));
+    return column.hasNulls() ? Validity.ofNulls(nulls) : null;
+  }
+
+  private static ColumnBatch setValues(
+      ColumnBatch batch, String path, DataType type, Column column) {
+    if (type == DataType.FLOAT_VECTOR) {
+      int[] offsets = new int[column.rows() + 1];
+      for (int row = 0; row < column.rows(); row++) {
+        offsets[row + 1] = offsets[row] + (column.isNull(row) ? 0 : column.dim());
+      }
+      return setList(batch, path, offsets, column)
+          .floats(path + ELEMENT, column.vectors().data().toArray(FLOAT));
+    }
+    Validity nulls = nulls(column);
+    IntStream rows = IntStream.range(0, column.rows());
+    return switch (physicalType(type)) {
+      case BOOLEAN -> {
+        boolean[] values = new boolean[column.rows()];
+        rows.forEach(row -> values[row] = column.boolAt(row));
+        yield nulls == null ? batch.booleans(path, values) : batch.booleans(path, values, nulls);
+      }
+      case INT32 -> {
+        int[] values = rows.map(row -> (int) column.integerAt(row)).toArray();
+        yield nulls == null ? batch.ints(path, values) : batch.ints(path, values, nulls);
+      }
+      case INT64 -> {
+        long[] values = rows.mapToLong(column::longAt).toArray();
+        yield nulls == null ? batch.longs(path, values) : batch.longs(path, values, nulls);
+      }
+      case FLOAT -> {
+        float[] values = column.data().toArray(FLOAT);
+        yield nulls == null ? batch.floats(path, values) : batch.floats(path, values, nulls);
+      }
+      case DOUBLE -> {
+        double[] values = rows.mapToDouble(column::doubleAt).toArray();
+        yield nulls == null ? batch.doubles(path, values) : batch.doubles(path, values, nulls);
+      }
+      default -> {
+        byte[][] values = rows.mapToObj(row -> bytes(column, row)).toArray(byte[][]::new);
+        yield nulls == null ? batch.bytes(path, values) : batch.bytes(path, values, nulls);
+      }
+    };
+  }
+
+  private static byte[] bytes(Column column, int row) {
+    if (column.isNull(row)) {
+      return new byte[0];
+    }
+    if (column.type() == DataType.SPARSE_FLOAT_VECTOR) {
+      return RestRowWriter.sparse(column.bytesAt(row)).toString().getBytes(StandardCharsets.UTF_8);
+    }
+    return column.type().isVariableWidth()
+        ? column.bytesAt(row)
+        : column.sliceAt(row).toArray(ValueLayout.JAVA_BYTE);
   }
 
   /// Writes the footer and closes the file.

@@ -287,6 +287,9 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
               + " should be the dimension "
               + field.dim());
     }
+    if (value instanceof NumberArray numbers) {
+      return numbers.toFloatBytes();
+    }
     ByteBuffer vector = ByteBuffer.allocate(4 * value.size()).order(ByteOrder.LITTLE_ENDIAN);
     for (JsonNode number : value) {
       vector.putFloat((float) parseFloating(field, number));

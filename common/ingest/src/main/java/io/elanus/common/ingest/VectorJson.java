@@ -59,6 +59,9 @@ public final class VectorJson {
 
   /// Parses integers in `[min, min + 255]`; returns null for any other element.
   private static byte @Nullable [] parseByteArray(JsonNode array, int min) {
+    if (array instanceof NumberArray numbers) {
+      return numbers.toBytes(min);
+    }
     byte[] bytes = new byte[array.size()];
     for (int i = 0; i < bytes.length; i++) {
       JsonNode number = array.get(i);
@@ -73,13 +76,21 @@ public final class VectorJson {
     return bytes;
   }
 
-  private static byte @Nullable [] parseHalfPrecision(FieldSchema field, JsonNode array) {
+  private static float @Nullable [] parseFloats(JsonNode array) {
     float[] numbers = new float[array.size()];
     for (int i = 0; i < numbers.length; i++) {
       if (!array.get(i).isNumber()) {
         return null;
       }
       numbers[i] = (float) JsonText.toDouble(array.get(i));
+    }
+    return numbers;
+  }
+
+  private static byte @Nullable [] parseHalfPrecision(FieldSchema field, JsonNode array) {
+    float[] numbers = array instanceof NumberArray packed ? packed.toFloats() : parseFloats(array);
+    if (numbers == null) {
+      return null;
     }
     ColumnBuilder out = new ColumnBuilder(field.type(), field.dim(), /* expectedRows= */ 1);
     out.addFloatVector(numbers, 0);

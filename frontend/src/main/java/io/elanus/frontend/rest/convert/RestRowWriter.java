@@ -137,7 +137,7 @@ public final class RestRowWriter {
 
   /// Renders a sparse vector, stored as (uint32 index, float32 value) pairs, as an object such as
   /// `{"3":0.5,"7":1.0}`.
-  private static JsonNode sparse(byte[] entries) {
+  public static JsonNode sparse(byte[] entries) {
     ObjectNode out = NODES.objectNode();
     ByteBuffer bytes = ByteBuffer.wrap(entries).order(ByteOrder.LITTLE_ENDIAN);
     while (bytes.hasRemaining()) {

@@ -34,16 +34,16 @@ record ParquetValues(CollectionSchema schema, BatchMemory memory) {
     }
     if (value instanceof ArrayNode array && field.elementType() == DataType.VARCHAR) {
       for (int i = 0; i < array.size(); i++) {
-        array.set(i, string(column, array.get(i)));
+        if (array.get(i).isBinary()) {
+          array.set(i, string(column, array.get(i)));
+        }
       }
     }
     return value;
   }
 
   private static JsonNode string(String column, JsonNode value) {
-    return value.isBinary()
-        ? NODES.stringNode(CellParser.decode(column, value.binaryValue()))
-        : value;
+    return NODES.stringNode(CellParser.decode(column, value.binaryValue()));
   }
 
   /// Checks the length of an integer list that holds the bytes of 16-bit floats. A list of half

@@ -88,6 +88,9 @@ final class ByteCursor {
     if (width <= 56 && (bit >>> 3) + Long.BYTES <= packed.byteSize()) {
       return (packed.get(LONG, bit >>> 3) >>> (bit & 7)) & ((1L << width) - 1);
     }
+    if (width == Long.SIZE) {
+      return packed.get(LONG, bit >>> 3);
+    }
     long value = 0;
     int done = 0;
     while (done < width) {
@@ -95,6 +98,6 @@ final class ByteCursor {
       value |= (packed.get(ValueLayout.JAVA_BYTE, (bit + done) >>> 3) & 0xFFL) >>> skipped << done;
       done += 8 - skipped;
     }
-    return width == Long.SIZE ? value : value & ((1L << width) - 1);
+    return value & ((1L << width) - 1);
   }
 }

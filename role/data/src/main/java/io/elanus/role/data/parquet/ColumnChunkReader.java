@@ -1,9 +1,16 @@
 package io.elanus.role.data.parquet;
 
 import io.elanus.base.memory.Workspace;
+import io.elanus.common.ingest.NumberArray;
 import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.Arrays;
+import java.util.Objects;
+import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
 import java.util.zip.CRC32;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
 /// Iterates over the entries of one leaf column: a repetition level, a definition level and, at the
@@ -41,6 +48,11 @@ final class ColumnChunkReader {
 
   private static final int MAX_HEADER_BYTES = 16 << 20;
 
+  /// The most values that are copied without a check for cancellation.
+  private static final int MAX_RUN = 8192;
+
+  private static final int MAX_LIST_BYTES = 1 << 29;
+
   private final SchemaNode leaf;
   private final Workspace workspace;
   private final ValueDecoder values;
@@ -65,6 +77,9 @@ final class ColumnChunkReader {
   private int repetition;
   private int definition;
   private boolean exhausted = true;
+
+  /// The length of the previous list, up to [#MAX_RUN]. All vectors of a column have the same.
+  private int expectedLength;
 
   /// Creates a reader that is exhausted until [#open] is called.
   ///
@@ -116,6 +131,54 @@ final class ColumnChunkReader {
     JsonNode value = values.next();
     advance();
     return value;
+  }
+
+  /// Consumes the rest of the innermost list, up to its first null element. Returns null without
+  /// consuming anything if the current element is null or the column does not hold plain numbers.
+  ///
+  /// @param reserve receives the number of values before they are allocated
+  @Nullable NumberArray takeNumbers(IntConsumer reserve) {
+    LeafType type = Objects.requireNonNull(leaf.type());
+    NumberArray.Element element = type.packedElement();
+    if (element == null || definition() != leaf.definitionLevel) {
+      return null;
+    }
+    int width = type.widthBytes();
+    ByteBuffer packed = ByteBuffer.allocate(expectedLength * width).order(ByteOrder.LITTLE_ENDIAN);
+    do {
+      int count = 1 + skipEqualLevels();
+      reserve.accept(count);
+      if (packed.remaining() < count * width) {
+        ParquetException.check(packed.position() < MAX_LIST_BYTES, "a list is too long");
+        packed =
+            ByteBuffer.allocate(2 * packed.position() + count * width)
+                .order(ByteOrder.LITTLE_ENDIAN)
+                .put(packed.flip());
+      }
+      values.copyNumbers(count, packed);
+      advance();
+    } while (repetition == leaf.repetitionLevel && definition == leaf.definitionLevel);
+    expectedLength = Math.min(packed.position() / width, MAX_RUN);
+    byte[] bytes = packed.array();
+    return new NumberArray(
+        element, packed.hasRemaining() ? Arrays.copyOf(bytes, packed.position()) : bytes);
+  }
+
+  /// Skips the levels of the following entries of this page that add a value to the current list,
+  /// as far as they are run-length encoded. Returns their number.
+  private int skipEqualLevels() {
+    if (!(repetitions instanceof RleHybridDecoder repeated
+        && definitions instanceof RleHybridDecoder defined)) {
+      return 0;
+    }
+    long run =
+        Math.min(repeated.repeats(leaf.repetitionLevel), defined.repeats(leaf.definitionLevel));
+    int count = (int) Math.min(run, Math.min(leftInPage, MAX_RUN));
+    repeated.skip(count);
+    defined.skip(count);
+    leftInPage -= count;
+    leftInChunk -= count;
+    return count;
   }
 
   /// Moves past an entry without a value.

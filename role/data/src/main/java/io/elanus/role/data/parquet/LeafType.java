@@ -1,5 +1,7 @@
 package io.elanus.role.data.parquet;
 
+import io.elanus.common.ingest.NumberArray;
+import io.elanus.common.ingest.NumberArray.Element;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
@@ -12,6 +14,7 @@ import java.time.LocalTime;
 import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 
@@ -139,6 +142,20 @@ public record LeafType(Physical physical, int widthBytes, Logical logical, int s
         || physical == Physical.INT96;
   }
 
+  /// Returns the encoding of a plain value if a [NumberArray] can hold it, and otherwise null.
+  @Nullable Element packedElement() {
+    return switch (physical) {
+      case FLOAT -> Element.FLOAT;
+      case DOUBLE -> Element.DOUBLE;
+      case INT32 ->
+          logical == Logical.NONE
+              ? Element.INT32
+              : logical == Logical.UNSIGNED ? Element.UINT32 : null;
+      case INT64 -> logical == Logical.NONE ? Element.INT64 : null;
+      default -> logical == Logical.FLOAT16 && widthBytes == 2 ? Element.FLOAT16 : null;
+    };
+  }
+
   /// Converts a boolean or numeric value, given as its raw bits.
   JsonNode toJson(long bits) {
     return switch (physical) {
@@ -146,6 +163,7 @@ public record LeafType(Physical physical, int widthBytes, Logical logical, int s
       case FLOAT -> NODES.numberNode(Float.intBitsToFloat((int) bits));
       case DOUBLE -> NODES.numberNode(Double.longBitsToDouble(bits));
       case INT32 -> integer(logical == Logical.UNSIGNED ? bits & 0xFFFFFFFFL : (int) bits);
+      case FIXED_LEN_BYTE_ARRAY -> NODES.numberNode(Float.float16ToFloat((short) bits));
       default -> integer(bits);
     };
   }
@@ -190,7 +208,6 @@ public record LeafType(Physical physical, int widthBytes, Logical logical, int s
             "a decimal has an invalid length");
         yield decimal(new BigInteger(bytes));
       }
-      case FLOAT16 -> NODES.numberNode(Float.float16ToFloat(Short.reverseBytes(value.getShort(0))));
       case UUID -> NODES.stringNode(new UUID(value.getLong(0), value.getLong(8)).toString());
       case TIMESTAMP -> {
         // INT96: 8 bytes of nanoseconds within the day, then 4 bytes of the Julian day.

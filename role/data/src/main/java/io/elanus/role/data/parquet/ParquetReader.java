@@ -1,6 +1,7 @@
 package io.elanus.role.data.parquet;
 
 import io.elanus.base.memory.Workspace;
+import io.elanus.common.ingest.NumberArray;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -16,7 +17,8 @@ import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /// Assembles the rows of a Parquet file as JSON objects. Lists become arrays, structs objects,
-/// timestamps ISO 8601 strings, and byte arrays without an annotation binary nodes.
+/// timestamps ISO 8601 strings, and byte arrays without an annotation binary nodes. Lists of
+/// numbers are decoded in bulk, as a [NumberArray].
 ///
 /// Methods throw [ParquetException] for a file that cannot be read, and pass on the errors of the
 /// source and the workspace.
@@ -233,6 +235,16 @@ public final class ParquetReader implements AutoCloseable {
     }
     reserve.accept(GROUP_BYTES);
     ArrayNode elements = NODES.arrayNode();
+    if (node.hasLeafElements()) {
+      // Reserves as much as for nodes, which error messages and other fields than vectors create.
+      ArrayNode numbers = first.takeNumbers(count -> reserve.accept((long) VALUE_BYTES * count));
+      if (numbers != null) {
+        if (first.repetition() != node.repetitionLevel) {
+          return numbers;
+        }
+        elements.addAll(numbers); // A null element follows.
+      }
+    }
     do {
       elements.add(readPresent(node));
     } while (first.repetition() == node.repetitionLevel);

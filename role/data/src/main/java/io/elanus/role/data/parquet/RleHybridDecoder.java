@@ -36,6 +36,16 @@ final class RleHybridDecoder implements LongSupplier {
     return packed == null ? repeated : ByteCursor.unpack(packed, index - 1, width);
   }
 
+  /// Returns how many of the next values are known to equal `value` without decoding them.
+  long repeats(int value) {
+    return packed == null && repeated == value ? runLength - index : 0;
+  }
+
+  /// Skips at most [#repeats] values.
+  void skip(int count) {
+    index += count;
+  }
+
   /// Reads a run's header. If its lowest bit is 0, the other bits count the repeats of one value;
   /// otherwise they count bit-packed groups of eight values.
   private void nextRun() {

@@ -132,6 +132,12 @@ public final class SchemaNode {
     return wrapper;
   }
 
+  /// Returns whether each element of this repeated node is a single value of one leaf column.
+  boolean hasLeafElements() {
+    return type != null
+        || (wrapper && children.getFirst().type != null && !children.getFirst().repeated);
+  }
+
   List<SchemaNode> children() {
     return children;
   }

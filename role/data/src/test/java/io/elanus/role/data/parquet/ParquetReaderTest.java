@@ -7,10 +7,12 @@ import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.random.Rng;
+import io.elanus.common.ingest.NumberArray;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
@@ -123,6 +125,18 @@ class ParquetReaderTest {
         .hasMessageContaining("write smaller pages");
     assertThatThrownBy(() -> read(hostile("huge-row"), _ -> {}))
         .hasMessageContaining(MemoryBudget.SETTING);
+    assertThatThrownBy(() -> read(hostile("huge-vector"), _ -> {}))
+        .hasMessageContaining(MemoryBudget.SETTING);
+  }
+
+  @Test
+  void decodesListsOfNumbersInBulk() throws IOException {
+    List<JsonNode> rows = new ArrayList<>();
+    read(
+        Files.readAllBytes(FIXTURES.resolve("layouts/vectors-dictionary-none-v1.parquet")),
+        rows::add);
+
+    assertThat(rows.getFirst().values()).hasSize(6).hasOnlyElementsOfType(NumberArray.class);
   }
 
   @Test
