@@ -20,7 +20,7 @@ record ClusterStorageConfig(
             value = "localStorage.path",
             defaultValue = "./elanus-files",
             doc =
-                "Local directory of a cluster process, for temporary files and for the"
+                "Local directory of a cluster process, for temporary files, the block cache and the"
                     + " `local` object store.")
         String localPath,
     @Key(

@@ -35,6 +35,10 @@ public interface SegmentMemory extends AutoCloseable {
   /// cache has evicted since. Any thread may call this during a read.
   default void restore() {}
 
+  /// Fetches keys and zone maps again if their cached copy has been damaged. Any thread may call
+  /// this.
+  default void repair() {}
+
   /// Returns the budget for the segment's deletes, terms and computed fields.
   default MemoryBudget budget() {
     return MemoryBudget.unlimited();

@@ -285,6 +285,7 @@ public final class SealedSegment implements Segment {
   }
 
   private KeyVersions versions() {
+    memory.repair();
     return new KeyVersions(columns.keyIndex(), columns::rowTsAt, deletes);
   }
 
@@ -316,6 +317,9 @@ public final class SealedSegment implements Segment {
 
   @Override
   public boolean mayMatch(@Nullable SegmentFilter filter) {
+    if (filter != null) {
+      memory.repair();
+    }
     return filters.mayMatch(filter);
   }
 

@@ -159,6 +159,10 @@ public final class BlockCache implements AutoCloseable {
     return fetcher;
   }
 
+  long nanoTime() {
+    return clock.nanoTime();
+  }
+
   /// Returns the age of the cache, as of the last maintenance.
   long seconds() {
     return seconds;

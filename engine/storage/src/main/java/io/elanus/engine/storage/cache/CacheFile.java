@@ -8,13 +8,16 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.elanus.base.memory.PageAdvice;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -39,12 +42,20 @@ final class CacheFile implements AutoCloseable {
   private static final ValueLayout.OfInt INT =
       ValueLayout.JAVA_INT.withOrder(ByteOrder.LITTLE_ENDIAN);
 
+  private final Path path;
   private final FileChannel channel;
   private final Arena arena;
   private final MemorySegment table;
   private final MemorySegment data;
   private final long dataOffset;
   private final int salt;
+
+  /// The modification time after the last write of this instance. This and the next two fields are
+  /// guarded by `this`.
+  private long modifiedNanos;
+
+  private int writers;
+  private boolean hasForeignChange;
 
   /// What a file holds.
   ///
@@ -93,7 +104,8 @@ final class CacheFile implements AutoCloseable {
   record Summary(Header header, long allocatedBytes) {}
 
   @SuppressWarnings("MustBeClosedChecker") // The arena is closed with the file.
-  private CacheFile(FileChannel channel, Header header) throws IOException {
+  private CacheFile(Path path, FileChannel channel, Header header) throws IOException {
+    this.path = path;
     this.channel = channel;
     this.dataOffset = header.dataOffset();
     this.salt = header.encode().getInt(0);
@@ -101,6 +113,7 @@ final class CacheFile implements AutoCloseable {
     MemorySegment file = channel.map(FileChannel.MapMode.READ_WRITE, 0, header.fileBytes(), arena);
     this.table = file.asSlice(HEADER_BYTES, 4L * header.pages());
     this.data = file.asSlice(dataOffset);
+    this.modifiedNanos = readModifiedNanos();
   }
 
   /// Opens a file, and empties it unless it has this header.
@@ -113,7 +126,7 @@ final class CacheFile implements AutoCloseable {
         write(
             channel, buffer(Math.toIntExact(header.dataOffset())).put(header.encode()).clear(), 0);
       }
-      return new CacheFile(channel, header); // Mapping extends the file with a hole.
+      return new CacheFile(path, channel, header); // Mapping extends the file with a hole.
     } catch (IOException | RuntimeException e) {
       channel.close();
       throw e;
@@ -162,18 +175,73 @@ final class CacheFile implements AutoCloseable {
   /// Stores whole pages with their checksums. Unlike a store to the mapping, a write reports a full
   /// disk.
   void write(int firstPage, MemorySegment pages, int[] checksums) throws IOException {
-    MemorySegment.copy(checksums, 0, table, INT, 4L * firstPage, checksums.length);
-    write(channel, pages.asByteBuffer(), dataOffset + (long) firstPage * PAGE_BYTES);
+    startWrite();
+    try {
+      ByteBuffer entries = buffer(Integer.BYTES * checksums.length);
+      entries.asIntBuffer().put(checksums);
+      write(channel, entries, HEADER_BYTES + 4L * firstPage);
+      write(channel, pages.asByteBuffer(), dataOffset + (long) firstPage * PAGE_BYTES);
+    } finally {
+      endWrite();
+    }
   }
 
   /// Frees the pages `[first, end)`, or returns false if the file system cannot.
   boolean free(int first, int end) {
     long count = (long) end - first;
-    if (!PageAdvice.punchHole(data.asSlice((long) first * PAGE_BYTES, count * PAGE_BYTES))) {
-      return false;
+    startWrite();
+    try {
+      if (!PageAdvice.punchHole(data.asSlice((long) first * PAGE_BYTES, count * PAGE_BYTES))) {
+        return false;
+      }
+      table.asSlice(4L * first, 4 * count).fill((byte) 0);
+      return true;
+    } finally {
+      endWrite();
     }
-    table.asSlice(4L * first, 4 * count).fill((byte) 0);
-    return true;
+  }
+
+  /// Returns whether another program has written to the file since the last call, as far as its
+  /// modification time shows.
+  synchronized boolean takeForeignChange() {
+    detectForeignChange();
+    boolean result = hasForeignChange;
+    hasForeignChange = false;
+    return result;
+  }
+
+  private synchronized void startWrite() {
+    detectForeignChange();
+    writers++;
+  }
+
+  private synchronized void endWrite() {
+    if (--writers == 0) {
+      modifiedNanos = readModifiedNanos();
+    }
+  }
+
+  private void detectForeignChange() {
+    if (writers > 0 || readModifiedNanos() == modifiedNanos) {
+      return;
+    }
+    hasForeignChange = true;
+    // An access to the mapping beyond the end of a truncated file would fail.
+    try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
+      file.setLength(dataOffset + data.byteSize());
+      modifiedNanos = readModifiedNanos();
+    } catch (IOException _) {
+      // The next call tries again.
+    }
+  }
+
+  /// Nothing changes a file that has been deleted.
+  private long readModifiedNanos() {
+    try {
+      return Files.getLastModifiedTime(path).to(TimeUnit.NANOSECONDS);
+    } catch (IOException _) {
+      return modifiedNanos;
+    }
   }
 
   private static ByteBuffer buffer(int bytes) {

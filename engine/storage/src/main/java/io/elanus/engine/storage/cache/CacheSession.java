@@ -25,21 +25,38 @@ public final class CacheSession implements ObjectReader {
   /// An object up to this size is fetched whole when it is announced.
   private static final long SMALL_OBJECT_BYTES = 1 << 20;
 
+  /// A check costs a system call per file.
+  private static final long CHECK_INTERVAL_NANOS = 50_000_000;
+
   private final BlockCache cache;
   private final String identity;
   private final Executor afterReads;
   private final List<CachedObject> mapped = new CopyOnWriteArrayList<>();
   private final Map<String, CompletableFuture<Long>> announced = new ConcurrentHashMap<>();
   private final Set<String> keys = ConcurrentHashMap.newKeySet();
+  private volatile long checkedNanos;
 
   CacheSession(BlockCache cache, String identity, Executor afterReads) {
     this.cache = cache;
+    this.checkedNanos = cache.nanoTime();
     this.identity = identity;
     this.afterReads = afterReads;
   }
 
+  /// Loads the held ranges again if another program has written to a file of the cache. Nearly free
+  /// otherwise, and needs no read.
+  public void repair() {
+    long now = cache.nanoTime();
+    if (now - checkedNanos >= CHECK_INTERVAL_NANOS) {
+      mapped.forEach(CachedObject::checkFile);
+      checkedNanos = now;
+    }
+    mapped.forEach(CachedObject::repair);
+  }
+
   /// Loads what earlier reads have retained and has been evicted since. Nearly free otherwise.
   public void restore() {
+    repair();
     long now = cache.seconds();
     for (CachedObject object : mapped) {
       if (object.entry().usedSeconds != now) {

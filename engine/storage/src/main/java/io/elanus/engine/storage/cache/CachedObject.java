@@ -91,6 +91,11 @@ final class CachedObject extends RemoteMemory {
   /// The value of `ages` at which all retained pages were readable.
   private volatile long restoredAge;
 
+  private final AtomicLong damages = new AtomicLong();
+
+  /// The value of `damages` at which all held pages were readable.
+  private volatile long repairedDamage;
+
   /// The checksums of all pages that have been valid. Readers verify a block only once, so a page
   /// must not change when it is fetched again. Allocated by the first eviction.
   private int @Nullable [] evictedChecksums;
@@ -384,18 +389,43 @@ final class CachedObject extends RemoteMemory {
     }
   }
 
+  /// Distrusts all pages if another program has written to the file.
+  synchronized void checkFile() {
+    if (file.takeForeignChange()) {
+      for (int page = 0; page < flags.length; page++) {
+        update(page, has(page, READABLE) ? DRAINING : 0, VALID | USED | READABLE);
+      }
+      evictedChecksums = null;
+      ages.incrementAndGet();
+      damages.incrementAndGet();
+    }
+  }
+
+  /// Makes the held pages readable again after [#checkFile] has distrusted them.
+  void repair() {
+    long damage = damages.get();
+    if (damage != repairedDamage) {
+      reload(HELD, Use.HOLD);
+      repairedDamage = damage;
+    }
+  }
+
   /// Makes all retained pages readable for the current read.
   void restore() {
     long age = ages.get();
-    if (age == restoredAge) {
-      return;
+    if (age != restoredAge) {
+      reload(RETAINED, Use.RETAIN);
+      restoredAge = age;
     }
+  }
+
+  private void reload(int kind, Use use) {
     for (int first = 0; first < flags.length; first += RESTORE_BATCH_PAGES) {
       long[] ranges;
       synchronized (this) {
         ranges =
             IntStream.range(first, Math.min(flags.length, first + RESTORE_BATCH_PAGES))
-                .filter(page -> has(page, RETAINED) && !has(page, READABLE))
+                .filter(page -> has(page, kind) && !has(page, READABLE))
                 .mapToLong(page -> (long) page * PAGE_BYTES)
                 .mapMulti((start, out) -> {
                   out.accept(start);
@@ -403,9 +433,8 @@ final class CachedObject extends RemoteMemory {
                 })
                 .toArray();
       }
-      load(ranges, Use.RETAIN);
+      load(ranges, use);
     }
-    restoredAge = age;
   }
 
   /// Makes the pages that are not used again evictable once the running reads have ended.
@@ -473,6 +502,7 @@ final class CachedObject extends RemoteMemory {
   }
 
   private boolean free(int first, int end) {
+    checkFile();
     int[] checksums = evictedChecksums == null ? new int[flags.length] : evictedChecksums;
     evictedChecksums = checksums;
     for (int page = first; page < end; page++) {

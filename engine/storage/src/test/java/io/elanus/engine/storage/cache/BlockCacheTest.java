@@ -27,6 +27,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -234,6 +235,28 @@ class BlockCacheTest {
     }
 
     assertThat(readAll(map(open(0), "s/1/a"))).isEqualTo(content);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void repairsAFileThatIsDamagedWhileItIsOpen(boolean isTruncated) throws IOException {
+    CacheSession session = session(open(0), "v1");
+    PagedMemory memory =
+        PagedMemory.of(session.mapLazily("s/1/a", SIZE, Arena.global(), closers::add));
+    memory.slice(0, MIB).hold();
+    readAll(memory);
+    try (RandomAccessFile file = new RandomAccessFile(files().getFirst().toFile(), "rw")) {
+      file.write(new byte[2 * MIB]);
+      file.setLength(isTruncated ? 0 : file.length());
+    }
+    // The clock of the file system is too coarse to be sure that it has advanced.
+    Files.setLastModifiedTime(files().getFirst(), FileTime.fromMillis(1));
+    manual.advance(Duration.ofSeconds(1));
+
+    session.restore();
+
+    assertHasContent(memory, 0, MIB);
+    assertThat(readAll(memory)).isEqualTo(content);
   }
 
   @Test

@@ -93,6 +93,13 @@ final class LoadedFiles implements SegmentMemory {
     }
   }
 
+  @Override
+  public void repair() {
+    if (store instanceof CacheSession session) {
+      session.repair();
+    }
+  }
+
   /// Also starts fetching the files that the load will read.
   @Override
   public MemorySegment open(StoredObject object) {
