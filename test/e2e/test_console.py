@@ -254,7 +254,7 @@ def test_empty_server_then_replication_then_many_collections(page, server, tmp_p
     expect(page.get_by_text(f"1–25 of {count:,}")).to_be_visible()
     assert len(set(requests)) < 10 and sum("describe" in url for url in requests) <= 75
     page.get_by_label("Filter by name").fill(f"c{count - 1}")
-    expect(row(page, f"c{count - 1}")).to_contain_text("flushed")
+    expect(row(page, f"c{count - 1}")).to_contain_text("stored")
     for title, text in ("Jobs", "All flushed rows are indexed."), ("Broadcasts", "1–25 of 200"), ("Channels", "No collection is loaded."):
         go(page, title)
         expect(page.get_by_text(text)).to_be_visible()

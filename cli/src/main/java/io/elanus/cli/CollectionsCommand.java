@@ -22,8 +22,8 @@ final class CollectionsCommand implements Command {
     return """
     Usage: elanus collections [OPTIONS]
 
-    Lists the collections of a database. The row count of a collection that is not loaded covers only
-    flushed rows, and is marked with ~.
+    Lists the collections of a database. The row count of a collection that is not loaded includes
+    deleted rows until compaction, and is marked with ~.
     """;
   }
 

@@ -50,12 +50,18 @@ public final class Workspace implements AutoCloseable {
   ///
   /// @param purpose the subject of error messages, for example `the index build`
   public static Workspace open(MemoryBudget budget, String purpose, Cancellation cancellation) {
+    return open(budget, MemoryUse.TASK_BUFFERS, purpose, cancellation);
+  }
+
+  /// Opens a workspace whose buffers, but not those of its phases, are in the pool of `use`.
+  public static Workspace open(
+      MemoryBudget budget, MemoryUse use, String purpose, Cancellation cancellation) {
     return new Workspace(
         budget,
         purpose,
         cancellation,
         budget.pool(MemoryUse.TASKS).open(purpose),
-        budget.arena(MemoryUse.TASK_BUFFERS, purpose, cancellation));
+        budget.arena(use, purpose, cancellation));
   }
 
   /// Opens a workspace for memory that is needed only during a part of this task. The caller closes
@@ -93,6 +99,11 @@ public final class Workspace implements AutoCloseable {
   public MemorySegment allocate(long sizeBytes) {
     checkCancelled();
     return arena().allocate(Math.max(ALIGNMENT, sizeBytes), ALIGNMENT).asSlice(0, sizeBytes);
+  }
+
+  /// Returns the size of the buffers that are in memory rather than spilled.
+  public long bufferBytes() {
+    return arena == null ? 0 : arena.reservedBytes();
   }
 
   /// Reserves heap until it is released or the workspace is closed.

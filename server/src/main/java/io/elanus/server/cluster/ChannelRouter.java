@@ -131,6 +131,13 @@ public final class ChannelRouter implements StreamingService, AutoCloseable {
   }
 
   @Override
+  public CompletableFuture<UnflushedSegments> unflushedSegments(
+      CallContext context, FindUnflushedSegments request) {
+    return onOwner(
+        request.vchannel().pchannel(), owner -> owner.unflushedSegments(context, request));
+  }
+
+  @Override
   public CompletableFuture<Done> unlockKeys(CallContext context, UnlockKeys request) {
     return onOwner(request.vchannel().pchannel(), owner -> owner.unlockKeys(context, request));
   }

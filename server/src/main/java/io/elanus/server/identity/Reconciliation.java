@@ -187,7 +187,12 @@ final class Reconciliation {
         new FlushPoint(vchannel, position, old.tick(), collection, FlushPoint.Ahead.NOTHING);
     store.saveFlushPoints(List.of(point), List.of()).join();
     return new ShardState.Snapshot(
-        vchannel, position, collection, partitionsOf(collection), /* growing= */ List.of());
+        vchannel,
+        position,
+        collection,
+        partitionsOf(collection),
+        /* growing= */ List.of(),
+        /* sealed= */ List.of());
   }
 
   private static List<PartitionId> partitionsOf(CollectionMeta collection) {

@@ -50,6 +50,12 @@ final class LateBoundStreamingService implements StreamingService {
   }
 
   @Override
+  public CompletableFuture<UnflushedSegments> unflushedSegments(
+      CallContext context, FindUnflushedSegments request) {
+    return target().unflushedSegments(context, request);
+  }
+
+  @Override
   public CompletableFuture<Done> unlockKeys(CallContext context, UnlockKeys request) {
     return target().unlockKeys(context, request);
   }

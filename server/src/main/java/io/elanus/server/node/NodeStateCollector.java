@@ -239,10 +239,14 @@ final class NodeStateCollector implements ManagementHandler.Sources {
   /// Returns empty if the collection was dropped concurrently.
   private static CompletableFuture<Optional<Collection>> collection(
       Coordinator coordinator, CallContext context, CollectionMeta meta) {
+    DataCoordService data = coordinator.dataCoord();
+    // The state is needed most while a StreamingNode is down.
     CompletableFuture<Long> rows =
-        coordinator
-            .dataCoord()
-            .countRows(context, new DataCoordService.CountRows(meta.id(), null))
+        data.countRows(context, new DataCoordService.CountRows(meta.id(), null))
+            .exceptionallyCompose(_ ->
+                data.countRows(
+                    context,
+                    new DataCoordService.CountRows(meta.id(), null, /* flushedOnly= */ true)))
             .thenApply(DataCoordService.RowCount::rows);
     CompletableFuture<List<IndexStatus>> indexes =
         coordinator

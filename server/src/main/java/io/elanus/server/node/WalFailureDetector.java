@@ -59,6 +59,12 @@ final class WalFailureDetector implements StreamingService {
   }
 
   @Override
+  public CompletableFuture<UnflushedSegments> unflushedSegments(
+      CallContext context, FindUnflushedSegments request) {
+    return node.unflushedSegments(context, request);
+  }
+
+  @Override
   public CompletableFuture<Done> unlockKeys(CallContext context, UnlockKeys request) {
     return node.unlockKeys(context, request);
   }

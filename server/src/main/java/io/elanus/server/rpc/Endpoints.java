@@ -204,6 +204,11 @@ final class Endpoints {
               Done.class,
               StreamingService::forgetBroadcast),
           new Endpoint<>(
+              "StreamingService/unflushedSegments",
+              StreamingService.FindUnflushedSegments.class,
+              StreamingService.UnflushedSegments.class,
+              StreamingService::unflushedSegments),
+          new Endpoint<>(
               "StreamingService/pollLog",
               StreamingService.PollLog.class,
               StreamingService.LogState.class,

@@ -7,6 +7,7 @@ import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TopK;
+import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.index.vector.dense.ExactScan;
 import io.elanus.engine.index.vector.dense.SearchScratch;
 import io.elanus.engine.index.vector.dense.VectorRows;
@@ -27,6 +28,7 @@ public final class ChunkScanner {
   private final MetricType metric;
   private final SearchParams params;
   private final TopK[] outs;
+  private boolean requiresBand;
 
   /// Creates a scanner that collects the hits for row `q` of `queries` in `outs[q]`. The caller
   /// resets the collectors before the first chunk and finishes them after the last.
@@ -35,6 +37,52 @@ public final class ChunkScanner {
     this.metric = metric;
     this.params = params;
     this.outs = outs;
+  }
+
+  /// Makes MinHash scans skip the rows that an index would not find, which share no band with the
+  /// query.
+  public void requireMatchingBand() {
+    requiresBand = true;
+  }
+
+  /// Searches the index of a chunk's leading rows for the queries `[from, to)`.
+  ///
+  /// @param indexed these rows, including null ones
+  /// @param accepted the accepted ones among them, numbered from `firstRow`
+  public void search(
+      VectorIndex index, Column indexed, int firstRow, int from, int to, RowSet accepted) {
+    VectorOrdinals ordinals = indexed.ordinals();
+    RowSet filter =
+        ordinals == null
+            ? accepted
+            : RowSet.of(ordinals.toOrdinalBits(accepted.words(), 0), ordinals.count());
+    TopK found = new TopK();
+    for (int q = from; q < to; q++) {
+      index.search(
+          queries, q, outs[q].k(), competitive(outs[q]), filter.isFull() ? null : filter, found);
+      offerAll(found, ordinals, firstRow, outs[q]);
+    }
+  }
+
+  /// Narrows a sparse search to the scores that can still enter `out`, so that it can prune.
+  private SearchParams competitive(TopK out) {
+    if (queries.type() != DataType.SPARSE_FLOAT_VECTOR || !out.isFull() || out.size() == 0) {
+      return params;
+    }
+    return params.withRange(Math.nextDown(out.worstScore()), params.rangeFilter());
+  }
+
+  private static void offerAll(
+      TopK found, @Nullable VectorOrdinals ordinals, int firstRow, TopK out) {
+    float worst = Float.NaN;
+    for (int i = 0; i < found.size(); i++) {
+      int hit = found.rowAt(i);
+      worst = found.scoreAt(i);
+      out.offer(firstRow + (ordinals == null ? hit : ordinals.rowAt(hit)), worst);
+    }
+    for (int hit : found.tied()) {
+      out.offer(firstRow + (ordinals == null ? hit : ordinals.rowAt(hit)), worst);
+    }
   }
 
   /// Scans one chunk for the queries `[from, to)`.
@@ -55,7 +103,13 @@ public final class ChunkScanner {
       MinHashSignatures signatures = new MinHashSignatures(chunk.vectors, params.minHash());
       for (int q = from; q < to; q++) {
         MemorySegment query = queries.sliceAt(q);
-        signatures.scan(query, chunk.firstRow, params.minHash().scoreByJaccard(), filter, outs[q]);
+        signatures.scan(
+            query,
+            chunk.firstRow,
+            params.minHash().scoreByJaccard(),
+            requiresBand,
+            filter,
+            outs[q]);
       }
       return;
     }
@@ -91,20 +145,16 @@ public final class ChunkScanner {
       found[q] = new TopK();
       found[q].reset(outs[q].k(), metric);
     }
-    new ChunkScanner(queries, metric, params, found)
-        .scan(
-            new Chunk(chunk.vectors.vectors(), chunk.norms, 0, chunk.codes, chunk.encoded),
-            from,
-            to,
-            accepted);
+    ChunkScanner scanner = new ChunkScanner(queries, metric, params, found);
+    scanner.requiresBand = requiresBand;
+    scanner.scan(
+        new Chunk(chunk.vectors.vectors(), chunk.norms, 0, chunk.codes, chunk.encoded),
+        from,
+        to,
+        accepted);
     for (int q = from; q < to; q++) {
-      for (int i = 0; i < found[q].size(); i++) {
-        int row = chunk.firstRow + ordinals.rowAt(found[q].rowAt(i));
-        outs[q].offer(row, found[q].scoreAt(i));
-      }
-      for (int ordinal : found[q].tied()) {
-        outs[q].offer(chunk.firstRow + ordinals.rowAt(ordinal), found[q].worstScore());
-      }
+      found[q].finish();
+      offerAll(found[q], ordinals, chunk.firstRow, outs[q]);
     }
   }
 

@@ -50,6 +50,12 @@ public final class PrimaryKeyRows {
     return kept;
   }
 
+  /// Returns whether sorting the `matching` rows is cheaper than traversing all `rows` in key
+  /// order.
+  public static boolean isSortCheaper(int matching, int rows, boolean stringKeys) {
+    return matching < rows / (stringKeys ? 128 : 16);
+  }
+
   /// Returns up to `limit` rows in key order, with only the newest row of each key. A limit of -1
   /// returns all.
   public static int[] firstByKey(Segment segment, int[] rows, long limit) {

@@ -8,11 +8,14 @@ import io.elanus.engine.expr.eval.ElementFilter;
 import io.elanus.engine.expr.eval.FilterCompiler;
 import io.elanus.engine.expr.parse.FilterExpressions;
 import io.elanus.engine.expr.rewrite.FilterRewriter;
+import io.elanus.engine.expr.source.ColumnSource;
 import io.elanus.engine.expr.tree.Expr;
 import io.elanus.engine.expr.tree.ExprAnalysis;
 import io.elanus.engine.expr.tree.PrimaryKeyLookup;
+import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.segment.format.ZonePredicate;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +27,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable.
 public final class SegmentFilter {
+  /// Candidates are fetched individually if at most one in this many rows is a candidate. Otherwise
+  /// they are tested in place.
+  private static final int SPARSE_CANDIDATE_RATIO = 64;
+
   private final CompiledFilter predicate;
   private final List<FieldSchema> fields;
   private final @Nullable PrimaryKeyLookup lookup;
@@ -70,6 +77,29 @@ public final class SegmentFilter {
   /// Returns a bit set whose bit `i` is set if `rows[i]` matches.
   public long[] test(Segment segment, int[] rows) {
     return RowBatches.test(segment, rows, fields, predicate);
+  }
+
+  /// Clears the candidates in the bit set `words` that do not match.
+  ///
+  /// @param source the rows of `segment` from `firstRow` on, which `words` refers to
+  public void retainMatching(Segment segment, ColumnSource source, int firstRow, long[] words) {
+    RowSet found = RowSet.of(words, source.rows());
+    if (found.cardinality() > source.rows() / SPARSE_CANDIDATE_RATIO) {
+      predicate.retainMatching(source, words);
+      return;
+    }
+    int[] candidates = Selection.of(found).toRows();
+    long[] passed = test(segment, Arrays.stream(candidates).map(row -> firstRow + row).toArray());
+    for (int i = 0; i < candidates.length; i++) {
+      if ((passed[i >> 6] >>> i & 1) == 0) {
+        words[candidates[i] >> 6] &= ~(1L << candidates[i]);
+      }
+    }
+  }
+
+  /// Returns the fields that the filter reads.
+  public List<FieldSchema> fields() {
+    return fields;
   }
 
   public CompiledFilter predicate() {

@@ -102,6 +102,7 @@ final class RecoveryCheckpointer {
   }
 
   private CompletableFuture<Void> persistState() {
+    sequencer.forgetSealed(flusher.processedTick());
     return sequencer.stateSince(persistedVersion).thenComposeAsync(this::persist, loop);
   }
 

@@ -319,6 +319,14 @@ public final class StreamingNode implements StreamingService, WalTail, AutoClose
   }
 
   @Override
+  public CompletableFuture<UnflushedSegments> unflushedSegments(
+      CallContext context, FindUnflushedSegments request) {
+    return onChannel(
+        request.vchannel().pchannel(),
+        channel -> channel.sequencer().unflushedSegments(request.vchannel()));
+  }
+
+  @Override
   public CompletableFuture<Done> unlockKeys(CallContext context, UnlockKeys request) {
     return onChannel(
         request.vchannel().pchannel(), channel -> channel.sequencer().unlockKeys(request.write()));

@@ -36,6 +36,8 @@ import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
 import io.elanus.wire.service.StreamingService.AppendResult;
+import io.elanus.wire.service.StreamingService.FindUnflushedSegments;
+import io.elanus.wire.service.StreamingService.UnflushedSegment;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -389,6 +391,37 @@ final class FlusherTest {
 
       assertThat(harness.coord.segments).containsKey(flush.sealed().getFirst());
       assertThat(harness.coord.checkpoint(vchannel(1)).tick().isAtLeast(flush.timeTick())).isTrue();
+    }
+  }
+
+  private static List<UnflushedSegment> unflushed(StreamingHarness harness) {
+    return harness
+        .threads
+        .await(
+            harness.node.unflushedSegments(
+                StreamingHarness.CONTEXT, new FindUnflushedSegments(vchannel(1))))
+        .segments();
+  }
+
+  @Test
+  void listsSegmentsAsUnflushedUntilTheyAreReported() {
+    FullDisk disk = new FullDisk();
+    try (StreamingHarness harness = new StreamingHarness().withObjects(disk).open()) {
+      harness.createCollection(1);
+      harness.appendOne(insert(1, 1, 2));
+      assertThat(unflushed(harness)).extracting(UnflushedSegment::rows).containsExactly(2L);
+
+      disk.full = true;
+      harness.appendOne(manualFlush(1));
+      harness.appendOne(insert(1, 3, 5));
+      harness.threads.advance(Duration.ofMinutes(1));
+      harness.crash();
+      harness.threads.advance(Duration.ofMinutes(1));
+      assertThat(unflushed(harness)).extracting(UnflushedSegment::rows).containsExactly(2L, 5L);
+
+      disk.full = false;
+      harness.threads.advance(Duration.ofMinutes(2));
+      assertThat(unflushed(harness)).extracting(UnflushedSegment::rows).containsExactly(5L);
     }
   }
 

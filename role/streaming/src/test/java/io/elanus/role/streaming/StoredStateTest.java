@@ -39,6 +39,7 @@ class StoredStateTest {
                     new MessageId(i + 1),
                     StreamingFixtures.collection(i),
                     List.of(StreamingFixtures.PARTITION),
+                    List.of(),
                     List.of()))
             .toList();
     return new ChannelState.Snapshot(

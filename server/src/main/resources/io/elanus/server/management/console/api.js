@@ -76,7 +76,7 @@ export async function metrics() {
   return series;
 }
 
-/** Returns the number of rows, which is exact if the collection is loaded and otherwise covers only flushed rows. */
+/** Returns the number of rows, which is exact if the collection is loaded and otherwise includes deleted rows. */
 export async function countRows(dbName, collection) {
   const request = {dbName, collectionName: collection.collectionName};
   if (!isLoaded(collection)) return {rows: (await rest('collections/get_stats', request)).rowCount, exact: false};

@@ -29,7 +29,8 @@ public interface DataCoordService {
   /// timestamp.
   CompletableFuture<FlushState> flushState(CallContext context, FindFlushState request);
 
-  /// Counts the rows of flushed segments. Deleted rows count until a compaction removes them.
+  /// Counts the acknowledged rows, flushed or not. Deleted rows count until a compaction removes
+  /// them. Fails with `CHANNEL_NOT_AVAILABLE` while a shard has no StreamingNode.
   CompletableFuture<RowCount> countRows(CallContext context, CountRows request);
 
   /// Lists the live flushed segments of a collection. Fails with `COLLECTION_NOT_FOUND` if it does
@@ -117,9 +118,16 @@ public interface DataCoordService {
   record FlushState(boolean flushed) {}
 
   /// Requests the row count of `partitionId`, or of all of `collectionId` if the partition is null.
-  record CountRows(CollectionId collectionId, @Nullable PartitionId partitionId) {}
+  ///
+  /// @param flushedOnly whether to omit unflushed rows, so that no StreamingNode is needed
+  record CountRows(
+      CollectionId collectionId, @Nullable PartitionId partitionId, boolean flushedOnly) {
+    public CountRows(CollectionId collectionId, @Nullable PartitionId partitionId) {
+      this(collectionId, partitionId, /* flushedOnly= */ false);
+    }
+  }
 
-  /// The number of `rows` in flushed segments.
+  /// The number of `rows` that [#countRows] found.
   record RowCount(long rows) {}
 
   /// Requests the segments of the collection `collectionId`.

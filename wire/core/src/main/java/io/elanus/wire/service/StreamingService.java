@@ -3,6 +3,7 @@ package io.elanus.wire.service;
 import io.elanus.base.id.BroadcastId;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
+import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
@@ -64,6 +65,12 @@ public interface StreamingService {
   /// retried. Idempotent.
   CompletableFuture<Done> unlockKeys(CallContext context, UnlockKeys request);
 
+  /// Lists the segments of a shard that hold acknowledged rows and may not have been flushed. Any
+  /// other segment has been reported to the coordinator or dropped. Fails with
+  /// `CHANNEL_NOT_AVAILABLE` like [#append].
+  CompletableFuture<UnflushedSegments> unflushedSegments(
+      CallContext context, FindUnflushedSegments request);
+
   /// Evicts the deduplication state of a broadcast that has become a tombstone.
   CompletableFuture<Done> forgetBroadcast(CallContext context, ForgetBroadcast request);
 
@@ -82,6 +89,19 @@ public interface StreamingService {
   ///
   /// @return completes once all entries are durable
   CompletableFuture<Done> replicate(CallContext context, ReplicateEntries request);
+
+  /// Requests the unflushed segments of `vchannel`.
+  record FindUnflushedSegments(VChannel vchannel) {}
+
+  /// A growing or sealed segment with the number of its `rows` and the time tick of the last one.
+  record UnflushedSegment(SegmentId id, PartitionId partitionId, long rows, HybridTs lastTick) {}
+
+  /// The unflushed `segments` of a shard; empty if the shard does not exist.
+  record UnflushedSegments(List<UnflushedSegment> segments) {
+    public UnflushedSegments {
+      segments = List.copyOf(segments);
+    }
+  }
 
   /// Waits at most `waitMs` until the log of `pchannel` has a record at or after `from`.
   record PollLog(PChannel pchannel, MessageId from, long waitMs) {}

@@ -4,6 +4,7 @@ import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.engine.expr.index.ScalarIndex;
 import io.elanus.engine.expr.source.ColumnSource;
 import io.elanus.engine.segment.memory.DefaultColumns;
 import io.elanus.engine.segment.memory.GrowingColumn;
@@ -164,6 +165,11 @@ final class GrowingChunk {
 
   /// Returns the first `rows` rows in the form that compiled predicates read.
   ColumnSource source(int rows) {
+    return source(rows, Map.of());
+  }
+
+  /// Like [#source(int)], with scalar `indexes` that cover exactly these rows.
+  ColumnSource source(int rows, Map<FieldId, List<ScalarIndex>> indexes) {
     return new ColumnSource() {
       @Override
       public int rows() {
@@ -174,6 +180,11 @@ final class GrowingChunk {
       public @Nullable Column column(FieldId id) {
         int columnIndex = columnIndexOf(id);
         return columnIndex < 0 ? null : columns[columnIndex].view(rows);
+      }
+
+      @Override
+      public List<ScalarIndex> indexes(FieldId id) {
+        return indexes.getOrDefault(id, List.of());
       }
 
       @Override

@@ -8,6 +8,7 @@ import io.elanus.base.error.Invariant;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.segment.Segment;
+import io.elanus.engine.segment.memory.GrowingColumn;
 import io.elanus.engine.segment.memory.ReadEpochs;
 import io.elanus.engine.segment.memory.SegmentArena;
 import java.util.ArrayList;
@@ -95,6 +96,28 @@ final class GrowingChunks {
 
   ChunkCursor cursor(FieldId field) {
     return new ChunkCursor(field);
+  }
+
+  /// The rows of one field in a chunk, which start at segment row `firstRow`.
+  ///
+  /// @param isComplete whether the chunk is full, after which its memory stays in place
+  record Part(GrowingColumn column, int firstRow, int rows, boolean isComplete) {
+    Column view() {
+      return column.view(rows);
+    }
+  }
+
+  /// Returns the first `count` rows of a stored field, one part per chunk.
+  List<Part> parts(FieldId field, int count) {
+    List<Part> parts = new ArrayList<>();
+    for (GrowingChunk chunk : chunks) {
+      int visible = Math.min(chunk.capacity, count - chunk.firstRow);
+      if (visible > 0) {
+        GrowingColumn column = chunk.column(chunk.columnIndexOf(field));
+        parts.add(new Part(column, chunk.firstRow, visible, visible == chunk.capacity));
+      }
+    }
+    return parts;
   }
 
   /// Returns views of the first `count` rows, one batch per chunk.

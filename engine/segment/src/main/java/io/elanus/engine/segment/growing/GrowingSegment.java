@@ -32,9 +32,11 @@ import io.elanus.engine.segment.Selection;
 import io.elanus.engine.segment.memory.DeletedRows;
 import io.elanus.engine.segment.memory.FunctionBackfill;
 import io.elanus.engine.segment.memory.GrowingColumn;
+import io.elanus.engine.segment.memory.OnDemandIndexes;
 import io.elanus.engine.segment.memory.SegmentArena;
 import io.elanus.engine.segment.memory.SegmentRefCount;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
@@ -63,7 +65,7 @@ public final class GrowingSegment implements Segment {
   private final boolean stringKeys;
   private final SegmentArena arena;
 
-  /// Cancelled by [#retire] to stop [#encode].
+  /// Cancelled by [#retire] to stop [#encode] and the builds of indexes.
   private final Cancellation retired = new Cancellation();
 
   private final Map<FieldId, GrowingCodes> codes = new ConcurrentHashMap<>();
@@ -72,9 +74,13 @@ public final class GrowingSegment implements Segment {
   private final GrowingRows content;
   private final GrowingChunks chunks;
   private final GrowingKeyIndex keys;
+  private final OnDemandIndexes indexes;
+  private final GrowingFilterEvaluator filters;
   private final GrowingSearcher searcher;
   private final DeletedRows deletes;
   private final FunctionBackfill backfill;
+
+  private volatile List<IndexDefinition> definitions = List.of();
 
   /// The number of published rows. `chunks` has more while another consumer is ahead.
   private volatile int rows;
@@ -107,7 +113,9 @@ public final class GrowingSegment implements Segment {
         new GrowingKeyIndex(schema.primaryKey().id(), chunks, arena, content.store().epochs());
     this.deletes = new DeletedRows(arena);
     this.backfill = new FunctionBackfill(_ -> chunks.batches(rows), arena, Cancellation.NONE);
-    this.searcher = new GrowingSearcher(schema, chunks, backfill, codes);
+    this.indexes = new OnDemandIndexes(arena, content.store().epochs(), retired);
+    this.filters = new GrowingFilterEvaluator(this, chunks, indexes);
+    this.searcher = new GrowingSearcher(schema, chunks, backfill, codes, indexes);
     this.keyField = schema.primaryKey();
     this.stringKeys = keyField.type() != DataType.INT64;
   }
@@ -130,6 +138,17 @@ public final class GrowingSegment implements Segment {
     backfill.register(newer, id -> schema.field(id) != null);
   }
 
+  /// Sets the collection's indexes, of which reads build the scalar and MinHash ones in memory. Key
+  /// order and sparse vectors are indexed without a definition.
+  public void defineIndexes(List<IndexDefinition> current) {
+    if (!current.equals(definitions)) {
+      definitions = current;
+      indexes.remove(kind ->
+          kind instanceof GrowingFilterEvaluator.Scalars scalars
+              && !current.contains(scalars.definition()));
+    }
+  }
+
   @Override
   public int rows() {
     return rows;
@@ -150,6 +169,7 @@ public final class GrowingSegment implements Segment {
     long codeBytes = codes.values().stream().mapToLong(GrowingCodes::sizeBytes).sum();
     return codeBytes
         + chunks.sizeBytes()
+        + indexes.sizeBytes()
         + keys.sizeBytes()
         + deletes.sizeBytes()
         + backfill.sizeBytes();
@@ -236,32 +256,19 @@ public final class GrowingSegment implements Segment {
     if (filter == null && first == 0 && deletes.isEmpty()) {
       return Selection.all(bound);
     }
-    long[] words = filter == null ? RowSet.all(bound).words() : evaluate(filter, bound);
+    long[] words =
+        filter == null ? RowSet.all(bound).words() : filters.evaluate(filter, bound, definitions);
     clearBefore(words, first);
     deletes.clearDeleted(words, bound, point.readTs().value());
     return Selection.of(RowSet.of(words, bound));
   }
 
-  private static void clearBefore(long[] words, int first) {
+  static void clearBefore(long[] words, int first) {
     int firstWord = first >> 6;
     Arrays.fill(words, 0, firstWord, 0);
     if ((first & 63) != 0) {
       words[firstWord] &= -1L << first;
     }
-  }
-
-  private long[] evaluate(SegmentFilter filter, int bound) {
-    long[] words = new long[(bound + 63) >> 6];
-    for (GrowingChunk chunk : chunks.all()) {
-      int count = Math.min(chunk.capacity, bound - chunk.firstRow);
-      if (count <= 0) {
-        break;
-      }
-      long[] bits = filter.predicate().evaluate(chunk.source(count));
-      System.arraycopy(bits, 0, words, chunk.firstRow >> 6, bits.length);
-    }
-    filter.predicate().sample(words);
-    return words;
   }
 
   /// Evaluates a primary key filter through the key index, over the rows `[first, bound)`.
@@ -295,7 +302,7 @@ public final class GrowingSegment implements Segment {
       outs[q].reset(spec.k(), spec.metric());
     }
     if (!selection.isEmpty()) {
-      searcher.search(spec, selection, fromQuery, toQuery, outs);
+      searcher.search(spec, selection, definitions, fromQuery, toQuery, outs);
     }
     HitIdMapping mapping = hitMapping(spec);
     for (int q = fromQuery; q < toQuery; q++) {
@@ -314,19 +321,7 @@ public final class GrowingSegment implements Segment {
 
   @Override
   public void collectTermStatistics(FieldId field, Selection selection, TermStatistics out) {
-    RowSet set = selection.asSet();
-    GrowingColumn computed = backfill.column(field);
-    if (computed != null) {
-      out.add(computed.view(selection.bound()), 0, set);
-      return;
-    }
-    for (GrowingChunk chunk : chunks.all()) {
-      int count = Math.min(chunk.capacity, selection.bound() - chunk.firstRow);
-      if (count <= 0) {
-        break;
-      }
-      out.add(chunk.column(chunk.columnIndexOf(field)).view(count), chunk.firstRow, set);
-    }
+    searcher.collectTermStatistics(field, selection, out);
   }
 
   /// Returns the number of vectors of `field` that have codes.
@@ -380,7 +375,13 @@ public final class GrowingSegment implements Segment {
     if (limit == 0 || selection.isEmpty()) {
       return new int[0];
     }
-    return PrimaryKeyRows.firstByKey(this, selection.toRows(), limit);
+    int bound = selection.bound();
+    if (bound < OnDemandIndexes.MIN_SEGMENT_ROWS
+        || PrimaryKeyRows.isSortCheaper(selection.cardinality(), bound, stringKeys)) {
+      return PrimaryKeyRows.firstByKey(this, selection.toRows(), limit);
+    }
+    return GrowingKeyOrder.first(
+        this, chunks.parts(keyField.id(), bound), indexes.read(), selection, limit);
   }
 
   @Override

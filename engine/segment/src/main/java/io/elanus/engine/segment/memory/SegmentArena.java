@@ -81,9 +81,17 @@ public final class SegmentArena implements SegmentAllocator, AutoCloseable {
       own.close();
       throw e;
     }
-    Runnable closer = own::close;
+    return new Block(memory, attachRevocably(own::close));
+  }
+
+  /// Like [#attach], but returns a task that runs `closer` before this arena is closed.
+  Runnable attachRevocably(Runnable closer) {
     attach(closer);
-    return new Block(memory, () -> closeEarly(closer));
+    return () -> closeEarly(closer);
+  }
+
+  MemoryBudget budget() {
+    return budget;
   }
 
   private void closeEarly(Runnable closer) {

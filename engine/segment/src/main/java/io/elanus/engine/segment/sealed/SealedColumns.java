@@ -21,7 +21,6 @@ import io.elanus.engine.segment.memory.SegmentArena;
 import io.elanus.engine.text.function.TextFunction;
 import io.elanus.engine.text.terms.PackedTerms;
 import io.elanus.engine.text.terms.TermIndex;
-import java.lang.foreign.SegmentAllocator;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -81,7 +80,7 @@ final class SealedColumns {
   }
 
   /// Returns an allocator whose memory is freed by [#close].
-  SegmentAllocator allocator() {
+  SegmentArena allocator() {
     return arena;
   }
 

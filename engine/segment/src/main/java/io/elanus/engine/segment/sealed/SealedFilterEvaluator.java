@@ -6,17 +6,14 @@ import io.elanus.engine.expr.index.ScalarIndex;
 import io.elanus.engine.expr.plan.IndexPlan;
 import io.elanus.engine.expr.source.ColumnSource;
 import io.elanus.engine.index.vector.RowSet;
+import io.elanus.engine.segment.FilterResults;
 import io.elanus.engine.segment.Segment;
 import io.elanus.engine.segment.SegmentFilter;
-import io.elanus.engine.segment.Selection;
 import io.elanus.engine.segment.format.SegmentFormat;
 import io.elanus.engine.segment.format.ZoneMap;
 import io.elanus.engine.segment.format.ZonePredicate;
 import io.elanus.engine.text.terms.TermIndex;
-import java.lang.ref.WeakReference;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /// Evaluates filters on a sealed segment with its scalar indexes and zone maps. Results ignore
@@ -24,21 +21,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 final class SealedFilterEvaluator {
-  private static final int CACHED_FILTERS = 16;
-
-  /// The candidates of an inexact index are fetched individually if at most one in this many rows
-  /// is a candidate. Otherwise they are tested in place.
-  private static final int SPARSE_CANDIDATE_RATIO = 64;
-
   private final SealedColumns columns;
   private final SegmentIndexes indexes;
   private final ColumnSource source = new Source();
-  private final AtomicReferenceArray<@Nullable CacheEntry> cache =
-      new AtomicReferenceArray<>(CACHED_FILTERS);
-  private final AtomicInteger nextCacheSlot = new AtomicInteger();
-
-  /// The filter is only a key. It can be large, and must not outlive its request's reservation.
-  private record CacheEntry(WeakReference<SegmentFilter> filter, RowSet rows) {}
+  private final FilterResults cache = new FilterResults();
 
   SealedFilterEvaluator(SealedColumns columns, SegmentIndexes indexes) {
     this.columns = columns;
@@ -61,11 +47,9 @@ final class SealedFilterEvaluator {
   ///
   /// @param segment the segment of these columns, from which candidate rows are fetched
   RowSet evaluate(SegmentFilter filter, Segment segment) {
-    for (int i = 0; i < CACHED_FILTERS; i++) {
-      CacheEntry cached = cache.get(i);
-      if (cached != null && cached.filter.refersTo(filter)) {
-        return cached.rows;
-      }
+    RowSet cached = cache.get(filter);
+    if (cached != null) {
+      return cached;
     }
     long[] words =
         indexes.hasScalarIndexes()
@@ -74,8 +58,7 @@ final class SealedFilterEvaluator {
     // Applies random_sample, if the filter has one.
     filter.predicate().sample(words);
     RowSet rows = RowSet.of(words, columns.rows());
-    int slot = Math.floorMod(nextCacheSlot.getAndIncrement(), CACHED_FILTERS);
-    cache.set(slot, new CacheEntry(new WeakReference<>(filter), rows));
+    cache.put(filter, rows);
     return rows;
   }
 
@@ -88,20 +71,8 @@ final class SealedFilterEvaluator {
   /// the filter.
   private long[] execute(IndexPlan plan, SegmentFilter filter, Segment segment) {
     long[] words = plan.rows();
-    if (plan.isExact()) {
-      return words;
-    }
-    RowSet found = RowSet.of(words, columns.rows());
-    if (found.cardinality() > columns.rows() / SPARSE_CANDIDATE_RATIO) {
-      filter.predicate().retainMatching(source, words);
-      return words;
-    }
-    int[] candidates = Selection.of(found).toRows();
-    long[] passed = filter.test(segment, candidates);
-    for (int i = 0; i < candidates.length; i++) {
-      if ((passed[i >> 6] >>> i & 1) == 0) {
-        words[candidates[i] >> 6] &= ~(1L << candidates[i]);
-      }
+    if (!plan.isExact()) {
+      filter.retainMatching(segment, source, /* firstRow= */ 0, words);
     }
     return words;
   }

@@ -2,6 +2,7 @@ package io.elanus.engine.segment.sealed;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.Columns;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.column.VectorOrdinals;
 import io.elanus.base.id.FieldId;
@@ -15,6 +16,7 @@ import io.elanus.engine.expr.eval.GroupKey;
 import io.elanus.engine.expr.index.ScalarIndex;
 import io.elanus.engine.expr.plan.IndexPlan;
 import io.elanus.engine.expr.tree.PrimaryKeyLookup;
+import io.elanus.engine.index.vector.BuildParams;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TopK;
@@ -39,6 +41,7 @@ import io.elanus.engine.segment.format.SegmentMemory;
 import io.elanus.engine.segment.format.SortedKeyIndex;
 import io.elanus.engine.segment.format.StoredFile;
 import io.elanus.engine.segment.memory.DeletedRows;
+import io.elanus.engine.segment.memory.OnDemandIndexes;
 import io.elanus.engine.segment.memory.ReadEpochs;
 import io.elanus.engine.segment.memory.SegmentRefCount;
 import io.elanus.engine.storage.object.ObjectReader;
@@ -59,12 +62,16 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe: files are immutable, deletes may be applied concurrently, and indexes are replaced
 /// atomically.
 public final class SealedSegment implements Segment {
+  /// A larger column would delay the read that indexes it for too long, and waits for its file.
+  private static final long MAX_ON_DEMAND_BYTES = 32 << 20;
+
   private final SegmentManifest manifest;
   private final SealedColumns columns;
   private final SegmentIndexes indexes = new SegmentIndexes();
   private final SealedFilterEvaluator filters;
   private final SegmentMemory memory;
   private final ReadEpochs indexReads;
+  private final OnDemandIndexes onDemand;
   private final DeletedRows deletes;
   private final SegmentRefCount refCount;
   private final GroupOrdinals.Cache groups = new GroupOrdinals.Cache();
@@ -76,6 +83,7 @@ public final class SealedSegment implements Segment {
     this.indexReads = memory.reads();
     this.columns = new SealedColumns(path, manifest, memory);
     this.filters = new SealedFilterEvaluator(columns, indexes);
+    this.onDemand = new OnDemandIndexes(columns.allocator(), indexReads, memory.cancellation());
     this.deletes = new DeletedRows(columns.allocator());
     this.refCount = new SegmentRefCount(columns::close);
   }
@@ -146,7 +154,7 @@ public final class SealedSegment implements Segment {
 
   @Override
   public long memoryBytes() {
-    return columns.sizeBytes() + indexes.sizeBytes() + deletes.sizeBytes();
+    return columns.sizeBytes() + indexes.sizeBytes() + onDemand.sizeBytes() + deletes.sizeBytes();
   }
 
   @Override
@@ -389,7 +397,7 @@ public final class SealedSegment implements Segment {
       searchLists(spec, column, selection.asSet(), fromQuery, toQuery, outs);
       return;
     }
-    VectorIndex index = indexes.forSearch(spec.field(), spec.metric(), column.vectors());
+    VectorIndex index = indexFor(spec.field(), spec.metric(), column.vectors());
     spec.checkQueries(index.vectors().type(), index.dim());
     SearchParams params = spec.paramsFor(index.type());
     InterimIndexes interim = interimIndexes;
@@ -405,6 +413,22 @@ public final class SealedSegment implements Segment {
       }
       HitTieBreaker.breakTies(this, HitIdMapping.ROWS, outs[q]);
     }
+  }
+
+  /// Returns the attached index, or else postings that are built in memory, or else a scan.
+  private VectorIndex indexFor(FieldId field, MetricType metric, Column vectors) {
+    if (vectors.type() == DataType.SPARSE_FLOAT_VECTOR && !isIndexed(field)) {
+      long bytes = Columns.dataBytes(vectors, 0, vectors.rows());
+      if (bytes >= OnDemandIndexes.MIN_SPARSE_BYTES && bytes <= MAX_ON_DEMAND_BYTES) {
+        var kind = new OnDemandIndexes.Vectors(field, BuildParams.sparse(), metric);
+        var postings =
+            onDemand.read().get(kind, /* firstRow= */ 0, vectors, /* isComplete= */ true);
+        if (postings != null) {
+          return postings.index();
+        }
+      }
+    }
+    return indexes.forSearch(field, metric, vectors);
   }
 
   /// Runs a MAX_SIM or element-level search on a column of embedding lists.
@@ -449,7 +473,7 @@ public final class SealedSegment implements Segment {
     if (!selection.isEmpty()) {
       memory.restore();
       Column vectors = columns.columnOrFail(field).vectors();
-      out.add(indexes.forSearch(field, MetricType.BM25, vectors), selection.asSet());
+      out.add(indexFor(field, MetricType.BM25, vectors), selection.asSet());
     }
   }
 
@@ -459,17 +483,18 @@ public final class SealedSegment implements Segment {
       return new int[0];
     }
     int matching = selection.cardinality();
-    // For a selective filter, sorting the matches is cheaper than traversing the key index.
-    if (matching < rows() / 16) {
+    boolean stringKeys = columns.columnOrFail(manifest.keyField()).type() != DataType.INT64;
+    if (PrimaryKeyRows.isSortCheaper(matching, rows(), stringKeys)) {
       return PrimaryKeyRows.firstByKey(this, selection.toRows(), limit);
     }
     SortedKeyIndex index = columns.keyIndex();
     int[] first = new int[(int) (limit < 0 ? matching : Math.min(limit, matching))];
     int n = 0;
     int previous = -1;
+    RowSet selected = selection.asSet();
     for (int position = 0; position < index.size; position++) {
       int row = index.rowAt(position);
-      if (!selection.contains(row)) {
+      if (selected != null && !selected.contains(row)) {
         continue;
       }
       if (n > 0 && index.isSameKey(previous, position)) {

@@ -40,6 +40,7 @@ import io.elanus.wire.service.Done;
 import io.micrometer.core.instrument.Gauge;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -418,7 +419,12 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
 
   @Override
   public CompletableFuture<RowCount> countRows(CallContext context, CountRows request) {
-    return serveValue(() -> queries.countRows(request));
+    if (request.flushedOnly()) {
+      return serveValue(() -> queries.countRows(request, Map.of()));
+    }
+    // The catalog is read last, so that a segment that is flushed meanwhile is not missed.
+    return serve(() -> sealer.unflushed(context, queries.requireCollection(request.collectionId())))
+        .thenCompose(unflushed -> serveValue(() -> queries.countRows(request, unflushed)));
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.elanus.role.coord.datacoord;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
@@ -27,8 +28,11 @@ import io.elanus.wire.service.DataCoordService.RowCount;
 import io.elanus.wire.service.DataCoordService.SegmentList;
 import io.elanus.wire.service.DataCoordService.StoredSize;
 import io.elanus.wire.service.DataCoordService.StoredSizes;
+import io.elanus.wire.service.StreamingService.UnflushedSegment;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Read-only queries over the segment catalog: flush state, row counts, sizes, index progress and
@@ -49,14 +53,29 @@ final class SegmentQueries {
     this.minIndexedRows = minIndexedRows;
   }
 
-  RowCount countRows(CountRows request) {
+  /// Counts the rows of the live segments, and of those in `unflushed` that have not been reported
+  /// since they were listed.
+  RowCount countRows(CountRows request, Map<VChannel, List<UnflushedSegment>> unflushed) {
     CollectionMeta collection = requireCollection(request.collectionId());
+    CollectionSegments state = segments.of(collection.id());
+    Predicate<PartitionId> isCounted =
+        partition -> request.partitionId() == null || partition.equals(request.partitionId());
     long rows = 0;
-    for (SegmentRecord record : segments.of(collection.id()).live()) {
-      boolean matches =
-          request.partitionId() == null
-              || record.meta().location().partitionId().equals(request.partitionId());
-      rows += matches ? record.meta().stats().rows() : 0;
+    for (SegmentRecord record : state.live()) {
+      if (isCounted.test(record.meta().location().partitionId())) {
+        rows += record.meta().stats().rows();
+      }
+    }
+    for (var shard : unflushed.entrySet()) {
+      for (UnflushedSegment segment : shard.getValue()) {
+        // The record of a compacted segment is kept until the checkpoint has passed its rows.
+        boolean isReported =
+            state.record(segment.id()) != null
+                || state.checkpointTick(shard.getKey()).isAtLeast(segment.lastTick());
+        if (!isReported && isCounted.test(segment.partitionId())) {
+          rows += segment.rows();
+        }
+      }
     }
     return new RowCount(rows);
   }

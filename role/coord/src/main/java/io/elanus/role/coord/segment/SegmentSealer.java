@@ -11,12 +11,17 @@ import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.StreamingService.AppendRequest;
 import io.elanus.wire.service.StreamingService.AppendResponse;
 import io.elanus.wire.service.StreamingService.AppendResult;
+import io.elanus.wire.service.StreamingService.FindUnflushedSegments;
+import io.elanus.wire.service.StreamingService.UnflushedSegment;
+import io.elanus.wire.service.StreamingService.UnflushedSegments;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
-/// Seals the growing segments of a collection by appending to the WAL.
+/// Lists and seals the growing segments of a collection, which only the WAL knows.
 ///
 /// Thread-safe.
 public final class SegmentSealer {
@@ -30,6 +35,22 @@ public final class SegmentSealer {
   ///
   /// @param tick an upper bound on the ticks of all writes acknowledged before the request
   public record Sealed(List<SegmentId> segments, HybridTs tick) {}
+
+  /// Returns the segments of each shard that may not have been flushed.
+  public CompletableFuture<Map<VChannel, List<UnflushedSegment>>> unflushed(
+      CallContext context, CollectionMeta collection) {
+    Map<VChannel, CompletableFuture<UnflushedSegments>> responses = new TreeMap<>();
+    for (VChannel vchannel : collection.vchannels()) {
+      responses.put(vchannel, wal.unflushedSegments(context, new FindUnflushedSegments(vchannel)));
+    }
+    return CompletableFuture.allOf(responses.values().toArray(CompletableFuture[]::new))
+        .thenApply(_ -> {
+          Map<VChannel, List<UnflushedSegment>> shards = new TreeMap<>();
+          responses.forEach(
+              (vchannel, response) -> shards.put(vchannel, response.join().segments()));
+          return shards;
+        });
+  }
 
   /// Appends a ManualFlush message to every shard.
   ///

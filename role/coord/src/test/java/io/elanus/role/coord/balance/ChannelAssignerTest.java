@@ -164,6 +164,12 @@ class ChannelAssignerTest {
     }
 
     @Override
+    public CompletableFuture<UnflushedSegments> unflushedSegments(
+        CallContext context, FindUnflushedSegments request) {
+      throw new AssertionError();
+    }
+
+    @Override
     public CompletableFuture<Done> unlockKeys(CallContext context, UnlockKeys request) {
       throw new AssertionError();
     }

@@ -33,6 +33,7 @@ import io.elanus.wire.service.DataCoordService.FlushCollection;
 import io.elanus.wire.service.DataCoordService.FlushResponse;
 import io.elanus.wire.service.DataCoordService.IndexStatus;
 import io.elanus.wire.service.DataCoordService.ListIndexes;
+import io.elanus.wire.service.StreamingService.UnflushedSegment;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -79,6 +80,25 @@ class DataCoordTest {
 
     assertThat(fixture.rows(/* partition= */ null)).isEqualTo(570);
     assertThat(fixture.rows(PARTITION_2)).isEqualTo(70);
+  }
+
+  @Test
+  void countsEachUnflushedSegmentOnce() {
+    fixture.wal.unflushed.put(
+        SHARD_0,
+        List.of(
+            new UnflushedSegment(new SegmentId(1), PARTITION_1, 500, new HybridTs(19)),
+            new UnflushedSegment(new SegmentId(2), PARTITION_1, 30, new HybridTs(29)),
+            new UnflushedSegment(new SegmentId(3), PARTITION_2, 7, new HybridTs(39))));
+    assertThat(fixture.rows(/* partition= */ null)).isEqualTo(537);
+    assertThat(fixture.rows(PARTITION_2)).isEqualTo(7);
+
+    fixture.flush(2, PARTITION_1, SHARD_0, /* rows= */ 30);
+    assertThat(fixture.rows(/* partition= */ null)).isEqualTo(537);
+
+    // Without a record, the first segment must have been compacted or dropped.
+    fixture.checkpoint(SHARD_0, /* tick= */ 19);
+    assertThat(fixture.rows(/* partition= */ null)).isEqualTo(37);
   }
 
   @Test

@@ -111,9 +111,9 @@ public interface CatalogApi {
         });
   }
 
-  /// Returns the number of rows in flushed segments. Deleted rows count until they are compacted
-  /// away; an exact count requires a `count(*)` query. Fails with PARTITION_NOT_FOUND for an
-  /// unknown partition.
+  /// Returns the number of rows, flushed or not. Deleted rows count until they are compacted away;
+  /// an exact count requires a `count(*)` query. Fails with PARTITION_NOT_FOUND for an unknown
+  /// partition.
   CompletableFuture<DataCoordService.RowCount> countRows(
       CallContext context, CollectionTarget target);
 

@@ -91,7 +91,8 @@ record CollectionLookup(ProxyDeps deps) {
 
   private CompletableFuture<DataCoordService.RowCount> count(
       CallContext context, DataCoordService.CountRows request) {
-    return deps.services().data().countRows(context, request);
+    return deps.retry()
+        .onRoutingError(context, () -> deps.services().data().countRows(context, request));
   }
 
   CompletableFuture<DataCoordService.IndexList> indexes(

@@ -316,7 +316,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
               : partitions.contains(segment.partition());
       if (isSelected && !(segment.isGrowing() && request.scope().ignoreGrowing())) {
         if (segment.segment().mayMatch(compiled)) {
-          segment.segment().updateSchema(schema.schema());
+          segment.updateSchema(schema);
           targets.add(new SegmentTarget(segment.id(), segment.segment(), readPoint));
         } else {
           skipped++;

@@ -12,6 +12,7 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.engine.index.IndexFamilies;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.rabitq.ScanCodes;
+import io.elanus.engine.segment.growing.IndexDefinition;
 import io.elanus.role.query.search.OutputMaterializer;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
@@ -114,6 +115,14 @@ record ShardSchema(
       }
     }
     return metrics;
+  }
+
+  /// Returns the indexes for growing segments, which index the terms of text matches by themselves.
+  List<IndexDefinition> indexDefinitions() {
+    return indexes.stream()
+        .filter(index -> !index.id().isTermIndex())
+        .map(index -> new IndexDefinition(index.fieldId(), index.buildParams()))
+        .toList();
   }
 
   /// Returns the index defined on a field, or null if there is none.

@@ -165,8 +165,10 @@ class DelegatorsTest {
       assertThat(rows()).isNotEmpty();
     }
 
+    // The queries leave only the key order, which takes an int per row.
+    long unreadBytes = unread.memory.pool(MemoryUse.SEGMENTS).reservedBytes();
     assertThat(shard.memory.pool(MemoryUse.SEGMENTS).reservedBytes())
-        .isEqualTo(unread.memory.pool(MemoryUse.SEGMENTS).reservedBytes());
+        .isBetween(unreadBytes, unreadBytes + Integer.BYTES * 3000);
   }
 
   @Test

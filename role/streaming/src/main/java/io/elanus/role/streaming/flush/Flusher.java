@@ -84,6 +84,8 @@ public final class Flusher {
   private final SegmentUploader uploader;
   private final FlushCheckpointer checkpointer;
 
+  private volatile HybridTs processedTick = HybridTs.ZERO;
+
   // The remaining fields are confined to the loop.
   private final TreeMap<VChannel, ShardFlushState> shards = new TreeMap<>();
 
@@ -218,6 +220,11 @@ public final class Flusher {
     return checkpointer.retentionPosition();
   }
 
+  /// Returns a time tick such that the coordinator knows every segment that was sealed up to it.
+  public HybridTs processedTick() {
+    return processedTick;
+  }
+
   /// Stops consuming and discards unflushed data, which the next owner replays from the log. The
   /// future completes when the loop has stopped.
   public CompletableFuture<Void> close() {
@@ -302,6 +309,7 @@ public final class Flusher {
       return;
     }
     checkpointer.advanceTo(pendingNext, pendingTick);
+    processedTick = HybridTs.max(processedTick, pendingTick);
     if (timerDue) {
       timerDue = false;
       suspendUntil(runPeriodicFlush());

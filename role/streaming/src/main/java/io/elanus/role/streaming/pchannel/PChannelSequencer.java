@@ -15,6 +15,7 @@ import io.elanus.base.time.Timers;
 import io.elanus.engine.log.WalLog;
 import io.elanus.role.streaming.shard.ChannelState;
 import io.elanus.role.streaming.shard.SegmentAssigner;
+import io.elanus.role.streaming.shard.ShardState;
 import io.elanus.role.streaming.tail.ChannelTail;
 import io.elanus.role.streaming.timetick.TickWatermark;
 import io.elanus.role.streaming.txn.WalUnit;
@@ -24,6 +25,7 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.Done;
 import io.elanus.wire.service.StreamingService.AppendRequest;
 import io.elanus.wire.service.StreamingService.AppendResponse;
+import io.elanus.wire.service.StreamingService.UnflushedSegments;
 import io.elanus.wire.service.TsoService.ChannelTerm;
 import io.micrometer.core.instrument.Meter;
 import java.util.List;
@@ -201,6 +203,22 @@ public final class PChannelSequencer {
   /// Releases the key locks that `write` holds for its retry, if any.
   public CompletableFuture<Done> unlockKeys(WriteHeader write) {
     return callOnLoop(() -> runAndPump(() -> conflicts.unlock(write)));
+  }
+
+  /// Returns the unflushed segments of a shard in the confirmed state.
+  public CompletableFuture<UnflushedSegments> unflushedSegments(VChannel vchannel) {
+    return callOnLoop(() -> {
+      ShardState shard = confirmed.shard(vchannel);
+      return new UnflushedSegments(shard == null ? List.of() : shard.unflushed());
+    });
+  }
+
+  /// Forgets the segments that were sealed up to `tick`, because they have been flushed.
+  public void forgetSealed(HybridTs tick) {
+    runOnLoop(() -> {
+      confirmed.shards().forEach(shard -> shard.forgetSealed(tick));
+      working.shards().forEach(shard -> shard.forgetSealed(tick));
+    });
   }
 
   /// Removes the deduplication entries of a finished broadcast.

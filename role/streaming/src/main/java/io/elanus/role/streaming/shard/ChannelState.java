@@ -346,7 +346,7 @@ public final class ChannelState {
       case Message.CreateSegment create ->
           shard.create(
               create, message.timeTick(), new GrowingSegmentState.Origin(id, channelBytes));
-      case Message.Flush flush -> shard.seal(flush.segmentId());
+      case Message.Flush flush -> shard.seal(flush.segmentId(), message.timeTick());
       case Message.AlterCollection alter -> shard.alter(alter.after(), message.timeTick());
       case Message.CreatePartition create -> shard.addPartition(create.partition());
       case Message.DropPartition drop -> shard.dropPartition(drop.partitionId());

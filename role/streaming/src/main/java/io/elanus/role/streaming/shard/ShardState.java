@@ -13,9 +13,11 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.PartitionMeta;
+import io.elanus.wire.service.StreamingService.UnflushedSegment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +34,9 @@ public final class ShardState {
   private final TreeMap<SegmentId, GrowingSegmentState> growing = new TreeMap<>();
   private final TreeMap<PartitionId, SegmentId> activeSegments = new TreeMap<>();
   private long growingBytes;
+
+  /// In the order of sealing.
+  private final List<Sealed> sealed = new ArrayList<>(0);
 
   /// The time tick of the last AlterCollection message. Not persisted.
   private HybridTs alteredTick = HybridTs.ZERO;
@@ -72,13 +77,22 @@ public final class ShardState {
         .withOptions(new CollectionMeta.Options(collection.options().consistency(), Map.of()));
   }
 
+  /// A segment that was sealed at `tick`, and that the flusher may not have reported yet.
+  public record Sealed(UnflushedSegment segment, HybridTs tick) {}
+
   /// The persisted form of the state.
   public record Snapshot(
       VChannel vchannel,
       MessageId createdAt,
       CollectionMeta collection,
       List<PartitionId> partitions,
-      List<GrowingSegmentState> growing) {}
+      List<GrowingSegmentState> growing,
+      List<Sealed> sealed) {
+    public Snapshot {
+      // Absent from snapshots that predate the counting of unflushed rows.
+      sealed = Objects.requireNonNullElse(sealed, List.of());
+    }
+  }
 
   static ShardState of(Snapshot snapshot) {
     ShardState state =
@@ -86,12 +100,18 @@ public final class ShardState {
     state.partitions.clear();
     state.partitions.addAll(snapshot.partitions());
     snapshot.growing().forEach(state::put);
+    state.sealed.addAll(snapshot.sealed());
     return state;
   }
 
   Snapshot snapshot() {
     return new Snapshot(
-        vchannel, createdAt, collection, List.copyOf(partitions), List.copyOf(growing.values()));
+        vchannel,
+        createdAt,
+        collection,
+        List.copyOf(partitions),
+        List.copyOf(growing.values()),
+        List.copyOf(sealed));
   }
 
   public VChannel vchannel() {
@@ -136,6 +156,24 @@ public final class ShardState {
     return id == null ? null : growing.get(id);
   }
 
+  /// Returns the growing segments, and the sealed ones that are not known to be flushed.
+  public List<UnflushedSegment> unflushed() {
+    List<UnflushedSegment> segments = new ArrayList<>();
+    sealed.forEach(each -> segments.add(each.segment()));
+    growing.values().forEach(each -> segments.add(summaryOf(each)));
+    return segments;
+  }
+
+  private static UnflushedSegment summaryOf(GrowingSegmentState segment) {
+    return new UnflushedSegment(
+        segment.id(), segment.partitionId(), segment.rows(), segment.lastTick());
+  }
+
+  /// Forgets the segments that were sealed up to `tick`, because they have been flushed.
+  public void forgetSealed(HybridTs tick) {
+    sealed.removeIf(each -> tick.isAtLeast(each.tick()));
+  }
+
   public long growingBytes() {
     return growingBytes;
   }
@@ -177,13 +215,18 @@ public final class ShardState {
     put(segment.plus(insert.rows().rows(), insert.rows().sizeBytes(), tick));
   }
 
-  void seal(SegmentId id) {
-    GrowingSegmentState sealed = growing.remove(id);
-    if (sealed == null) {
+  void seal(SegmentId id, HybridTs tick) {
+    sealed.add(new Sealed(summaryOf(remove(id)), tick));
+  }
+
+  private GrowingSegmentState remove(SegmentId id) {
+    GrowingSegmentState removed = growing.remove(id);
+    if (removed == null) {
       throw new InvariantViolation("segment " + id + " is sealed twice on " + vchannel);
     }
-    growingBytes -= sealed.bytes();
-    activeSegments.remove(sealed.partitionId(), id);
+    growingBytes -= removed.bytes();
+    activeSegments.remove(removed.partitionId(), id);
+    return removed;
   }
 
   void alter(CollectionMeta after, HybridTs tick) {
@@ -203,16 +246,18 @@ public final class ShardState {
     partitions.add(partition.id());
   }
 
-  /// Forgets all growing segments, because the collection was truncated.
+  /// Forgets all segments, because the collection was truncated.
   void truncate() {
-    growing().forEach(segment -> seal(segment.id()));
+    growing().forEach(segment -> remove(segment.id()));
+    sealed.clear();
   }
 
   void dropPartition(PartitionId partition) {
     partitions.remove(partition);
+    sealed.removeIf(each -> each.segment().partitionId().equals(partition));
     for (GrowingSegmentState segment : growing()) {
       if (segment.partitionId().equals(partition)) {
-        seal(segment.id());
+        remove(segment.id());
       }
     }
   }

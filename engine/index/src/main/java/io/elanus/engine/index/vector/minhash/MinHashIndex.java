@@ -130,7 +130,13 @@ public final class MinHashIndex implements VectorIndex {
     boolean byJaccard = searchParams.minHash().scoreByJaccard();
     if (entries == null) {
       new MinHashSignatures(column, searchParams.minHash())
-          .scan(MemorySegment.ofArray(signature), 0, byJaccard, filter, out);
+          .scan(
+              MemorySegment.ofArray(signature),
+              0,
+              byJaccard,
+              /* requiresBand= */ false,
+              filter,
+              out);
     } else {
       MinHashSignatures rows = new MinHashSignatures(column, params);
       for (int band = 0; band < rows.bands; band++) {

@@ -95,15 +95,22 @@ public final class MinHashSignatures {
   /// Compares the query with every accepted row and offers those with a positive score.
   ///
   /// @param firstRow the segment row number of this column's first row
+  /// @param requiresBand whether Jaccard scoring also skips the rows without a matching band
   /// @param filter the accepted rows of the segment, or null for all
   public void scan(
-      MemorySegment query, int firstRow, boolean byJaccard, @Nullable RowSet filter, TopK out) {
+      MemorySegment query,
+      int firstRow,
+      boolean byJaccard,
+      boolean requiresBand,
+      @Nullable RowSet filter,
+      TopK out) {
     Cancellation cancellation = WorkScope.cancellation();
     WorkScope.countRescored(filter == null ? count() : filter.count(firstRow, count()));
     for (int row = 0; row < count(); row++) {
-      cancellation.check();
       if (filter == null || filter.contains(firstRow + row)) {
-        float score = byJaccard ? jaccard(query, row) : firstMatchingBand(query, row) < 0 ? 0 : 1;
+        cancellation.check();
+        boolean isCandidate = (byJaccard && !requiresBand) || firstMatchingBand(query, row) >= 0;
+        float score = !isCandidate ? 0 : byJaccard ? jaccard(query, row) : 1;
         if (score > 0) {
           out.offer(firstRow + row, score);
         }

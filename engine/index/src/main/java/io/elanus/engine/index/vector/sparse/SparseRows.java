@@ -115,8 +115,8 @@ public final class SparseRows {
     Cancellation cancellation = WorkScope.cancellation();
     WorkScope.countRescored(filter == null ? count() : filter.count(firstRow, count()));
     for (int row = 0; row < count(); row++) {
-      cancellation.check();
       if (filter == null || filter.contains(firstRow + row)) {
+        cancellation.check();
         offer(firstRow + row, score(row, query, scoring), params, out);
       }
     }

@@ -5,13 +5,16 @@ import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.MetricType;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
+import java.lang.ref.Reference;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
+import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -125,8 +128,8 @@ public final class TermStatistics {
     }
   }
 
-  /// Adds the visible rows of a sparse index. The postings supply the document frequencies, from
-  /// which the invisible rows are subtracted.
+  /// Adds the visible rows of a sparse index. The postings supply the document frequencies.
+  /// Invisible rows are subtracted from them or skipped in them, whichever reads less.
   ///
   /// @param visible the visible rows, or null for all
   public void add(VectorIndex index, @Nullable RowSet visible) {
@@ -137,26 +140,64 @@ public final class TermStatistics {
       add(sparse.rows, 0, visible);
       return;
     }
+    int[] ordinals = new int[terms.length];
+    long postingCount = 0;
     for (int i = 0; i < terms.length; i++) {
-      int ordinal = postings.ordinalOf(terms[i] ^ Integer.MIN_VALUE);
-      docFreqs[i] += ordinal < 0 ? 0 : postings.start(ordinal + 1) - postings.start(ordinal);
+      ordinals[i] = postings.ordinalOf(terms[i] ^ Integer.MIN_VALUE);
+      int count =
+          ordinals[i] < 0 ? 0 : postings.start(ordinals[i] + 1) - postings.start(ordinals[i]);
+      docFreqs[i] += count;
+      postingCount += count;
     }
     docCount += sparse.rows();
     sumTotalTermFreq += sparse.sumTotalTermFreq();
-    if (visible != null) {
-      subtractInvisible(sparse.rows, visible);
+    if (visible == null || visible.isFull()) {
+      return;
+    }
+    long invisibleEntries =
+        (long) (sparse.rows() - visible.cardinality()) * sparse.rows.entryCount() / sparse.rows();
+    try {
+      if (sparse.metric() == MetricType.BM25 && postingCount < invisibleEntries) {
+        subtractPostings(postings, ordinals, visible);
+        forEachInvisible(
+            visible,
+            row -> {
+              docCount--;
+              sumTotalTermFreq -= (long) postings.lengthOf(row);
+            });
+      } else {
+        forEachInvisible(visible, row -> count(sparse.rows, row, -1));
+      }
+    } finally {
+      sparse.rows.keepAlive();
+      Reference.reachabilityFence(postings);
     }
   }
 
-  private void subtractInvisible(SparseRows all, RowSet visible) {
-    try {
-      for (int row = 0; row < all.count(); row++) {
-        if (!visible.contains(row)) {
-          count(all, row, -1);
+  /// Subtracts the postings of invisible rows. `ordinals` is negative for terms without postings.
+  private void subtractPostings(SparsePostings postings, int[] ordinals, RowSet visible) {
+    int[] present = Arrays.stream(ordinals).filter(ordinal -> ordinal >= 0).toArray();
+    postings.load(present, present.length);
+    for (int i = 0; i < ordinals.length; i++) {
+      if (ordinals[i] >= 0) {
+        WorkScope.checkCancelled();
+        int end = postings.start(ordinals[i] + 1);
+        for (int posting = postings.start(ordinals[i]); posting < end; posting++) {
+          docFreqs[i] -= visible.contains(postings.rowAt(posting)) ? 0 : 1;
         }
       }
-    } finally {
-      all.keepAlive();
+    }
+  }
+
+  private static void forEachInvisible(RowSet visible, IntConsumer action) {
+    long[] words = visible.words();
+    for (int w = 0; w < words.length; w++) {
+      for (long bits = ~words[w]; bits != 0; bits &= bits - 1) {
+        int row = (w << 6) + Long.numberOfTrailingZeros(bits);
+        if (row < visible.rows()) {
+          action.accept(row);
+        }
+      }
     }
   }
 
