@@ -57,7 +57,7 @@ groups:
         annotations:
           summary: "The orphan scan deletes nothing, because the metadata may have lost data. See the recovery guide."
       - alert: ElanusTasksFailing
-        expr: sum by (job, task_type) (increase(elanus_datanode_tasks_total{status="fail",task_type=~"index|compaction"}[15m])) > 5
+        expr: sum by (job, task_type) (increase(elanus_datanode_tasks_total{status="fail",task_type=~"index|compaction|match"}[15m])) > 5
         for: 5m
         labels: {severity: warning}
         annotations:

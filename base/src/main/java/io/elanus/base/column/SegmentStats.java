@@ -31,11 +31,18 @@ public record SegmentStats(
   /// @param field the field that was sampled
   /// @param fifths the 20th, 40th, ... 100th percentile in epoch microseconds. Nulls sort last, and
   ///   percentiles that fall on a null are omitted.
-  public record Quintiles(FieldId field, List<Long> fifths) {
+  /// @param min the smallest value, `Long.MAX_VALUE` if all are null, or null if it was not
+  ///   recorded
+  public record Quintiles(FieldId field, List<Long> fifths, @Nullable Long min) {
     private static final int PARTS = 5;
 
     public Quintiles {
       fifths = List.copyOf(fifths);
+    }
+
+    /// Creates a distribution whose smallest value is unknown.
+    public Quintiles(FieldId field, List<Long> fifths) {
+      this(field, fifths, /* min= */ null);
     }
 
     /// Computes the quintiles of a field.
@@ -49,7 +56,12 @@ public record SegmentStats(
         // The nearest-rank percentile: the value of rank ceil((i + 1) * rows / 5), counted from 1.
         fifths[i] = values[(int) (((i + 1L) * rows + PARTS - 1) / PARTS) - 1];
       }
-      return new Quintiles(field, List.of(fifths));
+      return new Quintiles(field, List.of(fifths), values.length == 0 ? Long.MAX_VALUE : values[0]);
+    }
+
+    /// Returns false only if no row has a value of at most `micros`.
+    public boolean mayHaveAtOrBefore(long micros) {
+      return min == null || min <= micros;
     }
 
     /// Returns a lower bound, in `[0, 1]`, of the fraction of rows with a value of at most

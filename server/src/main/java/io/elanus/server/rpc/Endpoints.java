@@ -286,6 +286,11 @@ final class Endpoints {
               DataNodeService.Compacted.class,
               DataNodeService::compact),
           new Endpoint<>(
+              "DataNodeService/matchDeletes",
+              DataNodeService.MatchDeletes.class,
+              DataNodeService.DeletesMatched.class,
+              DataNodeService::matchDeletes),
+          new Endpoint<>(
               "DataNodeService/checkFile",
               DataNodeService.CheckFile.class,
               DataNodeService.FileChecked.class,

@@ -15,6 +15,7 @@ import io.elanus.role.data.bulkimport.ImportEmbedder;
 import io.elanus.role.data.bulkimport.LocalImportFiles;
 import io.elanus.role.data.bulkimport.ObjectStoreImportFiles;
 import io.elanus.role.data.compaction.Compactor;
+import io.elanus.role.data.compaction.DeleteMatcher;
 import io.elanus.role.data.compaction.SegmentChecksum;
 import io.elanus.role.data.compaction.SegmentRestorer;
 import io.elanus.role.data.indexbuild.IndexBuildTask;
@@ -67,6 +68,7 @@ public final class DataNode implements DataNodeService, AutoCloseable {
   private final FileImporter importer;
   private final TaskMetrics buildMetrics;
   private final TaskMetrics compactionMetrics;
+  private final TaskMetrics matchMetrics;
   private final TaskMetrics importMetrics;
   private final TaskMetrics checksumMetrics;
 
@@ -82,6 +84,7 @@ public final class DataNode implements DataNodeService, AutoCloseable {
     this.buildMetrics = new TaskMetrics(registry, "index", "milvus_indexnode_build_index_latency");
     this.compactionMetrics =
         new TaskMetrics(registry, "compaction", "milvus_datanode_compaction_latency");
+    this.matchMetrics = new TaskMetrics(registry, "match", "elanus_datanode_match_duration");
     this.importMetrics = new TaskMetrics(registry, "import", "elanus_datanode_import_duration");
     this.checksumMetrics =
         new TaskMetrics(registry, "checksum", "elanus_datanode_checksum_duration");
@@ -125,6 +128,15 @@ public final class DataNode implements DataNodeService, AutoCloseable {
         compactionMetrics,
         context,
         workspace -> new Compacted(new Compactor(store, workspace).run(request)));
+  }
+
+  @Override
+  public CompletableFuture<DeletesMatched> matchDeletes(CallContext context, MatchDeletes request) {
+    return run(
+        compactions,
+        matchMetrics,
+        context,
+        workspace -> new DeleteMatcher(store, workspace).run(request));
   }
 
   @Override

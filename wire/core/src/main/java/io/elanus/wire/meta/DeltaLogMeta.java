@@ -1,8 +1,11 @@
 package io.elanus.wire.meta;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
+import org.jspecify.annotations.Nullable;
 
 /// A delta log: an immutable file of deleted primary keys and their timestamps, comparable to a
 /// level-zero segment in Milvus.
@@ -16,6 +19,8 @@ import io.elanus.base.time.HybridTs;
 /// @param entries the number of deletes
 /// @param minTs the inclusive lower bound of the delete timestamps
 /// @param maxTs the inclusive upper bound of the delete timestamps
+/// @param segment the segment for which these deletes were selected from the shard's, or null if
+///   they may affect any segment. Applying them to another segment is redundant but correct.
 public record DeltaLogMeta(
     long id,
     CollectionId collectionId,
@@ -23,9 +28,26 @@ public record DeltaLogMeta(
     String path,
     int entries,
     HybridTs minTs,
-    HybridTs maxTs) {
+    HybridTs maxTs,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable SegmentId segment) {
+  /// Describes a delta log of a whole shard.
+  public DeltaLogMeta(
+      long id,
+      CollectionId collectionId,
+      VChannel vchannel,
+      String path,
+      int entries,
+      HybridTs minTs,
+      HybridTs maxTs) {
+    this(id, collectionId, vchannel, path, entries, minTs, maxTs, /* segment= */ null);
+  }
+
+  public DeltaLogMeta withId(long newId) {
+    return new DeltaLogMeta(newId, collectionId, vchannel, path, entries, minTs, maxTs, segment);
+  }
+
   /// Returns a copy that refers to the file `newPath`.
   public DeltaLogMeta withPath(String newPath) {
-    return new DeltaLogMeta(id, collectionId, vchannel, newPath, entries, minTs, maxTs);
+    return new DeltaLogMeta(id, collectionId, vchannel, newPath, entries, minTs, maxTs, segment);
   }
 }

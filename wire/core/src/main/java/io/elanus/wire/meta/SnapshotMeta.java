@@ -84,10 +84,15 @@ public record SnapshotMeta(
       return segments.stream().anyMatch(segment -> segment.id().equals(id));
     }
 
-    /// Returns the delta logs of the segment's shard.
+    /// Returns the delta logs of the segment's shard, except those of the other segments.
     public List<DeltaLogMeta> deltasOf(SegmentMeta segment) {
       return deltas.stream()
           .filter(delta -> delta.vchannel().equals(segment.location().vchannel()))
+          .filter(delta -> {
+            // A compaction output needs the delta logs of its inputs, which are not listed.
+            SegmentId owner = delta.segment();
+            return owner == null || owner.equals(segment.id()) || !contains(owner);
+          })
           .toList();
     }
 

@@ -34,6 +34,10 @@ public interface DataNodeService {
   /// rows keep their timestamps.
   CompletableFuture<Compacted> compact(CallContext context, Compact request);
 
+  /// Finds the rows of segments that were deleted up to a timestamp, and writes their deletes to
+  /// delta logs of each segment. Reads only the segments' primary keys and timestamps.
+  CompletableFuture<DeletesMatched> matchDeletes(CallContext context, MatchDeletes request);
+
   /// Validates every row of an import unit by the rules of an insert. Fails with `IMPORT_FAILED` at
   /// the first invalid row.
   CompletableFuture<FileChecked> checkFile(CallContext context, CheckFile request);
@@ -131,6 +135,49 @@ public interface DataNodeService {
   record Compacted(List<SegmentMeta> segments) {
     public Compacted {
       segments = List.copyOf(segments);
+    }
+  }
+
+  /// A task that matches deletes against the keys of segments.
+  ///
+  /// @param inputs segments of one shard
+  /// @param deltas the delta logs that may apply to the inputs, including their own
+  /// @param upTo later deletes are ignored
+  /// @param pathPrefix starts the object store key of each new delta log, and of no other object
+  record MatchDeletes(
+      List<Input> inputs, List<DeltaLogMeta> deltas, HybridTs upTo, String pathPrefix) {
+    public MatchDeletes {
+      inputs = List.copyOf(inputs);
+      deltas = List.copyOf(deltas);
+    }
+
+    /// A `segment` and the number of `deletedRows` that its previous match found.
+    public record Input(SegmentMeta segment, int deletedRows) {}
+  }
+
+  /// The `results` of a match, one for each input.
+  record DeletesMatched(List<Result> results) {
+    /// The maximum number of delta logs of one result.
+    public static final int MAX_LOGS = 64;
+
+    public DeletesMatched {
+      results = List.copyOf(results);
+    }
+
+    /// The deleted rows of one segment.
+    ///
+    /// @param segment the input
+    /// @param rows the number of deleted rows, including those found before
+    /// @param quantiles ascending ticks that divide their deletes into equal parts, ending with the
+    ///   latest; empty if there are none
+    /// @param logs the deletes of all these rows, with ids yet to be assigned; empty if their
+    ///   number is unchanged
+    public record Result(
+        SegmentId segment, int rows, List<HybridTs> quantiles, List<DeltaLogMeta> logs) {
+      public Result {
+        quantiles = List.copyOf(quantiles);
+        logs = List.copyOf(logs);
+      }
     }
   }
 

@@ -118,7 +118,8 @@ class SegmentFilesTest {
 
     // The 2nd, 4th, 6th and 8th of 10, 11, 20, 21, 30, 31, 40, 41; the last fifth is null.
     assertThat(writer.finish().spreads())
-        .containsExactly(new SegmentStats.Quintiles(end.id(), List.of(11L, 21L, 31L, 41L)));
+        .containsExactly(
+            new SegmentStats.Quintiles(end.id(), List.of(11L, 21L, 31L, 41L), /* min= */ 10L));
   }
 
   private static long sizeBytes(MemoryObjectStore store) {

@@ -15,8 +15,13 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param steps one step per [CompactionPlan]
 /// @param sortedBy the key of a clustering compaction, otherwise null
+/// @param regular whether it is neither a clustering compaction nor a force merge
 record CompactionJob(
-    long id, CollectionId collectionId, List<Step> steps, @Nullable FieldId sortedBy) {
+    long id,
+    CollectionId collectionId,
+    List<Step> steps,
+    @Nullable FieldId sortedBy,
+    boolean regular) {
   enum State {
     EXECUTING,
     DONE,
@@ -52,7 +57,7 @@ record CompactionJob(
         plans.stream()
             .map(p -> new Step(p.inputs(), List.of(), State.EXECUTING, /* reason= */ null))
             .toList();
-    return new CompactionJob(id, collectionId, planned, sortedBy);
+    return new CompactionJob(id, collectionId, planned, sortedBy, regular);
   }
 
   /// Returns a copy with a finished step for each of `segments`, whose output is its input.
@@ -61,7 +66,7 @@ record CompactionJob(
     for (SegmentId segment : segments) {
       all.add(new Step(List.of(segment), List.of(segment), State.DONE, /* reason= */ null));
     }
-    return new CompactionJob(id, collectionId, all, sortedBy);
+    return new CompactionJob(id, collectionId, all, sortedBy, regular);
   }
 
   /// Returns a copy in which the step at index `step` has the outputs `target` and a new state.
@@ -81,13 +86,19 @@ record CompactionJob(
   private CompactionJob replace(int index, Step step) {
     List<Step> changed = new ArrayList<>(steps);
     changed.set(index, step);
-    return new CompactionJob(id, collectionId, changed, sortedBy);
+    return new CompactionJob(id, collectionId, changed, sortedBy, regular);
   }
 
-  /// Returns false while a clustering compaction or a force merge has only placeholder steps. It is
-  /// planned once the collection's running compactions have finished.
+  /// Returns a copy of a job that is not planned yet, whose only step has failed.
+  CompactionJob abandoned(String reason) {
+    Step failed = new Step(List.of(), List.of(), State.FAILED, reason);
+    return new CompactionJob(id, collectionId, List.of(failed), sortedBy, regular);
+  }
+
+  /// Returns false while the job waits with placeholder steps, until the collection's running
+  /// compactions have finished and its deletes are matched.
   boolean isPlanned() {
-    return steps.stream().noneMatch(step -> step.inputs().isEmpty());
+    return steps.stream().noneMatch(Step.UNPLANNED::equals);
   }
 
   int count(State state) {

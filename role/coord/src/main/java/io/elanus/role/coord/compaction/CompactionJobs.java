@@ -92,7 +92,7 @@ public final class CompactionJobs {
     for (CompactionJob job : ordered) {
       CollectionSegments state = segments.of(job.collectionId());
       if (!job.isPlanned()) {
-        scheduler.whenIdle(job.collectionId(), () -> planDeferred(job));
+        scheduler.whenIdle(job.collectionId(), error -> planDeferred(job, error));
         continue;
       }
       for (int i = 0; i < job.steps().size(); i++) {
@@ -112,7 +112,8 @@ public final class CompactionJobs {
                   first.meta().location(),
                   step.inputs(),
                   state.checkpointTick(first.meta().location().vchannel()),
-                  job.sortedBy());
+                  job.sortedBy(),
+                  /* leavesNoRows= */ false);
           scheduler.resume(plan, new StepHook(job.id(), i));
         } else {
           CompactionJob current = jobs.getOrDefault(job.id(), job);
@@ -122,10 +123,22 @@ public final class CompactionJobs {
     }
   }
 
-  /// Starts merging small segments and purging deleted and expired rows.
+  /// Starts merging small segments and purging deleted and expired rows. If there are deletes to
+  /// match, planning waits like that of [#startClustering], and may then find nothing to do.
   ///
   /// @return the job's id once it is durable, or id -1 if there is nothing to compact
   public CompletableFuture<CompactionStarted> start(CollectionId collection) {
+    if (scheduler.hasUnmatchedDeletes(collection)) {
+      // The first waiting job may be matching already, and would miss the latest deletes.
+      List<CompactionJob> joinable =
+          jobs.values().stream()
+              .filter(job -> job.collectionId().equals(collection))
+              .filter(job -> job.regular() && !job.isPlanned())
+              .skip(1)
+              .toList();
+      return startWhenIdle(
+          collection, /* sortedBy= */ null, /* regular= */ true, joinable::contains);
+    }
     CompletableFuture<CompactionStarted> response = new CompletableFuture<>();
     if (scheduler.manualPlans(collection, CompactionPlanner.Mode.MANUAL).isEmpty()) {
       response.complete(NOTHING_TO_DO);
@@ -144,7 +157,8 @@ public final class CompactionJobs {
       return;
     }
     CompactionJob job =
-        new CompactionJob(id, collection, List.of(), /* sortedBy= */ null).with(plans);
+        new CompactionJob(id, collection, List.of(), /* sortedBy= */ null, /* regular= */ true)
+            .with(plans);
     persistNew(job, response, () -> submit(job, plans));
   }
 
@@ -187,6 +201,7 @@ public final class CompactionJobs {
     return startWhenIdle(
         collection,
         clusteringKey,
+        /* regular= */ false,
         job -> job.sortedBy() != null && job.count(CompactionJob.State.EXECUTING) > 0);
   }
 
@@ -206,12 +221,18 @@ public final class CompactionJobs {
               .formatted(targetSizeMb, scheduler.maxSegmentMb()));
     }
     return startWhenIdle(
-        collection, /* sortedBy= */ null, job -> job.sortedBy() == null && !job.isPlanned());
+        collection,
+        /* sortedBy= */ null,
+        /* regular= */ false,
+        job -> job.sortedBy() == null && !job.regular() && !job.isPlanned());
   }
 
   /// Starts a job that is planned later, unless the collection has one that `isEquivalent`.
   private CompletableFuture<CompactionStarted> startWhenIdle(
-      CollectionId collection, @Nullable FieldId sortedBy, Predicate<CompactionJob> isEquivalent) {
+      CollectionId collection,
+      @Nullable FieldId sortedBy,
+      boolean regular,
+      Predicate<CompactionJob> isEquivalent) {
     for (CompactionJob job : jobs.values()) {
       if (job.collectionId().equals(collection) && isEquivalent.test(job)) {
         return CompletableFuture.completedFuture(
@@ -229,23 +250,33 @@ public final class CompactionJobs {
         id -> {
           List<CompactionJob.Step> steps =
               Collections.nCopies((int) groups, CompactionJob.Step.UNPLANNED);
-          CompactionJob job = new CompactionJob(id, collection, steps, sortedBy);
-          persistNew(job, response, () -> scheduler.whenIdle(collection, () -> planDeferred(job)));
+          CompactionJob job = new CompactionJob(id, collection, steps, sortedBy, regular);
+          persistNew(
+              job,
+              response,
+              () -> scheduler.whenIdle(collection, error -> planDeferred(job, error)));
         },
         response::completeExceptionally);
     return response;
   }
 
-  private void planDeferred(CompactionJob job) {
+  private void planDeferred(CompactionJob job, @Nullable DbException matchError) {
+    if (matchError != null) {
+      save(job.abandoned(String.valueOf(matchError.getMessage())));
+      return;
+    }
     CollectionId collection = job.collectionId();
     FieldId clusteringKey = job.sortedBy();
+    CompactionPlanner.Mode mode =
+        job.regular() ? CompactionPlanner.Mode.MANUAL : CompactionPlanner.Mode.FORCE_MERGE;
     List<CompactionPlan> plans =
         clusteringKey == null
-            ? scheduler.manualPlans(collection, CompactionPlanner.Mode.FORCE_MERGE)
+            ? scheduler.manualPlans(collection, mode)
             : scheduler.clusteringPlans(collection, clusteringKey);
     Set<SegmentId> unchanged = new TreeSet<>(scheduler.unreservedSegments(collection));
     plans.forEach(plan -> plan.inputs().forEach(unchanged::remove));
-    CompactionJob planned = job.with(plans).withUnchanged(List.copyOf(unchanged));
+    CompactionJob planned =
+        job.with(plans).withUnchanged(job.regular() ? List.of() : List.copyOf(unchanged));
     save(planned);
     submit(planned, plans);
   }

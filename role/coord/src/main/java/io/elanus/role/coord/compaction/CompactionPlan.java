@@ -15,8 +15,14 @@ import org.jspecify.annotations.Nullable;
 /// @param readTs the timestamp up to which deletes and expiry are applied
 /// @param sortedBy the key of a clustering compaction, which may have several outputs, or null to
 ///   merge the inputs into one segment
+/// @param leavesNoRows whether all rows are known to be deleted or expired at `readTs`, so that the
+///   inputs need not be read
 public record CompactionPlan(
-    Location location, List<SegmentId> inputs, HybridTs readTs, @Nullable FieldId sortedBy) {
+    Location location,
+    List<SegmentId> inputs,
+    HybridTs readTs,
+    @Nullable FieldId sortedBy,
+    boolean leavesNoRows) {
   public CompactionPlan {
     inputs = List.copyOf(inputs);
   }

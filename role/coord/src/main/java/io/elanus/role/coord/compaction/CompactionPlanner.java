@@ -9,9 +9,9 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.DataCoordConfig;
+import io.elanus.role.coord.segment.SegmentDeletes;
 import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.wire.meta.CollectionMeta;
-import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -23,7 +23,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /// Selects the segments of one collection to compact.
@@ -36,18 +35,16 @@ import org.jspecify.annotations.Nullable;
 /// The *horizon* is the oldest timestamp that reads may still use. Rows deleted or expired after it
 /// must be kept.
 ///
-/// The deleted ratio is estimated by assuming that a delta log's entries are spread evenly over the
-/// rows that it may affect. Only delta logs entirely below both the checkpoint and the horizon
-/// count, because a rewrite could not apply the others. A large number of delta logs also triggers
-/// a rewrite. That threshold is higher if they delete almost nothing, since loading them is cheaper
-/// than rebuilding a large index.
+/// Deleted rows are taken from [SegmentDeletes], so delta logs that have not been matched cause no
+/// rewrite. A segment in which no row is left at the horizon is dropped without being read.
 ///
 /// Not thread-safe.
 final class CompactionPlanner {
   /// Inputs that fill this fraction of a segment are merged even if there are only two.
   private static final double FULL_RATIO = 0.8;
 
-  private static final double NEGLIGIBLE_DELETE_RATIO = 0.02;
+  /// An automatic rewrite must remove this fraction of the segment's deleted rows.
+  private static final double MIN_REMOVABLE_RATIO = 0.8;
 
   /// The trigger of a compaction. Manual compactions use lower thresholds.
   enum Mode {
@@ -76,14 +73,7 @@ final class CompactionPlanner {
   private final Mode mode;
   private final HybridTs horizon;
   private final @Nullable CollectionMeta collection;
-  private final ToLongFunction<DeltaLogMeta> affectedRows;
-
-  /// Caches `affectedRows` by delta log id. Without it, planning takes time quadratic in the number
-  /// of segments.
-  private final Map<Long, Long> affectedRowsByDelta = new TreeMap<>();
-
   private boolean hasDeferredWork;
-  private boolean awaitsCheckpoint;
 
   /// Creates a planner.
   ///
@@ -95,23 +85,11 @@ final class CompactionPlanner {
       Mode mode,
       HybridTs horizon,
       @Nullable CollectionMeta collection) {
-    this(config, state, mode, horizon, collection, delta -> affectedRows(state, delta));
-  }
-
-  /// Creates a planner with a custom count of the rows that a delta log may affect, for tests.
-  CompactionPlanner(
-      DataCoordConfig.Compaction config,
-      CollectionSegments state,
-      Mode mode,
-      HybridTs horizon,
-      @Nullable CollectionMeta collection,
-      ToLongFunction<DeltaLogMeta> affectedRows) {
     this.config = config;
     this.state = state;
     this.mode = mode;
     this.horizon = horizon;
     this.collection = collection;
-    this.affectedRows = affectedRows;
   }
 
   /// Returns whether [#plan] skipped segments that may become eligible as the horizon advances.
@@ -119,15 +97,8 @@ final class CompactionPlanner {
     return hasDeferredWork;
   }
 
-  /// Returns whether [#plan] skipped a rewrite only because a shard's checkpoint is behind the
-  /// deletes. A small growing segment can hold it back for a day.
-  boolean awaitsCheckpoint() {
-    return awaitsCheckpoint;
-  }
-
   /// Returns disjoint plans that exclude the segments in `busy`.
   List<CompactionPlan> plan(Set<SegmentId> busy) {
-    affectedRowsByDelta.clear();
     List<CompactionPlan> plans = new ArrayList<>();
     for (List<SegmentMeta> group : mergeableGroups(busy)) {
       planGroup(group, plans);
@@ -170,8 +141,17 @@ final class CompactionPlanner {
     return plans;
   }
 
-  /// Plans merges of the group's small segments, then single-segment rewrites among the rest.
-  private void planGroup(List<SegmentMeta> group, List<CompactionPlan> plans) {
+  /// Plans to drop the group's segments without live rows, then merges of its small segments, then
+  /// single-segment rewrites among the rest.
+  private void planGroup(List<SegmentMeta> all, List<CompactionPlan> plans) {
+    List<SegmentMeta> group = new ArrayList<>();
+    for (SegmentMeta segment : all) {
+      if (hasNoLiveRows(segment)) {
+        plans.add(planOf(List.of(segment), /* sortedBy= */ null));
+      } else {
+        group.add(segment);
+      }
+    }
     List<SegmentMeta> unmerged = new ArrayList<>(group);
     for (List<SegmentMeta> bin : mode == Mode.FORCE_MERGE ? packTightly(group) : packTiers(group)) {
       plans.add(planOf(bin, /* sortedBy= */ null));
@@ -187,11 +167,30 @@ final class CompactionPlanner {
   private List<List<SegmentMeta>> packTiers(List<SegmentMeta> group) {
     Map<Integer, List<SegmentMeta>> tiers = new TreeMap<>();
     for (SegmentMeta segment : group) {
-      if (isSmall(segment)) {
+      // Once its deletes are old enough it is dropped, but the lowest tier must stay short
+      // meanwhile.
+      boolean isDoomed = tier(segment) > 0 && deletesOf(segment).rows() == segment.stats().rows();
+      if (isSmall(segment) && !isDoomed) {
         tiers.computeIfAbsent(tier(segment), _ -> new ArrayList<>()).add(segment);
       }
     }
+    if (mode == Mode.AUTO) {
+      tiers.computeIfPresent(0, (_, lowest) -> withoutDominant(lowest));
+    }
     return tiers.values().stream().flatMap(tier -> binPack(tier).stream()).toList();
+  }
+
+  /// Removes the largest segment while it is larger than all others together. The lowest tier has
+  /// no minimum size, so every few tiny flushes would otherwise rewrite all its rows.
+  private static List<SegmentMeta> withoutDominant(List<SegmentMeta> tier) {
+    List<SegmentMeta> bySize = new ArrayList<>(tier);
+    bySize.sort(Comparator.comparingLong(segment -> segment.stats().sizeBytes()));
+    long bytes = tier.stream().mapToLong(segment -> segment.stats().sizeBytes()).sum();
+    while (!bySize.isEmpty() && 2 * bySize.getLast().stats().sizeBytes() > bytes) {
+      bytes -= bySize.removeLast().stats().sizeBytes();
+    }
+    bySize.sort(Comparator.comparing(SegmentMeta::id));
+    return bySize;
   }
 
   /// Packs by first-fit decreasing, and returns the bins with more than one segment.
@@ -244,7 +243,8 @@ final class CompactionPlanner {
         inputs.getFirst().location(),
         inputs.stream().map(SegmentMeta::id).toList(),
         readTs,
-        sortedBy);
+        sortedBy,
+        inputs.stream().allMatch(this::hasNoLiveRows));
   }
 
   /// Returns the tick up to which a compaction applies deletes.
@@ -294,74 +294,87 @@ final class CompactionPlanner {
             .anyMatch(function -> function.since() > segment.stats().schemaVersion());
   }
 
+  private SegmentDeletes deletesOf(SegmentMeta segment) {
+    return Objects.requireNonNull(state.record(segment.id())).knownDeletes();
+  }
+
+  private boolean hasNoLiveRows(SegmentMeta segment) {
+    HybridTs deleteHorizon = deleteHorizon(segment.location().vchannel());
+    SegmentDeletes deletes = deletesOf(segment);
+    SegmentStats.Quintiles expiryTimes = expiryTimesOf(segment);
+    return (deletes.rows() == segment.stats().rows()
+            && deletes.quantiles().stream().allMatch(deleteHorizon::isAtLeast))
+        || hasExpired(segment.stats().maxTs(), deleteHorizon)
+        || (expiryTimes != null && expiryTimes.fractionAtOrBefore(microsOf(deleteHorizon)) >= 1);
+  }
+
   /// Returns whether deletes or expiry justify a rewrite now. Sets `hasDeferredWork` if they may
   /// later.
   private boolean needsRewrite(SegmentMeta segment) {
     HybridTs deleteHorizon = deleteHorizon(segment.location().vchannel());
-    if (needsRewrite(segment, deleteHorizon) || hasExpired(segment, deleteHorizon)) {
-      return true;
-    }
-    if (needsRewrite(segment, HybridTs.MAX)) {
-      hasDeferredWork = true;
-      awaitsCheckpoint = awaitsCheckpoint || needsRewrite(segment, horizon);
-    }
-    return false;
+    return mode == Mode.AUTO
+        ? hasManyDeletedRows(segment, deleteHorizon) || hasManyExpiredRows(segment, deleteHorizon)
+        : hasDeletedRows(segment, deleteHorizon) || mayHaveExpiredRows(segment, deleteHorizon);
   }
 
-  /// Returns whether expiry justifies a rewrite. With a collection TTL, an automatic compaction
-  /// requires all rows to have expired, and a manual one at least one row. With a TTL field, a
-  /// manual compaction always rewrites.
-  private boolean hasExpired(SegmentMeta segment, HybridTs deleteHorizon) {
-    long ttlMs = collection == null ? 0 : collection.ttlMs();
-    boolean manual = mode != Mode.AUTO;
-    String ttlField = collection == null ? null : collection.expiryField();
-    if (ttlField != null) {
-      return manual || hasExpiredByField(segment, ttlField, deleteHorizon);
-    }
-    hasDeferredWork |= ttlMs > 0;
-    HybridTs written = manual ? segment.stats().minTs() : segment.stats().maxTs();
-    return ttlMs > 0 && written.physicalMs() + ttlMs <= deleteHorizon.physicalMs();
+  /// A rewrite waits while many of the deletes are too recent to apply, since another one would
+  /// follow soon. If all rows are deleted, as at the tail of a queue, it is not needed at all.
+  private boolean hasManyDeletedRows(SegmentMeta segment, HybridTs deleteHorizon) {
+    SegmentDeletes deletes = deletesOf(segment);
+    int rows = segment.stats().rows();
+    int removable = deletes.rowsUpTo(deleteHorizon);
+    hasDeferredWork |= deletes.rows() > config.deletedRatio() * rows || deletes.rows() == rows;
+    return removable > config.deletedRatio() * rows
+        && removable >= MIN_REMOVABLE_RATIO * deletes.rows()
+        && deletes.rows() < rows;
   }
 
-  /// Returns whether the ratio of rows expired by the TTL field `name` has reached the threshold.
-  private boolean hasExpiredByField(SegmentMeta segment, String name, HybridTs deleteHorizon) {
-    FieldSchema field = Objects.requireNonNull(collection).schema().field(name);
-    SegmentStats.Quintiles expiryTimes =
-        field == null ? null : segment.stats().quintiles(field.id());
+  /// Only a TTL field causes automatic rewrites. With a collection TTL, the remaining rows expire
+  /// within that time, and the segment is then dropped.
+  private boolean hasManyExpiredRows(SegmentMeta segment, HybridTs deleteHorizon) {
+    hasDeferredWork |= collection != null && collection.ttlMs() > 0;
+    SegmentStats.Quintiles expiryTimes = expiryTimesOf(segment);
     if (expiryTimes == null || expiryTimes.fifths().isEmpty()) {
       return false;
     }
     hasDeferredWork = true;
-    double ratio =
-        expiryTimes.fractionAtOrBefore(TimeUnit.MILLISECONDS.toMicros(deleteHorizon.physicalMs()));
-    return ratio > 0 && ratio >= config.deletedRatio();
+    double expired = expiryTimes.fractionAtOrBefore(microsOf(deleteHorizon));
+    return expired > 0 && expired >= config.deletedRatio();
   }
 
-  /// Returns whether the delta logs up to `deleteHorizon` justify a rewrite. If they delete almost
-  /// nothing, their number must exceed the square of `maxDeltas`.
-  private boolean needsRewrite(SegmentMeta segment, HybridTs deleteHorizon) {
-    List<DeltaLogMeta> applicable =
-        state.deltasFor(segment).stream().filter(d -> deleteHorizon.isAtLeast(d.maxTs())).toList();
-    if (applicable.isEmpty()) {
-      return false;
-    }
-    double ratio = 0;
-    for (DeltaLogMeta delta : applicable) {
-      long rows =
-          affectedRowsByDelta.computeIfAbsent(delta.id(), _ -> affectedRows.applyAsLong(delta));
-      ratio += delta.entries() / (double) Math.max(1, rows);
-    }
-    return mode != Mode.AUTO
-        || ratio > config.deletedRatio()
-        || (applicable.size() > config.maxDeltas() && ratio > NEGLIGIBLE_DELETE_RATIO)
-        || applicable.size() > (long) config.maxDeltas() * config.maxDeltas();
+  private boolean hasDeletedRows(SegmentMeta segment, HybridTs deleteHorizon) {
+    SegmentDeletes deletes = deletesOf(segment);
+    return deletes.rows() > 0
+        && deletes.logs().stream()
+            .map(state::delta)
+            .anyMatch(delta -> delta != null && deleteHorizon.isAtLeast(delta.minTs()));
   }
 
-  private static long affectedRows(CollectionSegments state, DeltaLogMeta delta) {
-    return state.live().stream()
-        .map(SegmentRecord::meta)
-        .filter(meta -> CollectionSegments.mayDeleteFrom(delta, meta))
-        .mapToLong(meta -> meta.stats().rows())
-        .sum();
+  private boolean mayHaveExpiredRows(SegmentMeta segment, HybridTs deleteHorizon) {
+    if (collection == null || collection.expiryField() == null) {
+      return hasExpired(segment.stats().minTs(), deleteHorizon);
+    }
+    SegmentStats.Quintiles expiryTimes = expiryTimesOf(segment);
+    return expiryTimes == null || expiryTimes.mayHaveAtOrBefore(microsOf(deleteHorizon));
+  }
+
+  /// Returns whether a row written at `written` has expired by the collection's TTL.
+  private boolean hasExpired(HybridTs written, HybridTs deleteHorizon) {
+    long ttlMs = collection == null ? 0 : collection.ttlMs();
+    return ttlMs > 0 && deleteHorizon.physicalMs() - written.physicalMs() >= ttlMs;
+  }
+
+  /// Returns the distribution of the TTL field, or null if there is none or it was not recorded.
+  private SegmentStats.@Nullable Quintiles expiryTimesOf(SegmentMeta segment) {
+    if (collection == null) {
+      return null;
+    }
+    String name = collection.expiryField();
+    FieldSchema field = name == null ? null : collection.schema().field(name);
+    return field == null ? null : segment.stats().quintiles(field.id());
+  }
+
+  private static long microsOf(HybridTs ts) {
+    return TimeUnit.MILLISECONDS.toMicros(ts.physicalMs());
   }
 }

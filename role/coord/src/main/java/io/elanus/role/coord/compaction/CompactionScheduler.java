@@ -20,6 +20,7 @@ import io.elanus.role.coord.segment.DataCoordConfig;
 import io.elanus.role.coord.segment.SchedulerDeps;
 import io.elanus.role.coord.segment.SegmentCatalog;
 import io.elanus.role.coord.segment.SegmentChange;
+import io.elanus.role.coord.segment.SegmentDeletes;
 import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.role.coord.segment.TaskAttempts;
 import io.elanus.role.coord.task.CallOutcome;
@@ -42,6 +43,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -52,6 +54,9 @@ import org.slf4j.LoggerFactory;
 /// A DataNode writes the outputs. One transaction, the swap, then makes them live and marks the
 /// inputs as replaced, so a crash leaves either the inputs or the outputs live. Before the swap the
 /// outputs are unreferenced files; after it the inputs are kept until no view reads them.
+///
+/// The deletes of a collection are [matched][DeleteMatchScheduler] before its compactions are
+/// planned.
 ///
 /// Confined to the coordinator's data loop.
 public final class CompactionScheduler {
@@ -68,12 +73,15 @@ public final class CompactionScheduler {
   /// Receives the results of compactions, on the data loop.
   public interface Observer {
     /// Called once the swap is durable: the outputs are live and the inputs are replaced.
-    void onSwapped(CompactionPlan plan);
+    void onSwapped(CompactionPlan plan, List<SegmentMeta> outputs);
 
-    /// Called for an output directory that will not be used and can be deleted.
+    /// Called once segments have new [SegmentDeletes], which may make delta logs obsolete.
+    void onDeletesMatched(CollectionId collection);
+
+    /// Called for an output that will not be used and can be deleted.
     void discard(String path);
 
-    /// Called at each check while a rewrite waits for the collection's growing segments to be
+    /// Called at each check while delta logs wait for the collection's growing segments to be
     /// flushed.
     void requestFlush(CollectionMeta collection);
 
@@ -124,6 +132,7 @@ public final class CompactionScheduler {
   private final AttemptTracker attempts;
   private final ReadPins pins;
   private final DataNodeSlots slots;
+  private final DeleteMatchScheduler matches;
   private final Set<SegmentId> loggedAsFailed = new TreeSet<>();
   private final Set<Task> tasks = new LinkedHashSet<>();
   private final TreeMap<CollectionId, Set<Task>> tasksByCollection = new TreeMap<>();
@@ -131,7 +140,8 @@ public final class CompactionScheduler {
   private final TreeSet<CollectionId> toCheck = new TreeSet<>();
 
   /// Actions to run once their collection has no queued or running compaction.
-  private final TreeMap<CollectionId, List<Runnable>> idleWaiters = new TreeMap<>();
+  private final TreeMap<CollectionId, List<Consumer<@Nullable DbException>>> idleWaiters =
+      new TreeMap<>();
 
   private Timers.@Nullable Cancellable checkTimer;
   private boolean closed;
@@ -155,12 +165,14 @@ public final class CompactionScheduler {
     this.attempts = new AttemptTracker(deps, BACKOFF);
     this.pins = new ReadPins(config.iteratorIdleTimeout(), loop::nanoTime);
     this.slots = new DataNodeSlots(loop, nodes);
+    this.matches = new DeleteMatchScheduler(deps, config, observer, this::reservedSegments);
   }
 
   /// Cancels all compactions and starts no more.
   public void close() {
     closed = true;
     slots.close();
+    matches.close();
     tasks.forEach(CompactionScheduler::cancel);
     if (checkTimer != null) {
       checkTimer.cancel();
@@ -187,44 +199,60 @@ public final class CompactionScheduler {
     }
   }
 
-  /// Plans and submits automatic compactions for the collections in `toCheck`. A collection stays
-  /// there if the passing of time alone may create work for it.
+  /// Checks the collections in `toCheck`. A collection returns there if the passing of time alone
+  /// may create work for it.
   private void checkCollections() {
     checkTimer = null;
     List<CollectionId> due = List.copyOf(toCheck);
     toCheck.clear();
-    for (CollectionId id : due) {
-      CollectionMeta collection = catalog.collection(id);
-      if (idleWaiters.containsKey(id)) {
-        continue; // runIfIdle requests another check.
-      }
-      if (collection == null
-          || Booleans.isFalse(
-              collection.options().properties().get(PropertyKeys.AUTO_COMPACTION))) {
-        continue;
-      }
-      HybridTs retained =
-          HybridTs.of(loop.wallMs() - config.retention().toMillis(), /* logical= */ 0);
-      HybridTs horizon = HybridTs.min(retained, pins.oldest(id));
-      CompactionPlanner planner =
-          new CompactionPlanner(
-              config, segments.of(id), CompactionPlanner.Mode.AUTO, horizon, collection);
-      logAbandoned(id);
-      boolean awaitsRetry = awaitsRetry(id);
-      for (CompactionPlan plan : planner.plan(ineligibleSegments(id))) {
-        if (tasks.size() < MAX_TASKS) {
-          submit(plan, CompletionHook.NONE);
-        }
-      }
-      if (planner.awaitsCheckpoint()) {
-        observer.requestFlush(collection);
-      }
-      if (awaitsRetry || planner.hasDeferredWork()) {
-        toCheck.add(id);
-      }
-    }
+    due.forEach(id -> check(id, /* mayMatch= */ true));
     if (!toCheck.isEmpty()) {
       scheduleCheck(config.checkDelay().multipliedBy(2));
+    }
+  }
+
+  /// Matches the deletes that are due, and then plans and submits automatic compactions.
+  private void check(CollectionId id, boolean mayMatch) {
+    CollectionMeta collection = catalog.collection(id);
+    if (idleWaiters.containsKey(id) || matches.isRunning(id)) {
+      return; // Another check follows either.
+    }
+    if (collection == null
+        || Booleans.isFalse(collection.options().properties().get(PropertyKeys.AUTO_COMPACTION))) {
+      return;
+    }
+    HybridTs retained =
+        HybridTs.of(loop.wallMs() - config.retention().toMillis(), /* logical= */ 0);
+    DeleteMatchPlanner deletes = new DeleteMatchPlanner(config, segments.of(id), retained);
+    List<SegmentRecord> unmatched = deletes.plan(reservedSegments(id));
+    if (!unmatched.isEmpty() && mayMatch && !matches.isBackingOff(id)) {
+      matches.start(
+          id,
+          unmatched,
+          _ -> {
+            // Without another match, which a steady stream of deletes would always make due.
+            check(id, /* mayMatch= */ false);
+            requestCheck(id);
+            runIfIdle(id);
+          });
+      return;
+    }
+    HybridTs horizon = HybridTs.min(retained, pins.oldest(id));
+    CompactionPlanner planner =
+        new CompactionPlanner(
+            config, segments.of(id), CompactionPlanner.Mode.AUTO, horizon, collection);
+    logAbandoned(id);
+    boolean awaitsRetry = awaitsRetry(id) || !unmatched.isEmpty();
+    for (CompactionPlan plan : planner.plan(ineligibleSegments(id))) {
+      if (tasks.size() < MAX_TASKS) {
+        submit(plan, CompletionHook.NONE);
+      }
+    }
+    if (deletes.needsFlush()) {
+      observer.requestFlush(collection);
+    }
+    if (awaitsRetry || planner.hasDeferredWork() || deletes.hasDeferredWork()) {
+      toCheck.add(id);
     }
   }
 
@@ -301,23 +329,52 @@ public final class CompactionScheduler {
     return config.targetMb();
   }
 
-  /// Runs `task` once the collection has no compactions. No automatic ones start until then.
-  void whenIdle(CollectionId id, Runnable task) {
+  /// Returns whether a manual compaction must wait for [#whenIdle] to know all deleted rows.
+  boolean hasUnmatchedDeletes(CollectionId id) {
+    return matches.isRunning(id) || !unmatchedSegments(id, /* busy= */ Set.of()).isEmpty();
+  }
+
+  private List<SegmentRecord> unmatchedSegments(CollectionId id, Set<SegmentId> busy) {
+    return new DeleteMatchPlanner(config, segments.of(id), HybridTs.MAX).plan(busy);
+  }
+
+  /// Runs `task` once the collection has no compactions and its deletes have been matched. No
+  /// automatic compactions start until then.
+  ///
+  /// @param task receives the error with which the match failed, or null
+  void whenIdle(CollectionId id, Consumer<@Nullable DbException> task) {
     idleWaiters.computeIfAbsent(id, _ -> new ArrayList<>()).add(task);
     runIfIdle(id);
   }
 
   private void runIfIdle(CollectionId id) {
     // One at a time, because each reserves the segments that the next one needs.
-    while (idleWaiters.containsKey(id) && !tasksByCollection.containsKey(id)) {
-      List<Runnable> waiters = idleWaiters.get(id);
-      Runnable next = waiters.removeFirst();
-      if (waiters.isEmpty()) {
-        idleWaiters.remove(id);
+    while (idleWaiters.containsKey(id)
+        && !tasksByCollection.containsKey(id)
+        && !matches.isRunning(id)) {
+      List<SegmentRecord> unmatched = unmatchedSegments(id, reservedSegments(id));
+      if (unmatched.isEmpty()) {
+        runWaiter(id, /* error= */ null);
+      } else {
+        matches.start(
+            id,
+            unmatched,
+            error -> {
+              runWaiter(id, error);
+              runIfIdle(id);
+            });
       }
-      next.run();
-      requestCheck(id);
     }
+  }
+
+  private void runWaiter(CollectionId id, @Nullable DbException error) {
+    List<Consumer<@Nullable DbException>> waiters = Objects.requireNonNull(idleWaiters.get(id));
+    Consumer<@Nullable DbException> next = waiters.removeFirst();
+    if (waiters.isEmpty()) {
+      idleWaiters.remove(id);
+    }
+    next.accept(error);
+    requestCheck(id);
   }
 
   private void finish(Task task) {
@@ -326,7 +383,9 @@ public final class CompactionScheduler {
         task.plan.collection(), (_, own) -> own.remove(task) && own.isEmpty() ? null : own);
     requestCheck(task.plan.collection());
     runIfIdle(task.plan.collection());
-    slots.release(task.plan.collection(), Objects.requireNonNull(task.node));
+    if (task.node != null) {
+      slots.release(task.plan.collection(), task.node);
+    }
   }
 
   /// Runs a plan that a user has just requested, regardless of earlier failures.
@@ -355,7 +414,11 @@ public final class CompactionScheduler {
     Task task = new Task(plan, hook);
     tasks.add(task);
     tasksByCollection.computeIfAbsent(plan.collection(), _ -> new LinkedHashSet<>()).add(task);
-    enqueue(task);
+    if (plan.leavesNoRows()) {
+      swap(task, List.of(), List.of());
+    } else {
+      enqueue(task);
+    }
   }
 
   private void enqueue(Task task) {
@@ -364,13 +427,17 @@ public final class CompactionScheduler {
         node -> {
           task.node = node;
           task.cancellation = new Cancellation();
-          allocateOutputIds(task, node, outputCount(task.plan), new ArrayList<>());
+          ids.next(
+              outputCount(task.plan),
+              outputs -> begin(task, node, outputs.stream().map(SegmentId::new).toList()),
+              error -> onFailed(task, AttemptTracker.asOutage(error)));
         });
   }
 
   /// Cancels the compactions whose collection or inputs were dropped.
   public void cancelObsolete() {
     attempts.prune();
+    matches.cancelObsolete();
     for (Task task : tasks) {
       CollectionId id = task.plan.collection();
       if (catalog.collection(id) == null
@@ -401,23 +468,13 @@ public final class CompactionScheduler {
     return config.segmentsFor(rows, sizeBytes);
   }
 
-  /// Allocates `count` output ids one by one, then sends the task.
-  private void allocateOutputIds(Task task, NodeId node, int count, List<SegmentId> outputs) {
-    if (outputs.size() == count) {
-      attempts.begin(
-          task.plan.collection(),
-          task.plan.inputs(),
-          TaskAttempts.COMPACTION,
-          () -> send(task, node, outputs),
-          error -> onFailed(task, error));
-      return;
-    }
-    ids.next(
-        id -> {
-          outputs.add(new SegmentId(id));
-          allocateOutputIds(task, node, count, outputs);
-        },
-        error -> onFailed(task, AttemptTracker.asOutage(error)));
+  private void begin(Task task, NodeId node, List<SegmentId> outputs) {
+    attempts.begin(
+        task.plan.collection(),
+        task.plan.inputs(),
+        TaskAttempts.COMPACTION,
+        () -> send(task, node, outputs),
+        error -> onFailed(task, error));
   }
 
   private void send(Task task, NodeId node, List<SegmentId> ids) {
@@ -481,14 +538,17 @@ public final class CompactionScheduler {
         segments.change(
             plan.collection(),
             (state, change) -> {
+              List<SegmentRecord> inputs = new ArrayList<>();
               for (SegmentId id : plan.inputs()) {
                 SegmentRecord record = state.record(id);
                 if (record == null || !record.isLive()) {
                   return false; // The input was dropped or replaced concurrently.
                 }
-                change.put(record.replaced(targets));
+                inputs.add(record);
               }
-              written.forEach(segment -> change.put(SegmentRecord.live(segment)));
+              inputs.forEach(record -> change.put(record.replaced(targets)));
+              SegmentDeletes later = deletesAfter(state, inputs, plan.readTs());
+              written.forEach(output -> change.put(SegmentRecord.live(output).withDeletes(later)));
               ChannelCheckpoint checkpoint = state.checkpoint(plan.location().vchannel());
               // Without an output segment, the checkpoint must record how far deletes were applied.
               if (written.isEmpty() && checkpoint != null) {
@@ -501,13 +561,26 @@ public final class CompactionScheduler {
           switch (outcome) {
             case CallOutcome.Failure<Boolean>(var error) -> onFailed(task, error);
             case CallOutcome.Success<Boolean>(var swapped) ->
-                onSwapped(task, outputs, swapped ? ids : List.of(), swapped);
+                onSwapped(task, outputs, swapped ? written : List.of(), swapped);
           }
         });
   }
 
+  /// Returns the inputs' deletes that a compaction did not apply. The shard's delta logs from which
+  /// they came may be gone.
+  private static SegmentDeletes deletesAfter(
+      CollectionSegments state, List<SegmentRecord> inputs, HybridTs readTs) {
+    return SegmentDeletes.inherited(
+        inputs.stream()
+            .flatMap(input -> input.knownDeletes().logs().stream())
+            .distinct()
+            .filter(id -> Objects.requireNonNull(state.delta(id)).maxTs().isAfter(readTs))
+            .toList());
+  }
+
   private void onSwapped(
-      Task task, List<Compact.Output> outputs, List<SegmentId> live, boolean swapped) {
+      Task task, List<Compact.Output> outputs, List<SegmentMeta> written, boolean swapped) {
+    List<SegmentId> live = written.stream().map(SegmentMeta::id).toList();
     outputs.stream()
         .filter(output -> !live.contains(output.id()))
         .forEach(output -> observer.discard(output.path()));
@@ -521,7 +594,7 @@ public final class CompactionScheduler {
         .addKeyValue("outputs", live)
         .log("segments compacted");
     attempts.prune();
-    observer.onSwapped(task.plan);
+    observer.onSwapped(task.plan, written);
     finish(task);
   }
 
@@ -531,7 +604,12 @@ public final class CompactionScheduler {
         .addKeyValue("inputs", task.plan.inputs())
         .addKeyValue("reason", error.getMessage())
         .log("compaction failed");
-    NodeId node = Objects.requireNonNull(task.node);
+    NodeId node = task.node;
+    if (node == null) {
+      task.completionHook.onFailed(error);
+      finish(task);
+      return;
+    }
     attempts.recordFailure(
         task.plan.collection(),
         task.plan.inputs(),

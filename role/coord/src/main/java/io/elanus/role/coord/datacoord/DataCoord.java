@@ -73,6 +73,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   private final SegmentRetirement retirement;
   private final FlushReportHandler reports;
   private final SegmentTransfer transfer;
+  private final WriteMetrics metrics;
   private final DataCoordConfig config;
   private volatile SegmentListener listener = (_, _) -> {};
   private volatile SegmentUsage usage = (_, _, _) -> false;
@@ -86,6 +87,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
     this.config = config;
     this.catalog = context.catalog();
     this.segments = new SegmentCatalog(context.store(), loop);
+    this.metrics = new WriteMetrics(context.deps().runtime().metrics(), segments);
     // QueryCoord attaches itself after construction, so these read the fields on every call.
     SegmentUsage attachedUsage = (id, vchannel, segment) -> usage.isUsed(id, vchannel, segment);
     SegmentListener attachedListener = (id, vchannel) -> listener.onSegmentsChanged(id, vchannel);
@@ -110,7 +112,8 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
     this.retirement =
         new SegmentRetirement(deps, indexing, compaction, gc, attachedListener, attachedUsage);
     this.reports =
-        new FlushReportHandler(deps, indexing, compaction, gc, attachedListener, retirement);
+        new FlushReportHandler(
+            deps, indexing, compaction, gc, attachedListener, retirement, metrics);
     this.transfer = new SegmentTransfer(deps, capturer, gc, indexing, () -> holds);
   }
 
@@ -245,11 +248,18 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
 
   private final class CompactionObserver implements CompactionScheduler.Observer {
     @Override
-    public void onSwapped(CompactionPlan plan) {
+    public void onSwapped(CompactionPlan plan, List<SegmentMeta> outputs) {
+      metrics.onCompacted(outputs);
       indexing.scheduleMissing(plan.collection());
       listener.onSegmentsChanged(plan.collection(), plan.location().vchannel());
       retirement.dropReplaced(plan.collection());
       gc.collect(plan.collection());
+    }
+
+    @Override
+    public void onDeletesMatched(CollectionId collection) {
+      listener.notifyAllShards(catalog.collection(collection));
+      gc.collect(collection);
     }
 
     @Override
@@ -313,6 +323,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
         committed,
         outcome -> {
           if (outcome instanceof CallOutcome.Success<Boolean>(var added) && added) {
+            metrics.onImported(imported);
             indexing.scheduleMissing(id);
             listener.notifyAllShards(catalog.collection(id));
             gc.collect(id);

@@ -34,6 +34,7 @@ final class FlushReportHandler {
   private final GarbageCollector gc;
   private final SegmentListener listener;
   private final SegmentRetirement retirement;
+  private final WriteMetrics metrics;
 
   FlushReportHandler(
       SchedulerDeps deps,
@@ -41,7 +42,9 @@ final class FlushReportHandler {
       CompactionScheduler compaction,
       GarbageCollector gc,
       SegmentListener listener,
-      SegmentRetirement retirement) {
+      SegmentRetirement retirement,
+      WriteMetrics metrics) {
+    this.metrics = metrics;
     this.loop = deps.loop();
     this.segments = deps.segments();
     this.indexing = indexing;
@@ -78,6 +81,7 @@ final class FlushReportHandler {
         committed,
         outcome -> {
           if (outcome instanceof CallOutcome.Success<Boolean>(var isNew) && isNew) {
+            metrics.onFlushed(segment);
             indexing.scheduleMissing(id);
             listener.onSegmentsChanged(id, segment.location().vchannel());
             compaction.requestCheck(id);
@@ -144,6 +148,9 @@ final class FlushReportHandler {
           if (outcome instanceof CallOutcome.Success<Boolean>(var moved) && moved) {
             listener.onSegmentsChanged(id, checkpoint.vchannel());
             gc.collect(id);
+            if (!segments.of(id).deltas().isEmpty()) {
+              compaction.requestCheck(id);
+            }
             if (!checkpoint.truncationTick().equals(HybridTs.ZERO)) {
               retirement.dropObsolete(id);
             }

@@ -52,7 +52,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// A delta log is obsolete when both of these hold:
 ///
-/// - It cannot delete a row from the files of a live or replaced segment or of a running import.
+/// - No live or replaced segment [needs][CollectionSegments#isNeeded] it, nor a running import.
 /// - The shard's checkpoint has passed it. Until then, older rows may still be flushed from the
 ///   WAL.
 ///
@@ -311,17 +311,10 @@ public final class GarbageCollector {
   /// Returns whether the delta log is no longer needed, disregarding snapshots.
   private boolean isObsolete(CollectionSegments state, DeltaLogMeta delta) {
     // An initial copy registers delta logs before the segments that they apply to.
-    if (catalog.replicationState().copyId() != 0
-        || holds.get().needsDelta(delta)
-        || !state.checkpointTick(delta.vchannel()).isAtLeast(delta.maxTs())) {
-      return false;
-    }
-    for (SegmentRecord record : state.records()) {
-      if (!record.isDropped() && CollectionSegments.mayDeleteFrom(delta, record.meta())) {
-        return false;
-      }
-    }
-    return true;
+    return catalog.replicationState().copyId() == 0
+        && !state.isNeeded(delta)
+        && !holds.get().needsDelta(delta)
+        && state.checkpointTick(delta.vchannel()).isAtLeast(delta.maxTs());
   }
 
   private void removeDelta(CollectionId collection, DeltaLogMeta delta) {

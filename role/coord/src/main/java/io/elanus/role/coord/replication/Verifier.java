@@ -229,7 +229,7 @@ final class Verifier {
         new DataNodeService.RestoreSegment.Origin(
             collection,
             segment,
-            capture.filesOf(collection).deltas().stream()
+            capture.filesOf(collection).deltasOf(segment).stream()
                 .filter(delta -> CollectionSegments.mayDeleteFrom(delta, segment))
                 .toList(),
             capture.copyOn(segment.location().vchannel().pchannel()).tick());

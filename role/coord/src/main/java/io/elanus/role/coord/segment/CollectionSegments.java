@@ -10,10 +10,12 @@ import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
 import io.elanus.wire.service.DataCoordService.StoredSize;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -32,6 +34,15 @@ public final class CollectionSegments {
 
   /// The inverse of [SegmentRecord#replacedBy].
   private final TreeMap<SegmentId, Set<SegmentId>> inputs = new TreeMap<>();
+
+  /// The subset of `deltas` that belongs to no particular segment.
+  private final TreeMap<Long, DeltaLogMeta> shardDeltas = new TreeMap<>();
+
+  /// The number of records that list each delta log in [SegmentDeletes#logs].
+  private final TreeMap<Long, Integer> owners = new TreeMap<>();
+
+  private long storedRows;
+  private long deletedRows;
 
   CollectionSegments(CollectionId id) {
     this.id = id;
@@ -117,9 +128,28 @@ public final class CollectionSegments {
     return deltas.values().stream().filter(d -> d.vchannel().equals(vchannel)).toList();
   }
 
-  /// Returns the delta logs that must be loaded with the segment; see [#mayDeleteFrom].
+  /// Returns the delta logs that together contain every flushed delete of the segment's rows: its
+  /// own, and those of its shard that have not been matched against it.
   public List<DeltaLogMeta> deltasFor(SegmentMeta segment) {
-    return deltas.values().stream().filter(d -> mayDeleteFrom(d, segment)).toList();
+    SegmentRecord record = records.get(segment.id());
+    SegmentDeletes known = record == null ? SegmentDeletes.NONE : record.knownDeletes();
+    List<DeltaLogMeta> needed = new ArrayList<>();
+    known.logs().forEach(log -> needed.add(Objects.requireNonNull(deltas.get(log))));
+    shardDeltas.values().stream().filter(d -> isUnmatched(d, segment, known)).forEach(needed::add);
+    return needed;
+  }
+
+  /// Returns whether [#deltasFor] returns the delta log for a segment that is not dropped.
+  public boolean isNeeded(DeltaLogMeta delta) {
+    return delta.segment() != null
+        ? owners.containsKey(delta.id())
+        : records.values().stream()
+            .anyMatch(r -> !r.isDropped() && isUnmatched(delta, r.meta(), r.knownDeletes()));
+  }
+
+  private static boolean isUnmatched(
+      DeltaLogMeta delta, SegmentMeta segment, SegmentDeletes known) {
+    return mayDeleteFrom(delta, segment) && delta.maxTs().isAfter(known.matchedTs());
   }
 
   /// Returns whether the delta log may delete rows that the segment's files still contain, judging
@@ -169,6 +199,16 @@ public final class CollectionSegments {
     return live;
   }
 
+  /// Returns the number of rows in the files of the live segments.
+  long storedRows() {
+    return storedRows;
+  }
+
+  /// Returns how many of the [#storedRows] are known to be deleted.
+  long deletedRows() {
+    return deletedRows;
+  }
+
   boolean isEmpty() {
     return records.isEmpty() && deltas.isEmpty() && checkpoints.isEmpty();
   }
@@ -176,6 +216,7 @@ public final class CollectionSegments {
   void put(SegmentRecord record) {
     removeSegment(record.id());
     records.put(record.id(), record);
+    count(record, /* sign= */ 1);
     for (SegmentId output : record.replacedBy()) {
       inputs.computeIfAbsent(output, _ -> new TreeSet<>()).add(record.id());
     }
@@ -184,6 +225,7 @@ public final class CollectionSegments {
   void removeSegment(SegmentId segment) {
     SegmentRecord removed = records.remove(segment);
     if (removed != null) {
+      count(removed, /* sign= */ -1);
       for (SegmentId output : removed.replacedBy()) {
         inputs.computeIfPresent(
             output, (_, ids) -> ids.remove(segment) && ids.isEmpty() ? null : ids);
@@ -191,12 +233,26 @@ public final class CollectionSegments {
     }
   }
 
+  private void count(SegmentRecord record, int sign) {
+    for (long log : record.knownDeletes().logs()) {
+      owners.merge(log, sign, (a, b) -> a + b == 0 ? null : a + b);
+    }
+    if (record.isLive()) {
+      storedRows += (long) sign * record.meta().stats().rows();
+      deletedRows += (long) sign * record.knownDeletes().rows();
+    }
+  }
+
   void put(DeltaLogMeta delta) {
     deltas.put(delta.id(), delta);
+    if (delta.segment() == null) {
+      shardDeltas.put(delta.id(), delta);
+    }
   }
 
   void removeDelta(long deltaId) {
     deltas.remove(deltaId);
+    shardDeltas.remove(deltaId);
   }
 
   void put(ChannelCheckpoint checkpoint) {
@@ -207,6 +263,10 @@ public final class CollectionSegments {
     records.clear();
     inputs.clear();
     deltas.clear();
+    shardDeltas.clear();
+    owners.clear();
+    storedRows = 0;
+    deletedRows = 0;
     checkpoints.clear();
   }
 }

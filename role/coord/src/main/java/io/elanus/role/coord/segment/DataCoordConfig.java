@@ -77,12 +77,14 @@ public record DataCoordConfig(Indexing indexing, Compaction compaction, GarbageC
               value = "dataCoord.compaction.single.ratio.threshold",
               max = "1",
               defaultValue = "0.2",
-              doc = "Estimated ratio of deleted rows above which a segment is rewritten.")
+              doc = "Ratio of deleted rows above which a segment is rewritten.")
           double deletedRatio,
       @Key(
               value = "dataCoord.compaction.single.deltalog.maxnum",
               defaultValue = "16",
-              doc = "Number of delta logs affecting a segment above which it is rewritten.")
+              doc =
+                  "Number of a shard's delta logs above which they are matched against its segments"
+                      + " without waiting for the retention time.")
           int maxDeltas,
       @Key(
               value = "dataCoord.compaction.checkDelay",

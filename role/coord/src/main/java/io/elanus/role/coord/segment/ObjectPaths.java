@@ -8,7 +8,7 @@ import io.elanus.base.id.SegmentId;
 ///
 /// - `segments/<collection>/<partition>/<segment>/…`
 /// - `indexes/<collection>/<segment>/<index>-<build>`
-/// - `deltas/<collection>/<vchannel>/<id>`
+/// - `deltas/<collection>/<vchannel>/<id>`, or `<task>-<segment>-<n>` for those of one segment
 ///
 /// Thread-safe.
 public final class ObjectPaths {

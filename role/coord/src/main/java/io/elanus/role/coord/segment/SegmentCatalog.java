@@ -19,6 +19,7 @@ import java.util.Collections;
 import java.util.Queue;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +46,8 @@ public final class SegmentCatalog {
   /// running.
   private final TreeMap<CollectionId, Queue<Runnable>> queues = new TreeMap<>();
 
+  private final AtomicLong storedRows = new AtomicLong();
+  private final AtomicLong deletedRows = new AtomicLong();
   private volatile Consumer<CollectionId> onFull = _ -> {};
 
   public SegmentCatalog(FencedStore store, DataLoop loop) {
@@ -87,8 +90,8 @@ public final class SegmentCatalog {
             case CallOutcome.Success<RangeResult>(var range) -> {
               try {
                 for (KeyValue entry : range.entries()) {
-                  loader.load(
-                      state(collectionOf(prefix, entry.key())), WireJson.read(entry.value(), type));
+                  T value = WireJson.read(entry.value(), type);
+                  update(collectionOf(prefix, entry.key()), state -> loader.load(state, value));
                 }
                 done.complete(null);
               } catch (DbException e) {
@@ -105,8 +108,24 @@ public final class SegmentCatalog {
     return new CollectionId(Long.parseLong(key.substring(prefix.length(), end)));
   }
 
-  private CollectionSegments state(CollectionId id) {
-    return collections.computeIfAbsent(id, CollectionSegments::new);
+  private CollectionSegments update(CollectionId id, Consumer<CollectionSegments> update) {
+    CollectionSegments state = collections.computeIfAbsent(id, CollectionSegments::new);
+    long storedBefore = state.storedRows();
+    long deletedBefore = state.deletedRows();
+    update.accept(state);
+    storedRows.addAndGet(state.storedRows() - storedBefore);
+    deletedRows.addAndGet(state.deletedRows() - deletedBefore);
+    return state;
+  }
+
+  /// Returns the number of rows in the files of all live segments. Thread-safe.
+  public long storedRows() {
+    return storedRows.get();
+  }
+
+  /// Returns how many of the [#storedRows] are known to be deleted. Thread-safe.
+  public long deletedRows() {
+    return deletedRows.get();
   }
 
   /// Returns the collection's state, which is empty if it has no records. Do not keep it beyond the
@@ -172,8 +191,7 @@ public final class SegmentCatalog {
             response.completeExceptionally(error);
             return;
           }
-          CollectionSegments state = state(collection);
-          change.applyTo(state);
+          CollectionSegments state = update(collection, change::applyTo);
           if (state.isEmpty()) {
             collections.remove(collection);
           } else if (isFull(collection)) {

@@ -7,6 +7,7 @@ import io.elanus.wire.meta.SegmentState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
 
 /// The persisted record of a flushed segment.
 ///
@@ -20,10 +21,12 @@ import java.util.function.LongPredicate;
 ///
 /// @param replacedBy the compaction outputs that together hold its rows, or [#NO_ROWS]
 /// @param attempts the segment's index builds and compaction that have begun but not succeeded
+/// @param deletes null if the segment has only its shard's delta logs; see [#knownDeletes]
 public record SegmentRecord(
     SegmentMeta meta,
     List<SegmentId> replacedBy,
-    @JsonInclude(JsonInclude.Include.NON_EMPTY) List<TaskAttempts> attempts) {
+    @JsonInclude(JsonInclude.Include.NON_EMPTY) List<TaskAttempts> attempts,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable SegmentDeletes deletes) {
   /// The successor of a segment whose compaction left no rows.
   public static final SegmentId NO_ROWS = new SegmentId(-1);
 
@@ -34,7 +37,7 @@ public record SegmentRecord(
   }
 
   public static SegmentRecord live(SegmentMeta meta) {
-    return new SegmentRecord(meta, List.of(), List.of());
+    return new SegmentRecord(meta, List.of(), List.of(), /* deletes= */ null);
   }
 
   public SegmentId id() {
@@ -54,17 +57,27 @@ public record SegmentRecord(
   }
 
   public SegmentRecord withMeta(SegmentMeta newMeta) {
-    return new SegmentRecord(newMeta, replacedBy, attempts);
+    return new SegmentRecord(newMeta, replacedBy, attempts, deletes);
+  }
+
+  public SegmentDeletes knownDeletes() {
+    return deletes == null ? SegmentDeletes.NONE : deletes;
+  }
+
+  public SegmentRecord withDeletes(SegmentDeletes newDeletes) {
+    return new SegmentRecord(
+        meta, replacedBy, attempts, newDeletes.equals(SegmentDeletes.NONE) ? null : newDeletes);
   }
 
   /// Returns a copy marked as compacted into `successors`, without task history.
   public SegmentRecord replaced(List<SegmentId> successors) {
-    return new SegmentRecord(meta, successors, List.of());
+    return new SegmentRecord(meta, successors, List.of(), deletes);
   }
 
   /// Returns a copy marked as dropped, without task history.
   public SegmentRecord dropped() {
-    return new SegmentRecord(meta.withState(SegmentState.DROPPED), replacedBy, List.of());
+    return new SegmentRecord(
+        meta.withState(SegmentState.DROPPED), replacedBy, List.of(), /* deletes= */ null);
   }
 
   /// Returns the history of a task, which is empty if it has never been attempted.
@@ -84,11 +97,14 @@ public record SegmentRecord(
     if (!updated.equals(TaskAttempts.none(updated.task()))) {
       all.add(updated);
     }
-    return new SegmentRecord(meta, replacedBy, all);
+    return new SegmentRecord(meta, replacedBy, all, deletes);
   }
 
   SegmentRecord withoutAttempts(LongPredicate tasks) {
     return new SegmentRecord(
-        meta, replacedBy, attempts.stream().filter(entry -> !tasks.test(entry.task())).toList());
+        meta,
+        replacedBy,
+        attempts.stream().filter(entry -> !tasks.test(entry.task())).toList(),
+        deletes);
   }
 }

@@ -17,6 +17,7 @@ import io.elanus.wire.service.CallContext;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -101,7 +102,7 @@ public final class SnapshotCapturer {
       if (!collection.vchannels().stream().allMatch(v -> state.checkpointTick(v).isAtLeast(ts))) {
         return pollAgain(context, collection, ts);
       }
-      if (collection.vchannels().stream().anyMatch(v -> state.truncationTick(v).isAfter(ts))) {
+      if (collection.vchannels().stream().anyMatch(v -> state.readableFrom(v).isAfter(ts))) {
         return capture(context, collection);
       }
       List<SegmentMeta> captured = new ArrayList<>();
@@ -135,12 +136,7 @@ public final class SnapshotCapturer {
   private static SnapshotMeta.Contents contents(
       CollectionSegments state, List<SegmentMeta> captured, HybridTs ts) {
     List<DeltaLogMeta> deltas =
-        state.deltas().stream()
-            .filter(delta ->
-                ts.isAtLeast(delta.minTs())
-                    && captured.stream()
-                        .anyMatch(segment -> CollectionSegments.mayDeleteFrom(delta, segment)))
-            .toList();
+        deltasFor(state, captured).filter(delta -> ts.isAtLeast(delta.minTs())).toList();
     if (captured.size() + deltas.size() > MAX_OBJECTS) {
       throw DbException.withMessagePrefix(
           ErrorCode.RESOURCE_INSUFFICIENT,
@@ -153,6 +149,14 @@ public final class SnapshotCapturer {
               + "; compact it first");
     }
     return new SnapshotMeta.Contents(ts, captured, deltas);
+  }
+
+  private static Stream<DeltaLogMeta> deltasFor(
+      CollectionSegments state, List<SegmentMeta> segments) {
+    return segments.stream()
+        .flatMap(segment -> state.deltasFor(segment).stream())
+        .distinct()
+        .sorted(Comparator.comparingLong(DeltaLogMeta::id));
   }
 
   /// Protects `contents` from garbage collection for [#HOLD_TIME].
@@ -205,11 +209,8 @@ public final class SnapshotCapturer {
       }
     }
     List<DeltaLogMeta> deltas =
-        state.deltas().stream()
+        deltasFor(state, before)
             .filter(delta -> tickOf.apply(delta.vchannel()).isAtLeast(delta.minTs()))
-            .filter(delta ->
-                before.stream()
-                    .anyMatch(segment -> CollectionSegments.mayDeleteFrom(delta, segment)))
             .toList();
     SnapshotMeta.Contents contents =
         new SnapshotMeta.Contents(Collections.max(ticks.values()), before, deltas);

@@ -6,6 +6,8 @@ import io.elanus.wire.service.TsoService.AllocId;
 import io.elanus.wire.service.TsoService.IdRange;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Queue;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -40,6 +42,25 @@ public final class IdPool {
     }
     waiters.add(new Waiter(onId, onError));
     allocate();
+  }
+
+  /// Obtains `count` unused ids, like [#next(LongConsumer, Consumer)].
+  public void next(int count, Consumer<List<Long>> onIds, Consumer<DbException> onError) {
+    collect(new ArrayList<>(), count, onIds, onError);
+  }
+
+  private void collect(
+      List<Long> ids, int count, Consumer<List<Long>> onIds, Consumer<DbException> onError) {
+    if (ids.size() == count) {
+      onIds.accept(ids);
+      return;
+    }
+    next(
+        id -> {
+          ids.add(id);
+          collect(ids, count, onIds, onError);
+        },
+        onError);
   }
 
   private void allocate() {

@@ -274,6 +274,122 @@ class CompactionTest {
     assertThat(fixture.objects.list("segments/")).isEmpty();
   }
 
+  private long startCompaction() {
+    var request = new CompactCollection(COLLECTION_ID, CompactionOptions.DEFAULT);
+    long job = fixture.await(fixture.dataCoord.compact(CONTEXT, request)).compactionId();
+    fixture.threads.pump();
+    return job;
+  }
+
+  private void flushSegmentAndDeletes(int deletedRows) {
+    fixture.flush(1, /* rows= */ 5000);
+    fixture.flushDeltaLog(1, SHARD_0, /* entries= */ 5000, /* minTs= */ 50, /* maxTs= */ 90);
+    fixture.checkpoint(SHARD_0, /* tick= */ 100);
+    fixture.dataNode.matchedRows = deletedRows;
+  }
+
+  @Test
+  void deletesOfOtherKeysAreRemovedWithoutARewrite() {
+    flushSegmentAndDeletes(/* deletedRows= */ 0);
+
+    long job = startCompaction();
+    fixture.threads.advance(Duration.ofMinutes(3));
+
+    assertThat(status(job).completed()).isTrue();
+    assertThat(status(job).merges()).isEmpty();
+    assertThat(fixture.liveIds()).containsExactly(1L);
+    assertThat(fixture.objects.list("deltas/")).isEmpty();
+    assertThat(fixture.dataNode.matches).hasSize(1);
+  }
+
+  @Test
+  void fewDeletedRowsAreRememberedAndPurgedOnlyOnRequest() {
+    flushSegmentAndDeletes(/* deletedRows= */ 10);
+    fixture.threads.advance(Duration.ofHours(1));
+    assertThat(fixture.metrics.get("elanus_datacoord_deleted_rows").gauge().value()).isEqualTo(10);
+    fixture.restart();
+    fixture.load();
+    fixture.threads.advance(Duration.ofMinutes(1));
+
+    assertThat(fixture.dataNode.matches).hasSize(1);
+    assertThat(fixture.loadRequestOf(1).deltas()).extracting(d -> d.entries()).containsExactly(10);
+    assertThat(status(startCompaction()).done()).isOne();
+  }
+
+  @Test
+  void whollyDeletedSegmentIsDroppedWithoutATask() {
+    flushSegmentAndDeletes(/* deletedRows= */ 5000);
+
+    assertThat(status(startCompaction()).done()).isOne();
+
+    assertThat(fixture.liveSegments()).isEmpty();
+    assertThat(fixture.dataNode.tasksStarted).isZero();
+  }
+
+  @Test
+  void failedMatchFailsAManualCompactionAndIsRetried() {
+    flushSegmentAndDeletes(/* deletedRows= */ 0);
+    fixture.dataNode.matchFailure = DbException.withMessageSuffix(ErrorCode.IO_FAILED, "no disk");
+
+    long job = startCompaction();
+    fixture.restart();
+    fixture.threads.advance(Duration.ofMinutes(1));
+
+    assertThat(status(job).completed()).isTrue();
+    assertThat(status(job).failReason()).contains("no disk");
+    assertThat(fixture.recovery().deltas()).hasSize(1);
+    fixture.dataNode.matchFailure = null;
+    fixture.threads.advance(Duration.ofMinutes(3));
+    assertThat(fixture.recovery().deltas()).isEmpty();
+  }
+
+  @Test
+  void matchWaitsForASyncPoint() {
+    flushSegmentAndDeletes(/* deletedRows= */ 0);
+    fixture.dataCoord.transfer().pauseCompaction();
+    fixture.threads.advance(Duration.ofMinutes(1));
+    assertThat(fixture.recovery().deltas()).hasSize(1);
+
+    fixture.dataCoord.transfer().resumeCompaction();
+    fixture.threads.advance(Duration.ofSeconds(1));
+
+    assertThat(fixture.recovery().deltas()).isEmpty();
+  }
+
+  @Test
+  void manyDeltaLogsBehindAGrowingSegmentCauseAFlush() {
+    fixture.wal.growing.put(SHARD_0, List.of(new SegmentId(2)));
+    fixture.checkpoint(SHARD_0, /* tick= */ 40);
+    for (int id = 1; id <= 17; id++) {
+      fixture.flushDeltaLog(id, SHARD_0, /* entries= */ 1, 50 + id, 50 + id);
+    }
+
+    fixture.threads.advance(Duration.ofMinutes(1));
+
+    assertThat(fixture.wal.growing).isEmpty();
+  }
+
+  @Test
+  void ttlFieldDropsExpiredSegmentsAndSparesThoseWithoutExpiredRows() {
+    CollectionMeta collection = fixture.collection();
+    fixture.catalog.collections.put(
+        COLLECTION_ID,
+        collection.withOptions(
+            new CollectionMeta.Options(
+                collection.options().consistency(), Map.of("ttl_field", "num"))));
+    SegmentMeta.Location location = new SegmentMeta.Location(COLLECTION_ID, PARTITION_1, SHARD_0);
+    for (long id = 1; id <= 2; id++) {
+      var expiryTimes = SegmentStats.Quintiles.of(NUMBER_FIELD, new long[] {id * 1000}, 1);
+      fixture.flush(id, location, DataCoordFixture.stats(id, /* rows= */ 1, expiryTimes));
+    }
+    fixture.checkpoint(SHARD_0, HybridTs.of(1, 0).value());
+
+    startCompaction();
+
+    assertThat(fixture.liveIds()).containsExactly(2L);
+    assertThat(fixture.dataNode.tasksStarted).isZero();
+  }
+
   @Test
   void keepsDeltaLogUntilCheckpointPassesIt() {
     fixture.flush(9, /* rows= */ 5000); // Its rows start at tick 90, after the deletes.

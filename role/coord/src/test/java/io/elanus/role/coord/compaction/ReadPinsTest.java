@@ -42,6 +42,7 @@ final class ReadPinsTest {
     fixture.flush(2, /* rows= */ 100);
     fixture.flushDeltaLog(1, SHARD_0, /* entries= */ 150, /* minTs= */ 600, /* maxTs= */ 700);
     fixture.checkpoint(SHARD_0, /* tick= */ 1000);
+    fixture.dataNode.matchedRows = 75;
 
     compact();
     for (int i = 0; i < 4; i++) {

@@ -413,8 +413,7 @@ class LoadSimulationTest {
           expected.add(segment.id());
         }
       }
-      assertThat(rows)
-          .isEqualTo(originals.values().stream().mapToLong(o -> o.meta().stats().rows()).sum());
+      assertOnlyDeletedRowsAreGone(rows);
       for (int replica = 0; replica < 3; replica++) {
         assertReplica(replica, expected);
       }
@@ -425,6 +424,18 @@ class LoadSimulationTest {
       }
       delegator.shards.values().forEach(shard -> assertThat(servedGrowing(shard)).isEmpty());
       assertThat(fixture.indexStatus().state()).isEqualTo(INDEX_FINISHED);
+    }
+
+    private void assertOnlyDeletedRowsAreGone(long liveRows) {
+      Set<RowSlice> gone = new TreeSet<>();
+      originals.keySet().forEach(id -> gone.addAll(RowSlice.of(id)));
+      fixture.liveSegments().forEach(segment -> slicesOf(segment.id()).forEach(gone::remove));
+      if (gone.isEmpty()) {
+        assertThat(liveRows)
+            .isEqualTo(originals.values().stream().mapToLong(o -> o.meta().stats().rows()).sum());
+      }
+      fixture.dataNode.emptied.forEach(segment -> slicesOf(segment).forEach(gone::remove));
+      assertThat(gone).isEmpty();
     }
 
     /// Returns the segments that the views expect on a node.
@@ -632,6 +643,13 @@ class LoadSimulationTest {
         shard.growing().stream()
             .flatMap(segment -> RowSlice.of(segment).stream())
             .forEach(slice -> copies.merge(slice, 1, Integer::sum));
+        // The rows of a segment that was found wholly deleted may be dropped with it.
+        for (SegmentId segment : fixture.dataNode.emptied) {
+          var record = fixture.dataCoord.segmentCatalog().of(COLLECTION_ID).record(segment);
+          if (record == null || !record.isLive()) {
+            slicesOf(segment).forEach(slice -> copies.putIfAbsent(slice, 1));
+          }
+        }
         for (Original original : originals.values()) {
           boolean served =
               shard.load().wholeCollection()

@@ -54,7 +54,8 @@ final class InputSegments implements AutoCloseable {
     return select(open(path), _ -> true);
   }
 
-  private SealedSegment open(String path) {
+  /// Opens the segment in the directory `path` until [#close].
+  SealedSegment open(String path) {
     // There is one writer for all inputs, so only the first reserves its heap.
     workspace.reserveHeap(open.isEmpty() ? WRITER_HEAP_BYTES : 0);
     open.add(SealedSegment.open(store, path, SegmentMemory.mapped(store, workspace)));

@@ -1,0 +1,165 @@
+package io.elanus.role.data.compaction;
+
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.error.DbException;
+import io.elanus.base.id.SegmentId;
+import io.elanus.base.memory.Workspace;
+import io.elanus.base.time.HybridTs;
+import io.elanus.engine.segment.format.DeltaLog;
+import io.elanus.engine.segment.sealed.SealedSegment;
+import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.wire.meta.DeltaLogMeta;
+import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.service.DataNodeService.DeletesMatched;
+import io.elanus.wire.service.DataNodeService.MatchDeletes;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+
+/// Finds the deleted rows of segments, and writes one delete for each of them to delta logs of that
+/// segment. Deletes that repeat another one or match no row are thereby discarded. Of a segment, it
+/// reads only the primary keys and the timestamps.
+///
+/// Not thread-safe. Methods block the calling thread.
+public final class DeleteMatcher {
+  private static final int QUANTILES = 8;
+
+  /// The heap of the deletes at which a delta log is closed, because it is read as a whole.
+  private static final long LOG_BYTES = 4 << 20;
+
+  /// The heap of a delete besides its key: a tick and a partition id.
+  private static final long ENTRY_BYTES = 16;
+
+  /// The number of keys that are read at a time to measure them.
+  private static final int MEASURED_KEYS = 16;
+
+  private final ObjectStore store;
+  private final Workspace workspace;
+
+  public DeleteMatcher(ObjectStore store, Workspace workspace) {
+    this.store = store;
+    this.workspace = workspace;
+  }
+
+  /// Writes the delta logs to the object store, and deletes them on failure.
+  ///
+  /// @throws DbException SEGMENT_LOAD_FAILED or DATA_INTEGRITY for a missing or corrupt input
+  public DeletesMatched run(MatchDeletes request) {
+    try (InputSegments inputs = new InputSegments(store, workspace)) {
+      Map<SegmentId, SealedSegment> segments = new TreeMap<>();
+      for (MatchDeletes.Input input : request.inputs()) {
+        segments.put(input.segment().id(), inputs.open(input.segment().path()));
+      }
+      request.deltas().forEach(delta -> apply(request, delta, segments));
+      List<DeletesMatched.Result> results = new ArrayList<>();
+      for (MatchDeletes.Input input : request.inputs()) {
+        SealedSegment segment = Objects.requireNonNull(segments.get(input.segment().id()));
+        results.add(resultOf(input, segment, request.pathPrefix()));
+      }
+      return new DeletesMatched(results);
+    } catch (RuntimeException e) {
+      try {
+        store.deleteAll(request.pathPrefix());
+      } catch (DbException leftovers) {
+        // Report the original failure. Garbage collection removes the remaining files.
+        e.addSuppressed(leftovers);
+      }
+      throw e;
+    }
+  }
+
+  private void apply(
+      MatchDeletes request, DeltaLogMeta delta, Map<SegmentId, SealedSegment> segments) {
+    SegmentId owner = delta.segment();
+    boolean isOwned = owner != null && segments.containsKey(owner);
+    try (Workspace phase = workspace.phase()) {
+      DeltaLogEntries log = DeltaLogEntries.read(store, delta, request.upTo(), phase);
+      for (MatchDeletes.Input input : request.inputs()) {
+        SegmentMeta meta = input.segment();
+        if (!isOwned || meta.id().equals(owner)) {
+          phase.checkCancelled();
+          log.applyTo(
+              Objects.requireNonNull(segments.get(meta.id())), meta.location().partitionId());
+        }
+      }
+    }
+  }
+
+  private DeletesMatched.Result resultOf(
+      MatchDeletes.Input input, SealedSegment segment, String pathPrefix) {
+    SegmentMeta meta = input.segment();
+    int count = segment.deletedRows();
+    if (count == 0) {
+      return new DeletesMatched.Result(meta.id(), /* rows= */ 0, List.of(), List.of());
+    }
+    try (Workspace phase = workspace.phase()) {
+      phase.reserveHeap(2L * (Integer.BYTES + Long.BYTES) * count);
+      int[] rows =
+          IntStream.range(0, segment.rows())
+              .filter(row -> segment.deleteTickAt(row) != 0)
+              .toArray();
+      long[] ticks = IntStream.of(rows).mapToLong(segment::deleteTickAt).sorted().toArray();
+      List<HybridTs> quantiles =
+          IntStream.rangeClosed(1, QUANTILES)
+              .mapToObj(
+                  i -> new HybridTs(ticks[(int) Math.ceilDiv((long) i * count, QUANTILES) - 1]))
+              .toList();
+      List<DeltaLogMeta> logs =
+          count == input.deletedRows() ? List.of() : writeLogs(meta, segment, rows, pathPrefix);
+      return new DeletesMatched.Result(meta.id(), count, quantiles, logs);
+    }
+  }
+
+  private List<DeltaLogMeta> writeLogs(
+      SegmentMeta meta, SealedSegment segment, int[] rows, String pathPrefix) {
+    long[] sizes = new long[Math.ceilDiv(rows.length, MEASURED_KEYS)];
+    for (int i = 0; i < sizes.length; i++) {
+      PrimaryKeys keys = segment.keysAt(slice(rows, i, i + 1));
+      sizes[i] = keys.heapBytes() + ENTRY_BYTES * keys.size();
+    }
+    long logBytes =
+        Math.max(LOG_BYTES, Math.ceilDiv(Arrays.stream(sizes).sum(), DeletesMatched.MAX_LOGS));
+    List<DeltaLogMeta> logs = new ArrayList<>();
+    for (int to = 0; to < sizes.length; ) {
+      int from = to;
+      long bytes = 0;
+      while (to < sizes.length && bytes < logBytes) {
+        bytes += sizes[to++];
+      }
+      try (Workspace phase = workspace.phase()) {
+        phase.checkCancelled();
+        phase.reserveHeap(3 * bytes); // As arrays, encoded, and as the object's content.
+        String path = pathPrefix + meta.id() + "-" + logs.size();
+        logs.add(writeLog(meta, segment, slice(rows, from, to), path));
+      }
+    }
+    return logs;
+  }
+
+  /// Returns the groups `[from, to)` of [#MEASURED_KEYS] rows.
+  private static int[] slice(int[] rows, int from, int to) {
+    return Arrays.copyOfRange(
+        rows, from * MEASURED_KEYS, Math.min(rows.length, to * MEASURED_KEYS));
+  }
+
+  private DeltaLogMeta writeLog(SegmentMeta meta, SealedSegment segment, int[] rows, String path) {
+    long[] ticks = IntStream.of(rows).mapToLong(segment::deleteTickAt).toArray();
+    long[] partitions = new long[rows.length];
+    Arrays.fill(partitions, meta.location().partitionId().value());
+    DeltaLog.WriteResult written =
+        new DeltaLog(segment.keysAt(rows), ticks, partitions).write(store, path);
+    return new DeltaLogMeta(
+        /* id= */ 0,
+        meta.location().collectionId(),
+        meta.location().vchannel(),
+        path,
+        written.entries(),
+        written.minTs(),
+        written.maxTs(),
+        meta.id());
+  }
+}
