@@ -1,0 +1,173 @@
+package io.elanus.role.query.load;
+
+import static io.elanus.role.query.load.QueryNodeFixture.INDEX_A;
+import static io.elanus.role.query.load.QueryNodeFixture.PATH;
+import static io.elanus.role.query.load.QueryNodeFixture.ROWS;
+import static io.elanus.role.query.load.QueryNodeFixture.VECTOR_FIELD_A;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.config.Settings;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.SystemThreads;
+import io.elanus.base.schema.DataType;
+import io.elanus.engine.index.vector.BuildParams;
+import io.elanus.engine.index.vector.SearchParams;
+import io.elanus.engine.index.vector.TopK;
+import io.elanus.engine.storage.cache.BlockCache;
+import io.elanus.engine.storage.cache.BlockCacheConfig;
+import io.elanus.engine.storage.cache.CachedObjectStore;
+import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.role.query.QueryMetrics;
+import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.service.QueryNodeService.LoadSegment;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/// Loads segments through a block cache.
+class CachedSegmentsTest {
+  @TempDir Path directory;
+
+  private final QueryNodeFixture fixture = new QueryNodeFixture(Long.MAX_VALUE);
+  private final SystemThreads threads = new SystemThreads("test", (_, _) -> {});
+  private @Nullable BlockCache cache;
+  private volatile boolean isDown;
+
+  @AfterEach
+  void close() {
+    cache().close();
+    threads.close();
+  }
+
+  private BlockCache cache() {
+    return Objects.requireNonNull(cache);
+  }
+
+  /// Returns the loader of a node that has just started.
+  private SegmentLoader start(long maxBytes) {
+    if (cache != null) {
+      cache.close();
+    }
+    ObjectStore remote =
+        (ObjectStore)
+            Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {ObjectStore.class},
+                (_, method, arguments) -> {
+                  if (isDown) {
+                    throw DbException.of(ErrorCode.IO_FAILED).asRetriable();
+                  }
+                  try {
+                    return method.invoke(fixture.store, arguments);
+                  } catch (InvocationTargetException e) {
+                    throw e.getCause();
+                  }
+                });
+    var config = new BlockCacheConfig("", maxBytes, Duration.ofMinutes(1), true, Duration.ZERO);
+    cache = BlockCache.open(remote, "bucket", directory.resolve("query"), config, threads);
+    return new SegmentLoader(
+        new CachedObjectStore(remote, cache),
+        LoadDefaults.bind(Settings.EMPTY),
+        new LoadedDataMemory(fixture.budget, new QueryMetrics(new SimpleMeterRegistry())));
+  }
+
+  private LoadSegment write(BuildParams params) {
+    fixture.params = params;
+    SegmentMeta meta = fixture.writeSegment();
+    return new LoadSegment(meta.withIndexes(List.of(INDEX_A)), List.of());
+  }
+
+  private static int nearest(LoadedSegment loaded, float x) {
+    ColumnBuilder query = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, 1);
+    query.addFloatVector(new float[] {x, 0}, 0);
+    TopK out = new TopK();
+    try (var _ = loaded.segment().indexReads().pin()) {
+      Objects.requireNonNull(loaded.segment().index(VECTOR_FIELD_A))
+          .search(query.build(), 0, 1, SearchParams.DEFAULT, null, out);
+    }
+    return out.rowAt(0);
+  }
+
+  /// Makes a cache without room evict everything that it can.
+  private void evict(int round) {
+    fixture.store.put("other/" + round, new byte[1]);
+    cache().session("", Runnable::run).get("other/" + round);
+  }
+
+  static Stream<BuildParams> indexes() {
+    return Stream.of(BuildParams.flat(), BuildParams.ivfFlat(4), BuildParams.hnsw(8, 60));
+  }
+
+  @ParameterizedTest
+  @MethodSource("indexes")
+  void searchesASegmentThatIsEvictedBetweenReads(BuildParams params) {
+    LoadSegment request = write(params);
+    LoadedSegment loaded = start(/* maxBytes= */ 1).load(request);
+    for (int key = 1; key < ROWS; key += 300) {
+      evict(key);
+      long before = cache().stats().fetchedBytes();
+
+      assertThat(nearest(loaded, key)).isEqualTo(key);
+      assertThat(cache().stats().fetchedBytes()).isGreaterThan(before);
+    }
+    loaded.segment().release();
+  }
+
+  @Test
+  void loadsAndSearchesWithoutTheStoreAfterARestart() {
+    LoadSegment request = write(BuildParams.ivfFlat(4));
+    start(0).load(request).segment().release();
+    isDown = true;
+
+    LoadedSegment loaded = start(0).load(request);
+
+    assertThat(nearest(loaded, 77)).isEqualTo(77);
+    assertThat(cache().stats().requests()).isZero();
+    loaded.segment().release();
+  }
+
+  @Test
+  void keepsAnIndexThatCouldNotBeOpenedDuringAnOutage() {
+    LoadSegment request = write(BuildParams.hnsw(8, 60));
+    LoadedSegment loaded = start(/* maxBytes= */ 1).load(request);
+    evict(0);
+    isDown = true;
+
+    assertThatThrownBy(() -> nearest(loaded, 77))
+        .isInstanceOfSatisfying(DbException.class, e -> assertThat(e.isRetriable()).isTrue());
+    isDown = false;
+
+    assertThat(nearest(loaded, 77)).isEqualTo(77);
+    assertThat(loaded.corruptIndexes).isEmpty();
+    loaded.segment().release();
+  }
+
+  @Test
+  void forgetsACorruptObjectSoThatItsRepairTakesEffect() {
+    LoadSegment request = write(BuildParams.flat());
+    byte[] manifest = fixture.store.get(PATH + "/manifest");
+    fixture.store.put(PATH + "/manifest", new byte[manifest.length]);
+    SegmentLoader loader = start(0);
+    assertThatThrownBy(() -> loader.load(request)).hasMessageContaining("manifest");
+    fixture.store.put(PATH + "/manifest", manifest);
+
+    LoadedSegment loaded = loader.load(request);
+
+    assertThat(nearest(loaded, 77)).isEqualTo(77);
+    loaded.segment().release();
+  }
+}
