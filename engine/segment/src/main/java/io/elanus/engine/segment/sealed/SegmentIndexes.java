@@ -64,8 +64,14 @@ final class SegmentIndexes {
     if (index != null && index.metric() == metric) {
       return index;
     }
-    return bruteForce.computeIfAbsent(
-        new FieldMetric(field, metric), key -> VectorIndexBuilder.exact(vectors, key.metric));
+    FieldMetric key = new FieldMetric(field, metric);
+    VectorIndex exact = bruteForce.get(key);
+    if (exact != null) {
+      return exact;
+    }
+    // Computing norms may wait for the object store, so it must not hold a lock of the map.
+    VectorIndex built = VectorIndexBuilder.exact(vectors, metric);
+    return Objects.requireNonNullElse(bruteForce.putIfAbsent(key, built), built);
   }
 
   void attachScalar(String name, FieldId field, LazyIndex<ScalarIndex> index) {

@@ -12,6 +12,7 @@ import io.elanus.engine.storage.object.TempFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
@@ -348,6 +349,7 @@ public final class BlockCache implements AutoCloseable {
     List<CacheEntry> due =
         entries.values().stream()
             .filter(entry -> entry.open == null && entry.checkSeconds <= seconds)
+            .sorted(Comparator.comparingLong(entry -> entry.checkSeconds))
             .limit(CHECKS_PER_SECOND)
             .toList();
     if (!due.isEmpty() && isChecking.compareAndSet(false, true)) {

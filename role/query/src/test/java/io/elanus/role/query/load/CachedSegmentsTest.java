@@ -109,7 +109,7 @@ class CachedSegmentsTest {
   }
 
   static Stream<BuildParams> indexes() {
-    return Stream.of(BuildParams.flat(), BuildParams.ivfFlat(4), BuildParams.hnsw(8, 60));
+    return Stream.of(BuildParams.flat(), BuildParams.ivfFlat(4), BuildParams.hnsw(4, 12));
   }
 
   @ParameterizedTest
@@ -142,7 +142,7 @@ class CachedSegmentsTest {
 
   @Test
   void keepsAnIndexThatCouldNotBeOpenedDuringAnOutage() {
-    LoadSegment request = write(BuildParams.hnsw(8, 60));
+    LoadSegment request = write(BuildParams.hnsw(4, 12));
     LoadedSegment loaded = start(/* maxBytes= */ 1).load(request);
     evict(0);
     isDown = true;
