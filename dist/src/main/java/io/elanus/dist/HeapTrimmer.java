@@ -7,9 +7,11 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /// Keeps the committed heap close to the live data. The JVM shrinks its heap only when it collects
-/// the old generation, so this class requests such a collection in two cases:
+/// the old generation, so this class requests such a collection in three cases:
 ///
 /// - The heap has grown by a quarter and the server is quiet, so the JVM has no reason to collect.
+/// - The server has just become quiet, after allocating more than the size of the heap. That work
+///   may have freed live data, as closing idle collections does.
 /// - The heap has grown by half under the serial collector, which would fill the old generation
 ///   with dead request buffers up to the maximum heap size.
 ///
@@ -29,6 +31,7 @@ final class HeapTrimmer {
 
   private static final long MIN_QUIET_GROWTH_BYTES = 16 << 20;
   private static final long MIN_BUSY_GROWTH_BYTES = 32 << 20;
+  private static final long MIN_SETTLED_BYTES = 128 << 20;
 
   /// The heap to observe and shrink.
   interface Heap {
@@ -51,6 +54,8 @@ final class HeapTrimmer {
 
   private long allocatedBeforePeriod;
   private long checks;
+  private long allocatedAtCollection;
+  private boolean wasQuiet = true;
 
   HeapTrimmer(Heap heap) {
     this.heap = heap;
@@ -79,12 +84,23 @@ final class HeapTrimmer {
     long committed = heap.committedBytes();
     floorBytes = Math.min(floorBytes, committed);
     long growth = committed - floorBytes;
-    boolean quiet = ++checks % CHECKS_PER_PERIOD == 0 && endPeriod() < QUIET_BYTES;
+    boolean quiet = false;
+    boolean hasSettled = false;
+    if (++checks % CHECKS_PER_PERIOD == 0) {
+      quiet = endPeriod() < QUIET_BYTES;
+      hasSettled =
+          quiet
+              && !wasQuiet
+              && committed >= MIN_SETTLED_BYTES
+              && allocatedBeforePeriod - allocatedAtCollection >= committed;
+      wasQuiet = quiet;
+    }
     if (quiet
-        ? growth >= Math.max(MIN_QUIET_GROWTH_BYTES, floorBytes / 4)
+        ? hasSettled || growth >= Math.max(MIN_QUIET_GROWTH_BYTES, floorBytes / 4)
         : growth >= Math.max(MIN_BUSY_GROWTH_BYTES, floorBytes / 2)
             && heap.growsBeforeCollecting()) {
       heap.collect();
+      allocatedAtCollection = heap.allocatedBytes();
       floorBytes = heap.committedBytes();
     }
   }

@@ -74,6 +74,20 @@ class HeapTrimmerTest {
   }
 
   @Test
+  void collectsAfterWorkThatFreedLiveData() {
+    heap.committedMb = 300;
+    heap.liveMb = 300;
+    pass(/* periods= */ 1, /* allocatedMb= */ 1);
+    heap.liveMb = 150;
+    pass(/* periods= */ 4, /* allocatedMb= */ 100);
+    assertThat(heap.committedMb).isEqualTo(300);
+    pass(/* periods= */ 1, /* allocatedMb= */ 1);
+    assertThat(heap.committedMb).isEqualTo(150);
+    pass(/* periods= */ 200, /* allocatedMb= */ 1);
+    assertThat(heap.collections).isEqualTo(2);
+  }
+
+  @Test
   void leavesLargeLiveHeapAloneUntilItGrowsByAQuarter() {
     heap.committedMb = 1000;
     heap.liveMb = 1000;

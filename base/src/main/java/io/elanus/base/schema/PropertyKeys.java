@@ -84,6 +84,9 @@ public final class PropertyKeys {
   /// Whether a collection is compacted automatically.
   public static final String AUTO_COMPACTION = "collection.autocompaction.enabled";
 
+  /// Whether a loaded collection is closed while it is idle.
+  public static final String IDLE_CLOSE = "collection.idleClose.enabled";
+
   /// The maximum number of collections in a database.
   public static final String MAX_COLLECTIONS = "database.max.collections";
 

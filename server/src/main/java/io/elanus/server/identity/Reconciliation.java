@@ -192,7 +192,8 @@ final class Reconciliation {
         collection,
         partitionsOf(collection),
         /* growing= */ List.of(),
-        /* sealed= */ List.of());
+        /* sealed= */ List.of(),
+        /* lastMessage= */ null);
   }
 
   private static List<PartitionId> partitionsOf(CollectionMeta collection) {

@@ -15,6 +15,7 @@ import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
 import io.elanus.wire.service.DelegatorService.QueryView;
 import io.elanus.wire.service.DelegatorService.UpdateView;
+import io.elanus.wire.service.DelegatorService.WatchShard;
 import io.elanus.wire.service.QueryNodeService.LoadSegment;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.StreamingService.AppendRequest;
@@ -84,6 +85,9 @@ enum Mutation {
   FLUSHES_ARE_NOT_REPORTED("C-06", Scenario.CLUSTER_CRASH, Checker.KEY_HISTORY),
   /// Growing data is released before its sealed copy is served.
   GROWING_IS_RELEASED_EARLY("C-06", Scenario.STEADY_LOAD, Checker.KEY_HISTORY),
+  /// A collection that reopens misses the first writes after its last flush.
+  REOPENING_SKIPS_WRITES("C-06", Scenario.IDLE_CLOSING, Checker.KEY_HISTORY),
+
   /// A channel checkpoint advances beyond the flushed data.
   CHECKPOINTS_RUN_AHEAD("W-10", Scenario.CLUSTER_CRASH, Checker.KEY_HISTORY),
   /// The object store loses objects that hold acknowledged rows.
@@ -156,12 +160,12 @@ enum Mutation {
               ? new AppendRequest(append.vchannel(), append.messages(), append.atomic())
               : request;
       case CHECKPOINTS_RUN_AHEAD ->
-          request instanceof ChannelCheckpoint checkpoint
-              ? new ChannelCheckpoint(
-                  checkpoint.vchannel(),
-                  new MessageId(checkpoint.position().value() + 5),
-                  checkpoint.tick(),
-                  checkpoint.truncationTick())
+          request instanceof ChannelCheckpoint checkpoint ? advanced(checkpoint) : request;
+      case REOPENING_SKIPS_WRITES ->
+          // The first watch has no segments.
+          request instanceof WatchShard watch && !watch.view().segments().isEmpty()
+              ? withComponent(
+                  watch, withComponent(watch.recovery(), advanced(watch.recovery().checkpoint())))
               : request;
       case SEGMENTS_LACK_DELTAS ->
           request instanceof LoadSegment load
@@ -177,6 +181,14 @@ enum Mutation {
               : request;
       default -> request;
     };
+  }
+
+  private static ChannelCheckpoint advanced(ChannelCheckpoint checkpoint) {
+    return new ChannelCheckpoint(
+        checkpoint.vchannel(),
+        new MessageId(checkpoint.position().value() + 5),
+        checkpoint.tick(),
+        checkpoint.truncationTick());
   }
 
   /// Returns a view that claims that its segments have all future deletes from delta logs.

@@ -59,7 +59,7 @@ final class ReplicationSimulation {
     this.scheduler = new SimScheduler(rng.split("schedule"));
     this.wan = new SimWan(scheduler, rng.split("wan"), mutation);
     int count = rng.nextInt(4) == 0 ? 3 : 2;
-    IDS.subList(0, count).forEach(this::addSite);
+    IDS.subList(0, count).forEach(id -> addSite(id, seed));
     this.primary = sites.getFirst();
     this.workload =
         new ReplicatedWorkload(
@@ -69,8 +69,11 @@ final class ReplicationSimulation {
             sites);
   }
 
-  private void addSite(String id) {
+  private void addSite(String id, long seed) {
     Map<String, String> settings = new TreeMap<>(SimCluster.SETTINGS);
+    if (hasFaults && SimCluster.closesIdleCollections(seed)) {
+      settings.putAll(SimCluster.IDLE_SETTINGS);
+    }
     settings.put("msgChannel.chanNamePrefix.cluster", id);
     // Fewer segments and no index builds, which the single-cluster simulation covers.
     settings.put("dataCoord.segment.maxRows", "32");

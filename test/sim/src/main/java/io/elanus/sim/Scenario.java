@@ -9,6 +9,8 @@ enum Scenario {
   RANDOM_FAULTS(15),
   /// Two replicas and no faults, so that flushes, handoffs and compactions follow each other fast.
   STEADY_LOAD(3),
+  /// No faults, and the collection is flushed and closed whenever the clients pause.
+  IDLE_CLOSING(3),
   /// Every other write succeeds, but its response is lost.
   LOST_RESPONSES(2),
   /// All processes are killed with appends in flight, and restart with their clocks set back.

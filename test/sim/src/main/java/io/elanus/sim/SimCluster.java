@@ -59,6 +59,20 @@ final class SimCluster implements Deployment {
           Map.entry("streaming.walRecovery.persistInterval", "2s"),
           Map.entry("dataNode.channel.updateChannelCheckpointInterval", "2s"));
 
+  /// An idle timeout so short that collections are flushed and closed amid requests. A new
+  /// coordinator starts with all of them closed.
+  static final Map<String, String> IDLE_SETTINGS =
+      Map.of(
+          "elanus.idle.timeout", "5ms",
+          "elanus.idle.maxOpenedAtStart", "0",
+          "elanus.streaming.sealCheckInterval", "700ms",
+          "queryCoord.checkInterval", "150ms");
+
+  /// Returns whether a run with random faults uses [#IDLE_SETTINGS], as two in five do.
+  static boolean closesIdleCollections(long seed) {
+    return Math.floorMod(seed, 5) < 2;
+  }
+
   /// A host, with its roles and its current process.
   private static final class Slot {
     final String name;

@@ -79,6 +79,10 @@ public final class Simulation {
     if (!scenario.compacts()) {
       settings.put("dataCoord.compaction.enableAutoCompaction", "false");
     }
+    if (scenario == Scenario.IDLE_CLOSING
+        || (scenario == Scenario.RANDOM_FAULTS && SimCluster.closesIdleCollections(seed))) {
+      settings.putAll(SimCluster.IDLE_SETTINGS);
+    }
     SimIdentity identity = new SimIdentity(settings, _ -> ReplicationConnector.NONE);
     this.deployment =
         scenario == Scenario.POWER_FAILURE
@@ -195,6 +199,7 @@ public final class Simulation {
       case METADATA_OUTAGE ->
           afterMs(3_000, () -> cluster().interruptMetaStore(SimCluster.TTL.multipliedBy(3)));
       case STEADY_LOAD,
+          IDLE_CLOSING,
           ROLLING_RESTART,
           STREAMING_NODE_RESTART,
           REPLICATION,

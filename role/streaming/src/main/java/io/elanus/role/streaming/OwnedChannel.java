@@ -52,6 +52,7 @@ final class OwnedChannel {
     this.tail =
         new ChannelTail(
             log, end, lastTick, threads, node.config().tail(), node.tailMetrics(), node.memory());
+    state.shards().forEach(shard -> tail.recoverLastUnit(shard.vchannel(), shard.lastMessage()));
     this.flusher =
         new Flusher(
             new FlusherDeps(

@@ -40,7 +40,8 @@ class StoredStateTest {
                     StreamingFixtures.collection(i),
                     List.of(StreamingFixtures.PARTITION),
                     List.of(),
-                    List.of()))
+                    List.of(),
+                    /* lastMessage= */ null))
             .toList();
     return new ChannelState.Snapshot(
         new MessageId(collections + 1),

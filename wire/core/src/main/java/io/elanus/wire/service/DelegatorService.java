@@ -71,11 +71,12 @@ public interface DelegatorService {
     }
   }
 
-  /// Requests that `replica` no longer serve the shard `vchannel`.
-  record UnwatchShard(VChannel vchannel, int replica) {
+  /// Requests that `replica` no longer serve the shard `vchannel`. Delayed watches of views below
+  /// `version` are rejected from then on; earlier builds omit it, which is read as 0.
+  record UnwatchShard(VChannel vchannel, int replica, long version) {
     /// Addresses all replicas.
     public UnwatchShard(VChannel vchannel) {
-      this(vchannel, ALL_REPLICAS);
+      this(vchannel, ALL_REPLICAS, /* version= */ 0);
     }
   }
 
@@ -131,6 +132,7 @@ public interface DelegatorService {
   ///   waiting for their indexes
   /// @param serving what the current view covers; null if the node is of an earlier build
   /// @param waiting the reads that wait for their guarantee timestamp; null if there are none
+  /// @param idleMs the time since the last read or write, or since the shard was watched
   record ShardStatus(
       VChannel vchannel,
       HybridTs serviceTime,
@@ -138,7 +140,8 @@ public interface DelegatorService {
       List<GrowingStatus> growing,
       boolean shortOfMemory,
       @Nullable Serving serving,
-      @Nullable WaitingReads waiting) {}
+      @Nullable WaitingReads waiting,
+      long idleMs) {}
 
   /// The `count` of reads that wait for ServiceTime, and the `highestGuarantee` among them.
   record WaitingReads(int count, HybridTs highestGuarantee) {}

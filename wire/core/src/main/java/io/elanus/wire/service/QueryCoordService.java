@@ -21,7 +21,8 @@ public interface QueryCoordService {
 
   /// Returns the leader of each shard. Fails with `COLLECTION_NOT_LOADED` if the collection is not
   /// loaded, with `COLLECTION_NOT_FULLY_LOADED` while loading is in progress, or with
-  /// `CHANNEL_NOT_AVAILABLE` while a shard is changing its leader.
+  /// `CHANNEL_NOT_AVAILABLE` while a shard is changing its leader. A collection that was closed
+  /// because it was idle is reopened first, unless the request is only for its placement.
   CompletableFuture<ShardList> shards(CallContext context, FindShards request);
 
   /// Lists a collection's loaded segments and their nodes. Fails with `COLLECTION_NOT_LOADED` if it
@@ -89,7 +90,8 @@ public interface QueryCoordService {
   /// Requests the routing table of a collection.
   ///
   /// @param collectionId the collection
-  /// @param withPlacement whether to list the nodes and shards of each [Replica]
+  /// @param withPlacement whether to list the nodes and shards of each [Replica]. Such a request is
+  ///   not followed by a read, so it leaves a closed collection closed.
   record FindShards(CollectionId collectionId, boolean withPlacement) {
     /// Requests only what routing needs.
     public FindShards(CollectionId collectionId) {

@@ -1,5 +1,6 @@
 package io.elanus.role.coord.load;
 
+import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
@@ -7,6 +8,8 @@ import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.schema.PropertyKeys;
+import io.elanus.base.time.Timers;
 import io.elanus.role.coord.load.ReplicaNodes.NodeSet;
 import io.elanus.role.coord.load.SegmentDistribution.LoadedCopy;
 import io.elanus.role.coord.segment.SegmentRecord;
@@ -37,6 +40,10 @@ import org.slf4j.LoggerFactory;
 
 /// The state of a collection that is loading, loaded or being released, aggregated over its shards.
 ///
+/// An idle collection is *closed*: it wants no replica, so its shards stop their delegators and
+/// release their segments. Clients still see it as loaded, and the first request for its routes
+/// *reopens* it. Closing is not persisted, and is correct whether or not the rows are flushed.
+///
 /// Confined to the coordinator's data loop.
 final class CollectionLoad {
   private static final Logger log = LoggerFactory.getLogger(CollectionLoad.class);
@@ -48,6 +55,12 @@ final class CollectionLoad {
   private static final Duration STATUS_WAIT_WINDOW = Duration.ofSeconds(2);
 
   private static final int MAX_WAITERS = 256;
+
+  /// The longest time that [#awaitOpen] delays a request.
+  private static final Duration MAX_REOPEN_WAIT = Duration.ofSeconds(1);
+
+  /// The time after which a collection that has not reopened is reported as loading.
+  private static final Duration REOPEN_GRACE = Duration.ofSeconds(10);
 
   private final LoadContext context;
   private final CollectionId id;
@@ -66,6 +79,16 @@ final class CollectionLoad {
 
   private boolean releasing;
   private boolean everLoaded;
+  private boolean closed;
+  private boolean everClosed;
+
+  /// The reopening in progress, or null.
+  private @Nullable Reopening reopening;
+
+  /// The earliest time at which the collection can have been idle for long enough to be closed.
+  long idleCheckNanos;
+
+  private record Reopening(long sinceNanos, List<CompletableFuture<Void>> waiters) {}
 
   /// A status request that waits for partitions to finish loading.
   private record Waiter(List<PartitionId> filter, CompletableFuture<LoadStatus> response) {}
@@ -86,6 +109,7 @@ final class CollectionLoad {
     this.onReleased = onReleased;
     this.startedNanos = context.loop.nanoTime();
     this.mayBeServing = mayBeServing;
+    this.idleCheckNanos = startedNanos + context.config.idleTimeout().toNanos();
     for (VChannel vchannel : collection.vchannels()) {
       shards.put(vchannel, new ShardLoad(context, this, vchannel));
     }
@@ -120,6 +144,91 @@ final class CollectionLoad {
     return everLoaded;
   }
 
+  boolean isClosed() {
+    return closed;
+  }
+
+  boolean wasEverClosed() {
+    return everClosed;
+  }
+
+  /// Returns whether the collection may be closed while it is idle. A large one would make its
+  /// first read wait for too long.
+  boolean mayClose() {
+    CollectionMeta collection = context.catalog.collection(id);
+    if (context.config.idleTimeout().isZero()
+        || collection == null
+        || Booleans.isFalse(collection.options().properties().get(PropertyKeys.IDLE_CLOSE))) {
+      return false;
+    }
+    long bytes = 0;
+    for (SegmentRecord record : context.dataCoord.segmentCatalog().of(id).records()) {
+      bytes += record.isLive() ? record.meta().stats().sizeBytes() : 0;
+    }
+    return bytes >> 20 < context.config.maxIdleMb();
+  }
+
+  /// Returns whether all requested partitions can be read from delegators of this coordinator.
+  boolean isOpen() {
+    return !closed
+        && !releasing
+        && shards.values().stream().noneMatch(ShardLoad::needsDiscovery)
+        && isLoaded(partitions());
+  }
+
+  /// Closes the collection with the next [#step].
+  void markClosed() {
+    endReopening();
+    closed = true;
+    everClosed = true;
+    everLoaded = true;
+  }
+
+  /// Starts to reopen the collection if it is closed.
+  void reopen() {
+    if (closed) {
+      closed = false;
+      reopening = new Reopening(context.loop.nanoTime(), new ArrayList<>());
+      idleCheckNanos = reopening.sinceNanos() + context.config.idleTimeout().toNanos();
+      shards.values().forEach(ShardLoad::postStep);
+    }
+  }
+
+  /// Reopens the collection if it is closed. The future completes on the loop once it is open or
+  /// released, or after a second.
+  CompletableFuture<Void> awaitOpen() {
+    reopen();
+    if (reopening == null || reopening.waiters().size() >= MAX_WAITERS) {
+      return CompletableFuture.completedFuture(null);
+    }
+    List<CompletableFuture<Void>> waiting = reopening.waiters();
+    CompletableFuture<Void> opened = new CompletableFuture<>();
+    waiting.add(opened);
+    Timers.Cancellable timer =
+        context.loop.schedule(
+            MAX_REOPEN_WAIT,
+            () -> {
+              opened.complete(null);
+              waiting.removeIf(CompletableFuture::isDone);
+            });
+    return opened.thenRun(timer::cancel);
+  }
+
+  private void endReopening() {
+    Reopening ended = reopening;
+    reopening = null;
+    if (ended != null) {
+      ended.waiters().forEach(waiter -> waiter.complete(null));
+    }
+  }
+
+  /// Returns whether the collection counts as loaded although it cannot be read yet.
+  boolean isLoadedOnDemand() {
+    return closed
+        || (reopening != null
+            && context.loop.nanoTime() - reopening.sinceNanos() < REOPEN_GRACE.toNanos());
+  }
+
   /// Gives the replicas their current nodes, and returns whether the shards have to react.
   boolean refreshNodes() {
     NodeTopology.Layout layout = context.topology.layoutOf(meta);
@@ -142,6 +251,10 @@ final class CollectionLoad {
   /// Returns whether the replica should be serving. Without any node, the first one can still serve
   /// shards that have no sealed segments.
   boolean isWanted(ReplicaPlacement replica) {
+    return !closed && hasNodes(replica);
+  }
+
+  private boolean hasNodes(ReplicaPlacement replica) {
     return !replica.nodes().nodes().isEmpty() || (isBorrowing && replica.number() == 0);
   }
 
@@ -156,7 +269,7 @@ final class CollectionLoad {
   /// Returns the replicas whose segments the balancer may move.
   List<ReplicaPlacement> balanceableReplicas() {
     long now = context.loop.nanoTime();
-    return isBorrowing || !everLoaded
+    return isBorrowing || !everLoaded || closed
         ? List.of()
         : replicas.stream()
             .filter(
@@ -202,6 +315,7 @@ final class CollectionLoad {
     releasing = true;
     refreshNodes();
     completeWaiters(/* evenIfLoading= */ true);
+    endReopening();
     context.loop.post(this::step);
   }
 
@@ -212,13 +326,15 @@ final class CollectionLoad {
     }
   }
 
-  void close() {
+  void stop() {
     completeWaiters(/* evenIfLoading= */ true);
-    shards.values().forEach(ShardLoad::close);
+    releasing = true;
+    endReopening();
+    shards.values().forEach(ShardLoad::stop);
   }
 
   void onShardReleased() {
-    if (shards.values().stream().allMatch(ShardLoad::isClosed)) {
+    if (shards.values().stream().allMatch(ShardLoad::isStopped)) {
       log.atInfo().addKeyValue("collection", id).log("collection released");
       onReleased.run();
     }
@@ -232,6 +348,12 @@ final class CollectionLoad {
           .addKeyValue("collection", id)
           .addKeyValue("shards", shards.size())
           .log("collection loaded");
+    }
+    if (reopening != null && isOpen()) {
+      context.idle.onReopened(id, context.loop.nanoTime() - reopening.sinceNanos());
+      endReopening();
+    } else if (reopening != null && hasCorruptData()) {
+      endReopening();
     }
     completeWaiters(/* evenIfLoading= */ false);
   }
@@ -302,7 +424,7 @@ final class CollectionLoad {
         return new LoadStatus(LoadState.NOT_LOADED, /* progress= */ 0, List.copyOf(requested));
       }
     }
-    if (isLoaded(selected)) {
+    if (isLoadedOnDemand() || isLoaded(selected)) {
       return new LoadStatus(LoadState.LOADED, /* progress= */ 100, List.copyOf(requested));
     }
     long done = 0;
@@ -320,16 +442,18 @@ final class CollectionLoad {
         firstReason(shard -> shard.loader().memoryRejection()));
   }
 
-  /// Returns the shard leaders and the partitions that are served or still loading.
+  /// Returns the shard leaders and the partitions that are served or still loading. The placement
+  /// of a closed collection is the one that reopening will give it.
   ///
   /// @throws DbException CHANNEL_NOT_AVAILABLE while a shard is changing its leader or is being
   ///   taken over, or COLLECTION_NOT_FULLY_LOADED if it has had no leader or no partition is served
   ShardList routes(boolean withPlacement) {
     List<Shard> routes = new ArrayList<>();
     SortedSet<PartitionId> served = partitions();
+    boolean isPlanned = withPlacement && isLoadedOnDemand();
     for (ShardLoad shard : shards.values()) {
-      NodeId leader = shard.leader();
-      if (leader == null || shard.needsDiscovery()) {
+      NodeId leader = isPlanned ? shard.channelOwner() : shard.leader();
+      if (leader == null || (!isPlanned && shard.needsDiscovery())) {
         throw (everLoaded || shard.needsDiscovery()) && !shard.loader().hasCorruptData()
             ? DbException.withFields(ErrorCode.CHANNEL_NOT_AVAILABLE, "channel", shard.vchannel())
                 .inContext(whyUnserved(shard))
@@ -337,7 +461,7 @@ final class CollectionLoad {
             : notFullyLoaded();
       }
       routes.add(new Shard(shard.vchannel(), leader));
-      served.removeIf(partition -> !shard.serves(partition));
+      served.removeIf(partition -> !isPlanned && !shard.serves(partition));
     }
     if (served.isEmpty() && !partitions().isEmpty()) {
       throw notFullyLoaded();
@@ -361,6 +485,8 @@ final class CollectionLoad {
           Objects.requireNonNull(shards.get(route.vchannel())).replicas().get(replica.number());
       if (shard.isServiceable()) {
         served.add(new ReplicaShard(route, List.copyOf(shard.session.viewNodes())));
+      } else if (isLoadedOnDemand() && hasNodes(replica)) {
+        served.add(new ReplicaShard(route, List.of()));
       }
     }
     List<NodeId> nodes =
@@ -395,8 +521,11 @@ final class CollectionLoad {
     }
     DbException explained =
         DbException.withExactMessage(error.code(), error.getMessage() + ": " + message);
-    boolean isCorrupt = shards.values().stream().anyMatch(shard -> shard.loader().hasCorruptData());
-    return isCorrupt ? explained.asNonRetriable() : explained;
+    return hasCorruptData() ? explained.asNonRetriable() : explained;
+  }
+
+  private boolean hasCorruptData() {
+    return shards.values().stream().anyMatch(shard -> shard.loader().hasCorruptData());
   }
 
   private @Nullable String firstReason(Function<ShardLoad, @Nullable String> reason) {
@@ -410,6 +539,9 @@ final class CollectionLoad {
   }
 
   List<LoadedSegment> loadedSegments() {
+    if (isLoadedOnDemand()) {
+      return closedSegments();
+    }
     List<LoadedSegment> found = new ArrayList<>();
     for (ShardLoad shard : shards.values()) {
       for (SegmentId segment : shard.loader().distribution.segments()) {
@@ -418,6 +550,25 @@ final class CollectionLoad {
           shard
               .servedCopies(segment)
               .forEach((node, loaded) -> found.add(describeCopy(record.meta(), node, loaded)));
+        }
+      }
+    }
+    return found;
+  }
+
+  /// Lists the segments that reopening loads, without memory, on the first node of each replica.
+  private List<LoadedSegment> closedSegments() {
+    SortedSet<PartitionId> partitions = partitions();
+    List<LoadedSegment> found = new ArrayList<>();
+    for (SegmentRecord record : context.dataCoord.segmentCatalog().of(id).live()) {
+      PartitionId partition = record.meta().location().partitionId();
+      long rows = record.meta().stats().rows();
+      for (ReplicaPlacement replica : replicas) {
+        List<NodeId> nodes = replica.nodes().nodes();
+        if (partitions.contains(partition) && !nodes.isEmpty()) {
+          found.add(
+              new LoadedSegment(
+                  record.id(), partition, rows, /* memoryBytes= */ 0, nodes.getFirst()));
         }
       }
     }

@@ -344,9 +344,11 @@ final class DelegatorSession {
   }
 
   /// Stops this replica's delegator, or those of all replicas, on `target`.
-  void unwatch(NodeId target, boolean allReplicas) {
+  ///
+  /// @param version above that of all views sent so far
+  void unwatch(NodeId target, boolean allReplicas, long version) {
     UnwatchShard request =
-        new UnwatchShard(vchannel, allReplicas ? DelegatorService.ALL_REPLICAS : replica);
+        new UnwatchShard(vchannel, allReplicas ? DelegatorService.ALL_REPLICAS : replica, version);
     // The delegator may be gone even if the call fails.
     if (isWatched()) {
       transitionTo(State.UNKNOWN);

@@ -53,7 +53,30 @@ public record LoadConfig(
             defaultValue = "true",
             doc =
                 "Whether segments move between the QueryNodes of a replica to even out their load.")
-        boolean autoBalance) {
+        boolean autoBalance,
+    @Key(
+            value = "elanus.idle.timeout",
+            unit = "s",
+            min = "0",
+            defaultValue = "5m",
+            doc =
+                "Time without reads and writes after which a loaded collection is closed. Its next read"
+                    + " reopens it. 0 keeps all collections open.")
+        Duration idleTimeout,
+    @Key(
+            value = "elanus.idle.maxCollectionMb",
+            unit = "MB",
+            defaultValue = "256",
+            doc = "Size of a collection's flushed segments above which it stays open while idle.")
+        long maxIdleMb,
+    @Key(
+            value = "elanus.idle.maxOpenedAtStart",
+            min = "0",
+            defaultValue = "32",
+            doc =
+                "Number of loaded collections up to which a starting coordinator opens all of them."
+                    + " If there are more, those that may be closed are opened by their first read.")
+        int maxOpenedAtStart) {
   public static final LoadConfig DEFAULT = ConfigBinder.defaults(LoadConfig.class);
 
   ExponentialBackoff backoff() {

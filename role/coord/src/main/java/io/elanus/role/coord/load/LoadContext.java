@@ -40,6 +40,7 @@ final class LoadContext {
   final NodeTopology topology;
   final SegmentInventory inventory;
   final NodeWeights weights = new NodeWeights();
+  final IdleCloser idle;
 
   /// The loads that have taken a step since a node check last found them settled.
   final TreeSet<CollectionId> unsettled = new TreeSet<>();
@@ -52,7 +53,7 @@ final class LoadContext {
   LoadContext(
       CatalogView catalog,
       DataCoord dataCoord,
-      CoordinatorDeps.Nodes nodes,
+      CoordinatorDeps deps,
       ChannelOwners owners,
       ReplicaNodes replicaNodes,
       Predicate<CollectionId> isBeingAltered,
@@ -60,8 +61,8 @@ final class LoadContext {
     this.loop = dataCoord.loop();
     this.catalog = catalog;
     this.dataCoord = dataCoord;
-    this.delegators = nodes.delegators();
-    this.queryNodes = nodes.queryNodes();
+    this.delegators = deps.nodes().delegators();
+    this.queryNodes = deps.nodes().queryNodes();
     this.owners = owners;
     this.replicaNodes = replicaNodes;
     this.isBeingAltered = isBeingAltered;
@@ -71,6 +72,7 @@ final class LoadContext {
     this.steps = new Coalescer<>(loop, ShardLoad::segmentCount, ShardLoad::stepNow);
     this.topology = new NodeTopology(this);
     this.inventory = new SegmentInventory(this);
+    this.idle = new IdleCloser(this, deps.runtime().metrics());
   }
 
   /// Makes all later versions larger than `version`. A new TSO timestamp exceeds every version of a

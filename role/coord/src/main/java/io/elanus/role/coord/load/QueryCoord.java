@@ -111,13 +111,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     this.leadership = context.deps().leadership();
     this.loadContext =
         new LoadContext(
-            catalog,
-            dataCoord,
-            context.deps().nodes(),
-            owners,
-            replicaNodes,
-            isBeingAltered,
-            config);
+            catalog, dataCoord, context.deps(), owners, replicaNodes, isBeingAltered, config);
     this.topology = loadContext.topology;
     this.balancer = new SegmentBalancer(loadContext);
     SegmentListener listener = this::onSegmentsChanged;
@@ -146,8 +140,16 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     loadContext.queryNodes.onChange(this::onMembershipChanged);
     loadContext.delegators.onChange(this::onMembershipChanged);
     followTopology();
-    for (LoadMeta load : catalog.loads()) {
-      reconcile(load.collectionId());
+    boolean isOnDemand = catalog.loads().size() > config.maxOpenedAtStart();
+    for (LoadMeta target : catalog.loads()) {
+      CollectionMeta collection = catalog.collection(target.collectionId());
+      if (collection != null) {
+        CollectionLoad load = begin(collection, target);
+        if (isOnDemand && load.mayClose()) {
+          load.markClosed(); // It reopens if a delegator is found to be serving it.
+        }
+        load.step();
+      }
     }
     scheduleCheck();
   }
@@ -185,7 +187,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
   }
 
   /// Runs periodically. Detects changes of resource groups, steps the shards that have not settled,
-  /// balances some loads, and occasionally looks for stray segments.
+  /// balances some loads, closes idle ones, and occasionally looks for stray segments.
   private void checkNodes() {
     if (closed) {
       return;
@@ -198,6 +200,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
       }
     }
     visitNextLoads();
+    loadContext.idle.check(loads.values());
     if (--checksUntilInventory <= 0) {
       checksUntilInventory = CHECKS_PER_INVENTORY;
       topology.queryNodes().forEach(this::findStrays);
@@ -313,7 +316,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
       if (check != null) {
         check.cancel();
       }
-      loads.values().forEach(CollectionLoad::close);
+      loads.values().forEach(CollectionLoad::stop);
       loads.clear();
     });
   }
@@ -348,6 +351,11 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
   @Override
   public void loadDropped(CollectionId collectionId) {
     loop.post(() -> reconcile(collectionId));
+  }
+
+  @Override
+  public void collectionAltered(CollectionMeta collection) {
+    loop.post(() -> reconcile(collection.id()));
   }
 
   @Override
@@ -517,7 +525,10 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
       CollectionLoad load = requireLoad(request.collectionId());
       // The proxy may be refreshing its routes because a delegator lost its shard.
       load.shards().forEach(shard -> shard.probe(ROUTE_PROBE_INTERVAL));
-      return CompletableFuture.completedFuture(load.routes(request.withPlacement()));
+      return request.withPlacement()
+          ? CompletableFuture.completedFuture(load.routes(/* withPlacement= */ true))
+          : load.awaitOpen()
+              .thenApply(_ -> requireLoad(load.id()).routes(/* withPlacement= */ false));
     });
   }
 
@@ -534,14 +545,22 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     return serve(() -> {
       followTopology();
       CollectionLoad load = loads.get(request.collectionId());
-      if (load == null
-          || load.isReleasing()
-          || load.status(List.of()).state() != LoadState.LOADED) {
-        throw DbException.withFields(
-            ErrorCode.COLLECTION_NOT_FULLY_LOADED, "collection", request.collectionId());
-      }
-      return balancer.balance(context, load, request);
+      return load == null || load.isReleasing()
+          ? balanceNow(context, request)
+          : load.awaitOpen().thenCompose(_ -> balanceNow(context, request));
     });
+  }
+
+  private CompletableFuture<Done> balanceNow(CallContext context, BalanceSegments request) {
+    CollectionLoad load = loads.get(request.collectionId());
+    if (load == null
+        || load.isReleasing()
+        || load.isLoadedOnDemand()
+        || load.status(List.of()).state() != LoadState.LOADED) {
+      throw DbException.withFields(
+          ErrorCode.COLLECTION_NOT_FULLY_LOADED, "collection", request.collectionId());
+    }
+    return balancer.balance(context, load, request);
   }
 
   @Override
@@ -555,6 +574,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
         CollectionLoad load = loads.get(id);
         if (load == null
             || load.isReleasing()
+            || load.isLoadedOnDemand()
             || (!load.wasEverLoaded() && load.meta().createdTs().isAfter(startedTs))) {
           continue;
         }

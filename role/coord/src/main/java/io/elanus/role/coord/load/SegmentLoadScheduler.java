@@ -223,10 +223,10 @@ final class SegmentLoadScheduler {
     LoadModes modes = LoadModes.of(meta, indexes);
     LoadFailure failure = distribution.failures.get(copy);
     // Fall back to mmap: until the load succeeds, the delegator must keep the rows in a growing
-    // segment.
+    // segment. A collection that reopens was admitted before others took its memory.
     return failure != null
             && failure.error().code() == ErrorCode.MEMORY_LIMIT_EXCEEDED
-            && shard.serves(record.meta().location().partitionId())
+            && (shard.serves(record.meta().location().partitionId()) || shard.wasClosed())
         ? modes.withAllMapped(meta, indexes)
         : modes;
   }

@@ -45,7 +45,7 @@ final class ShardLoad {
   private Timers.@Nullable Cancellable stepTimer;
   private long stepAtNanos;
   private boolean isStepPosted;
-  private boolean closed;
+  private boolean stopped;
 
   /// Creates the reconciler, which has no replicas and is idle until the first [#step].
   ShardLoad(LoadContext context, CollectionLoad load, VChannel vchannel) {
@@ -73,8 +73,8 @@ final class ShardLoad {
     return replicas.stream().anyMatch(ShardReplica::hasLeader) ? channelOwner() : null;
   }
 
-  boolean isClosed() {
-    return closed;
+  boolean isStopped() {
+    return stopped;
   }
 
   SegmentLoadScheduler loader() {
@@ -89,6 +89,10 @@ final class ShardLoad {
         .filter(Objects::nonNull)
         .findFirst()
         .orElse(null);
+  }
+
+  boolean wasClosed() {
+    return load.wasEverClosed();
   }
 
   boolean needsDiscovery() {
@@ -142,13 +146,13 @@ final class ShardLoad {
             .filter(
                 replica -> replica.session.isWatched() || replica.session.unconfirmedView() != null)
             .toList();
-    return !answering.isEmpty()
+    return (!answering.isEmpty() || load.isClosed())
         && answering.stream().allMatch(replica -> replica.view().segments().containsKey(segment));
   }
 
   /// Returns whether a delegator or QueryNode may still use the segment; true if in doubt.
   boolean isUsed(SegmentId segment) {
-    return !closed
+    return !stopped
         && (loader.distribution.isKnown(segment)
             || replicas.stream().anyMatch(replica -> replica.isUsed(segment)));
   }
@@ -193,7 +197,7 @@ final class ShardLoad {
 
   /// Returns whether a replica has not caught up with the current nodes.
   boolean needsStep() {
-    return !closed && replicas.stream().anyMatch(ShardReplica::needsStep);
+    return !stopped && replicas.stream().anyMatch(ShardReplica::needsStep);
   }
 
   /// Returns whether the shard needs no step until an event or a change of nodes occurs.
@@ -212,7 +216,7 @@ final class ShardLoad {
 
   /// Checks that the delegators still serve the shard, at most once per `interval`.
   void probe(Duration interval) {
-    if (!closed) {
+    if (!stopped) {
       replicas.forEach(replica -> replica.session.probe(interval));
     }
   }
@@ -236,8 +240,8 @@ final class ShardLoad {
             });
   }
 
-  void close() {
-    closed = true;
+  void stop() {
+    stopped = true;
     if (stepTimer != null) {
       stepTimer.cancel();
       stepTimer = null;
@@ -268,14 +272,14 @@ final class ShardLoad {
 
   /// Starts the segment loads that the last step had no slots for.
   void onSlotReleased() {
-    if (!closed && !load.isReleasing()) {
+    if (!stopped && !load.isReleasing()) {
       loader.startQueuedLoads();
     }
   }
 
   /// Runs a [#step] without delay.
   void stepNow() {
-    if (closed) {
+    if (stopped) {
       return;
     }
     context.unsettled.add(load.id());
@@ -288,6 +292,11 @@ final class ShardLoad {
     }
     if (context.catalog.collection(load.id()) == null) {
       return; // The collection was dropped; its release follows.
+    }
+    if (load.isClosed()
+        && (replicas.stream().anyMatch(replica -> replica.session.isInherited())
+            || !load.mayClose())) {
+      load.reopen(); // It is in use since before this coordinator started, or it has grown.
     }
     List<TargetCopy> copies = new ArrayList<>();
     replicas.forEach(replica -> replica.plan(copies));
@@ -341,7 +350,7 @@ final class ShardLoad {
             && replica.session.views().unacked() == null);
   }
 
-  /// Takes the next step of a release: unwatches the shard, then releases its copies, then closes.
+  /// Takes the next step of a release: unwatches the shard, then releases its copies, then stops.
   private void stepRelease(@Nullable NodeId owner) {
     if (loader.distribution.isBusy()) {
       return;
@@ -352,7 +361,7 @@ final class ShardLoad {
       unwatched &= replica.tryUnwatch(owner, /* allReplicas= */ true);
     }
     if (unwatched && !releaseAllExcept((_, _) -> false)) {
-      close();
+      stop();
       load.onShardReleased();
     }
   }

@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
 /// segments on the replica's nodes, and publishes views through the [DelegatorSession].
 ///
 /// A replica is *wanted* if it has nodes. One that is not keeps serving from the nodes that it had
-/// until a wanted replica can take over, and is then unwatched.
+/// until a wanted replica can take over, and is then unwatched. No replica of a closed collection
+/// is wanted.
 ///
 /// | phase | condition | action |
 /// | --- | --- | --- |
@@ -40,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 /// | loading | a committed import is registering its segments | wait |
 /// | wanted, not watched | all live segments loaded, collection not being altered | `watch` |
 /// | watched | segments, partitions or indexes changed | `updateView` |
-/// | not wanted | another replica serves, or this one cannot | `unwatch` |
+/// | not wanted | another replica serves, this one cannot, or the collection is closed | `unwatch` |
 ///
 /// Confined to the coordinator's data loop.
 final class ShardReplica implements QueryViewPlanner.Availability {
@@ -147,7 +148,9 @@ final class ShardReplica implements QueryViewPlanner.Availability {
   /// Computes and places the target segments, and adds the copies that they need to `copies`.
   void plan(List<TargetCopy> copies) {
     target =
-        isIdle() ? NO_TARGET : planner().target(load.partitions(), session.isUnderMemoryPressure());
+        isIdle() || load.isClosed()
+            ? NO_TARGET
+            : planner().target(load.partitions(), session.isUnderMemoryPressure());
     Set<SegmentId> before = targetIds;
     targetIds =
         target.segments().stream().map(SegmentRecord::id).collect(toCollection(TreeSet::new));
@@ -249,7 +252,8 @@ final class ShardReplica implements QueryViewPlanner.Availability {
         if (owner != null) {
           session.discover(owner);
         }
-      } else if (!isWanted() && (!isServiceable() || shard.isServedByWantedReplica())) {
+      } else if (load.isClosed()
+          || (!isWanted() && (!isServiceable() || shard.isServedByWantedReplica()))) {
         if (tryUnwatch(owner, /* allReplicas= */ false)) {
           shard.notifyUsageChanged();
         }
@@ -277,7 +281,7 @@ final class ShardReplica implements QueryViewPlanner.Availability {
     if (node == null) {
       session.markUnwatched();
     } else if (!deferForBackoff()) {
-      session.unwatch(node, allReplicas);
+      session.unwatch(node, allReplicas, context.nextVersion());
     }
     return node == null;
   }

@@ -47,7 +47,7 @@ class DelegatorSessionTest {
     assertThat(session.state()).isEqualTo(State.IN_SYNC);
     assertThat(session.leader()).isEqualTo(STREAMING_NODE);
 
-    session.unwatch(STREAMING_NODE, /* allReplicas= */ false);
+    session.unwatch(STREAMING_NODE, /* allReplicas= */ false, /* version= */ 1);
     fixture.threads.pump();
     assertThat(session.state()).isEqualTo(State.UNWATCHED);
     assertThat(session.nodeToUnwatch(STREAMING_NODE)).isNull();

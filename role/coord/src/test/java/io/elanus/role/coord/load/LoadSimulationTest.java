@@ -687,7 +687,8 @@ class LoadSimulationTest {
                     new Serving(
                         shard.load(),
                         shard.view().segments().stream().map(ViewSegment::node).toList()),
-                    /* waiting= */ null));
+                    /* waiting= */ null,
+                    /* idleMs= */ 0));
       }
     }
   }

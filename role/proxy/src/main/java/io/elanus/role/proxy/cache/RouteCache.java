@@ -43,7 +43,9 @@ public final class RouteCache {
   private final ConcurrentMap<CollectionId, CompletableFuture<CollectionRoute>> routes =
       new ConcurrentHashMap<>();
 
-  private final Set<CollectionId> refreshing = ConcurrentHashMap.newKeySet();
+  /// The refreshes in flight, each of which completes only if it succeeds.
+  private final ConcurrentMap<CollectionId, CompletableFuture<Void>> refreshing =
+      new ConcurrentHashMap<>();
 
   /// Creates an empty cache that runs `onStale` whenever a read makes it reload a cached route.
   public RouteCache(QueryCoordService query, DataCoordService data, Clock clock, Runnable onStale) {
@@ -117,7 +119,8 @@ public final class RouteCache {
   /// the coordinator returns another route or reports that the collection has none.
   public void refresh(CallContext context, CollectionId id, CollectionRoute suspect) {
     CompletableFuture<CollectionRoute> cached = entryOf(id, suspect);
-    if (cached == null || !refreshing.add(id)) {
+    CompletableFuture<Void> refreshed = new CompletableFuture<>();
+    if (cached == null || refreshing.putIfAbsent(id, refreshed) != null) {
       return;
     }
     onStale.run();
@@ -129,7 +132,18 @@ public final class RouteCache {
             routes.remove(id, cached);
           }
           refreshing.remove(id);
+          if (failure == null) {
+            refreshed.complete(null);
+          }
         });
+  }
+
+  /// Runs `action` when the [#refresh] in flight succeeds. Does nothing if there is none.
+  public void onRefreshed(CollectionId id, Runnable action) {
+    CompletableFuture<Void> refreshed = refreshing.get(id);
+    if (refreshed != null) {
+      refreshed.thenRun(action);
+    }
   }
 
   /// Evicts `stale` unless a different route has already replaced it.

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -34,6 +35,9 @@ public final class RequestRetrier {
 
   private static final Duration MAX_RETRY_TIME = Duration.ofSeconds(60);
   private static final Duration MAX_LOAD_WAIT = Duration.ofSeconds(10);
+
+  private record Policy(
+      Predicate<DbException> retriable, ExponentialBackoff backoff, long giveUpNanos) {}
 
   private final Threads threads;
   private final Executor executor;
@@ -65,9 +69,12 @@ public final class RequestRetrier {
   }
 
   /// Retries a read of shards after routing errors, and while the coordinator is changing.
+  ///
+  /// @param onNewRoute runs its argument when a route that is being fetched arrives. That ends one
+  ///   backoff early, so that a read continues as soon as its collection has reopened.
   public <T> CompletableFuture<T> onReadRoutingError(
-      CallContext context, Supplier<CompletableFuture<T>> call) {
-    return retry(context, RequestRetrier::isReadRoutingError, READ_BACKOFF, call);
+      CallContext context, Consumer<Runnable> onNewRoute, Supplier<CompletableFuture<T>> call) {
+    return retry(context, RequestRetrier::isReadRoutingError, READ_BACKOFF, onNewRoute, call);
   }
 
   private static boolean isReadRoutingError(DbException error) {
@@ -79,7 +86,7 @@ public final class RequestRetrier {
   /// Like [#onReadRoutingError], and also retries for up to 10 seconds while the collection is
   /// loading. This lets a client read immediately after requesting a load.
   public <T> CompletableFuture<T> onRoutingErrorOrLoading(
-      CallContext context, Supplier<CompletableFuture<T>> call) {
+      CallContext context, Consumer<Runnable> onNewRoute, Supplier<CompletableFuture<T>> call) {
     long until = threads.clock().nanoTime() + MAX_LOAD_WAIT.toNanos();
     return retry(
         context,
@@ -89,6 +96,7 @@ public final class RequestRetrier {
                     && error.isRetriable() // False if the data is corrupt.
                     && threads.clock().nanoTime() - until < 0),
         READ_BACKOFF,
+        onNewRoute,
         call);
   }
 
@@ -96,17 +104,19 @@ public final class RequestRetrier {
   /// after 60 seconds.
   public <T> CompletableFuture<T> onError(
       CallContext context, Predicate<DbException> retriable, Supplier<CompletableFuture<T>> call) {
-    return retry(context, retriable, BACKOFF, call);
+    return retry(context, retriable, BACKOFF, _ -> {}, call);
   }
 
   private <T> CompletableFuture<T> retry(
       CallContext context,
       Predicate<DbException> retriable,
       ExponentialBackoff backoff,
+      Consumer<Runnable> signal,
       Supplier<CompletableFuture<T>> call) {
     CompletableFuture<T> result = new CompletableFuture<>();
     long giveUpNanos = threads.clock().nanoTime() + MAX_RETRY_TIME.toNanos();
-    attempt(context, retriable, backoff, call, result, /* retries= */ 0, giveUpNanos);
+    Policy policy = new Policy(retriable, backoff, giveUpNanos);
+    attempt(context, policy, signal, call, result, /* retries= */ 0);
     return result;
   }
 
@@ -164,12 +174,11 @@ public final class RequestRetrier {
   /// Makes one call, then either completes `result` or schedules the next attempt after a backoff.
   private <T> void attempt(
       CallContext context,
-      Predicate<DbException> retriable,
-      ExponentialBackoff backoff,
+      Policy policy,
+      Consumer<Runnable> signal,
       Supplier<CompletableFuture<T>> call,
       CompletableFuture<T> result,
-      int retries,
-      long giveUpNanos) {
+      int retries) {
     CompletableFuture<T> response;
     try {
       response = call.get();
@@ -181,19 +190,21 @@ public final class RequestRetrier {
         result.complete(value);
         return;
       }
-      Duration delay = backoff.delay(retries);
+      Duration delay = policy.backoff.delay(retries);
       boolean inTime =
           context.deadline().remaining(threads.clock()).compareTo(delay) > 0
-              && threads.clock().nanoTime() - giveUpNanos < 0;
+              && threads.clock().nanoTime() - policy.giveUpNanos < 0;
       DbException error = WireStatus.classify(failure);
-      if (!retriable.test(error) || !inTime) {
+      if (!policy.retriable.test(error) || !inTime) {
         result.completeExceptionally(error);
         return;
       }
 
-      schedule(
-          delay,
-          () -> attempt(context, retriable, backoff, call, result, retries + 1, giveUpNanos));
+      CompletableFuture<Consumer<Runnable>> due = new CompletableFuture<>();
+      due.thenAccept(next -> attempt(context, policy, next, call, result, retries + 1));
+      schedule(delay, () -> due.complete(signal));
+      // Only once, because a new route may fail like the old one.
+      signal.accept(() -> schedule(Duration.ZERO, () -> due.complete(_ -> {})));
     });
   }
 

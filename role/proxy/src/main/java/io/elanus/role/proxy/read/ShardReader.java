@@ -146,7 +146,9 @@ public final class ShardReader {
       BiFunction<CollectionRoute, QueryCoordService.Shard, ReadRequest> request) {
     return deps.retry()
         .onRoutingErrorOrLoading(
-            context, () -> readOnce(context, collection, partitions, _ -> true, request));
+            context,
+            onNewRoute(collection),
+            () -> readOnce(context, collection, partitions, _ -> true, request));
   }
 
   /// Like [#readAll] for the one shard that `request` names.
@@ -156,6 +158,7 @@ public final class ShardReader {
     return deps.retry()
         .onRoutingErrorOrLoading(
             context,
+            onNewRoute(collection),
             () ->
                 readOnce(
                     context,
@@ -187,7 +190,9 @@ public final class ShardReader {
                 /* limit= */ -1);
     return deps.retry()
         .onReadRoutingError(
-            context, () -> readOnce(context, collection, partitions, shards::contains, request))
+            context,
+            onNewRoute(collection),
+            () -> readOnce(context, collection, partitions, shards::contains, request))
         .thenCompose(responses ->
             mergeRows(context, collection, responses, /* offset= */ 0, /* limit= */ -1));
   }
@@ -209,6 +214,10 @@ public final class ShardReader {
       count += shard.keys().size();
     }
     return steps.merge(context, collection, count, () -> QueryReduce.merge(rows, offset, limit));
+  }
+
+  private Consumer<Runnable> onNewRoute(CachedCollection collection) {
+    return action -> deps.caches().routes().onRefreshed(collection.id(), action);
   }
 
   /// Makes one attempt on the shards that pass `shardFilter`. A routing error refreshes the cached

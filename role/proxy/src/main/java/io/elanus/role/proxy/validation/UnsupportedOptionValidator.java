@@ -61,6 +61,7 @@ public final class UnsupportedOptionValidator {
       Set.of(
           PropertyKeys.ALLOW_INSERT_AUTO_ID,
           PropertyKeys.AUTO_COMPACTION,
+          PropertyKeys.IDLE_CLOSE,
           RowAssembler.ALLOW_FUNCTION_OUTPUTS,
           FieldAnalyzer.ENABLE_ANALYZER,
           TypeParamKeys.ENABLE_MATCH);

@@ -25,6 +25,10 @@ final class ActiveReads {
     reads.remove(read);
   }
 
+  synchronized boolean isEmpty() {
+    return reads.isEmpty();
+  }
+
   private synchronized List<ShardRead> snapshot() {
     return List.copyOf(reads);
   }

@@ -1,5 +1,6 @@
 package io.elanus.role.query.delegator;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.WorkPool;
@@ -12,8 +13,10 @@ import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
 import io.micrometer.core.instrument.Meter;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -35,6 +38,9 @@ public final class Delegators implements DelegatorService, AutoCloseable {
   /// A shard has at most two tasks queued: one for a WAL batch and one for a view update.
   private static final int MAX_QUEUED_DELETE_TASKS = 65_536;
 
+  /// The number of recent unwatches that are remembered to reject delayed watches.
+  private static final int MAX_FENCES = 16_384;
+
   private final DelegatorDeps deps;
   private final WorkPool deleteWorkers;
   private final GrowingEncoder encoder;
@@ -42,6 +48,11 @@ public final class Delegators implements DelegatorService, AutoCloseable {
   private final AtomicInteger readsInFlight = new AtomicInteger();
   private final ConcurrentNavigableMap<Key, ShardDelegator> shards = new ConcurrentSkipListMap<>();
   private final Map<PChannel, Served> pchannels = new ConcurrentHashMap<>();
+
+  /// The lowest view version with which each recently unwatched replica may be watched. A delayed
+  /// watch would otherwise leave a delegator that the coordinator does not know of.
+  @GuardedBy("this")
+  private final SequencedMap<Key, Long> fences = new LinkedHashMap<>();
 
   private record Key(VChannel vchannel, int replica) implements Comparable<Key> {
     @Override
@@ -119,6 +130,18 @@ public final class Delegators implements DelegatorService, AutoCloseable {
     return discoverNodes(request.view()).thenCompose(_ -> watch(request));
   }
 
+  private synchronized void fence(Key key, long version) {
+    fences.putLast(key, Math.max(version, fences.getOrDefault(key, 0L)));
+    if (fences.size() > MAX_FENCES) {
+      fences.pollFirstEntry();
+    }
+  }
+
+  private synchronized boolean isFenced(Key key, long version) {
+    return version < fences.getOrDefault(key, 0L)
+        || version < fences.getOrDefault(new Key(key.vchannel, ALL_REPLICAS), 0L);
+  }
+
   private CompletableFuture<Done> watch(WatchShard request) {
     VChannel vchannel = request.recovery().checkpoint().vchannel();
     // A previous coordinator may have failed before it stopped the replicas that were removed.
@@ -126,6 +149,9 @@ public final class Delegators implements DelegatorService, AutoCloseable {
       removed.stopIfOlderThan(request.view().version());
     }
     Key key = new Key(vchannel, request.replica());
+    if (isFenced(key, request.view().version())) {
+      return CompletableFuture.failedFuture(ShardDelegator.unavailable(vchannel));
+    }
     ShardDelegator existing = shards.get(key);
     if (existing == null) {
       ShardDelegator created =
@@ -168,6 +194,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
 
   @Override
   public CompletableFuture<Done> unwatch(CallContext context, UnwatchShard request) {
+    fence(new Key(request.vchannel(), request.replica()), request.version());
     return CompletableFuture.allOf(
             select(request.vchannel(), request.replica()).stream()
                 .map(ShardDelegator::stop)

@@ -96,6 +96,9 @@ final class ShardDelegator implements WalTail.Listener {
   private boolean closed;
   private volatile @Nullable ShardReadView view;
 
+  /// The time of the last read or write.
+  private volatile long activeNanos;
+
   /// Snapshots before this tick may have included a partition that is no longer served. Written
   /// before the view without it is published.
   private volatile HybridTs partitionRemovedAt = HybridTs.ZERO;
@@ -139,6 +142,7 @@ final class ShardDelegator implements WalTail.Listener {
       this.partitionRemovedAt = request.load().createdTs();
     }
     this.catchUpTo = deps.tail().lastTick(vchannel).plus(1);
+    this.activeNanos = deps.threads().clock().nanoTime();
   }
 
   VChannel vchannel() {
@@ -277,6 +281,7 @@ final class ShardDelegator implements WalTail.Listener {
   private boolean apply(WalMessage message) {
     return switch (message.body()) {
       case Message.Insert insert -> {
+        markActive();
         boolean isNew = growing.insert(insert, schema.schema(), message.timeTick());
         GrowingSegment segment = growing.get(insert.segmentId());
         if (segment != null) {
@@ -285,6 +290,7 @@ final class ShardDelegator implements WalTail.Listener {
         yield isNew;
       }
       case Message.Delete delete -> {
+        markActive();
         delete(new DeleteBuffer.Entry(delete.partitionId(), delete.keys(), message.timeTick()));
         yield false;
       }
@@ -519,6 +525,7 @@ final class ShardDelegator implements WalTail.Listener {
 
   /// Starts a read, or queues it until ServiceTime reaches its guarantee timestamp.
   CompletableFuture<ReadResponse> read(CallContext context, ReadRequest request) {
+    markActive();
     HybridTs minTs = catchUpTo;
     if (request.guarantee().latest()) {
       try {
@@ -565,6 +572,16 @@ final class ShardDelegator implements WalTail.Listener {
       read.onFailure(e);
     }
     return read.result();
+  }
+
+  private void markActive() {
+    activeNanos = deps.threads().clock().nanoTime();
+  }
+
+  private long idleMs() {
+    return activeReads.isEmpty()
+        ? (deps.threads().clock().nanoTime() - activeNanos) / 1_000_000
+        : 0;
   }
 
   /// Pins and returns the current view. The caller must unpin it.
@@ -619,7 +636,8 @@ final class ShardDelegator implements WalTail.Listener {
           status,
           isUnderMemoryPressure(status),
           new Serving(current.schema().load(), List.copyOf(current.remote().copies().keySet())),
-          waiters.summary());
+          waiters.summary(),
+          idleMs());
     } finally {
       current.unpin();
     }

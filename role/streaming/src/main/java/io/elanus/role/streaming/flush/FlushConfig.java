@@ -46,4 +46,11 @@ public record FlushConfig(
             defaultValue = "30s",
             doc =
                 "Timeout of a flusher's call to the coordinator, after which the call is retried.")
-        Duration reportTimeout) {}
+        Duration reportTimeout,
+    @Key(
+            value = "elanus.idle.timeout",
+            unit = "s",
+            min = "0",
+            defaultValue = "5m",
+            doc = "A shard without writes for this time is flushed.")
+        Duration idleTimeout) {}

@@ -407,17 +407,26 @@ public final class Flusher {
     }
   }
 
-  /// Flushes delete buffers that exceed their maximum age and saves the flush points that advanced.
+  /// Flushes delete buffers that exceed their maximum age or are idle, and saves the flush points
+  /// that advanced.
   private CompletableFuture<?> runPeriodicFlush() {
     CompletableFuture<?> chain = CompletableFuture.completedFuture(null);
-    long oldestMs = clock.wallMs() - config.deltaMaxAge().toMillis();
     for (ShardFlushState shard : List.copyOf(shards.values())) {
-      DeltaBuffer deltas = shard.deltas();
-      if (!deltas.isEmpty() && deltas.firstTick().physicalMs() <= oldestMs) {
+      if (isStale(shard.deltas())) {
         chain = chain.thenCompose(_ -> uploader.flushDeltas(shard));
       }
     }
     return chain.thenCompose(_ -> checkpointer.saveRound());
+  }
+
+  private boolean isStale(DeltaBuffer deltas) {
+    if (deltas.isEmpty()) {
+      return false;
+    }
+    long nowMs = clock.wallMs();
+    return nowMs - deltas.firstTick().physicalMs() >= config.deltaMaxAge().toMillis()
+        || (!config.idleTimeout().isZero()
+            && nowMs - deltas.lastTick().physicalMs() >= config.idleTimeout().toMillis());
   }
 
   /// Applies a message and acknowledges it if required. Returns the work to wait for, or null if

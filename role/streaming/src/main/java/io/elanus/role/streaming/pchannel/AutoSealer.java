@@ -20,6 +20,9 @@ final class AutoSealer {
   /// Maximum number of seals per batch.
   private static final int MAX_SEALS = 1024;
 
+  /// Maximum number of idle shards per check, so that their flushes do not crowd out requests.
+  private static final int MAX_IDLE_SHARDS = 64;
+
   private final SegmentAssigner assigner;
   private final GrowingBudget growing;
   private final Clock clock;
@@ -64,7 +67,12 @@ final class AutoSealer {
     for (GrowingSegmentState segment : assigner.findLargestOverBudget(working, growing)) {
       chosen.put(segment.id(), segment);
     }
+    int idleShards = 0;
     for (ShardState shard : working.shards()) {
+      if (idleShards < MAX_IDLE_SHARDS && assigner.isIdle(shard, clock.wallMs())) {
+        idleShards++;
+        shard.growing().forEach(segment -> chosen.put(segment.id(), segment));
+      }
       for (GrowingSegmentState segment :
           assigner.findStale(shard, clock.wallMs(), working.channelBytes())) {
         chosen.put(segment.id(), segment);

@@ -111,7 +111,7 @@ public final class ChannelState {
     state.salvage = snapshot.salvage();
     state.logBytes = snapshot.logBytes();
     for (ShardState.Snapshot shard : snapshot.shards()) {
-      state.shards.put(shard.vchannel(), ShardState.of(shard));
+      state.shards.put(shard.vchannel(), ShardState.of(shard, snapshot.position()));
     }
     for (Appended entry : snapshot.broadcasts()) {
       state.broadcasts.put(new BroadcastKey(entry.broadcastId(), entry.vchannel()), entry);
@@ -257,6 +257,10 @@ public final class ChannelState {
     }
     for (int i = 0; i < unit.messages().size(); i++) {
       apply(unit.messages().get(i), unit.ids().get(i));
+    }
+    ShardState shard = shards.get(unit.vchannel());
+    if (shard != null) {
+      shard.onMessage(unit.last());
     }
   }
 

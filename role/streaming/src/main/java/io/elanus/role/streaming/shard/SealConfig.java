@@ -54,7 +54,14 @@ public record SealConfig(
             doc =
                 "Amount of data inserted into a PChannel after a growing segment's creation"
                     + " at which the segment is sealed. Bounds WAL replay.")
-        long maxReplayMb) {
+        long maxReplayMb,
+    @Key(
+            value = "elanus.idle.timeout",
+            unit = "s",
+            min = "0",
+            defaultValue = "5m",
+            doc = "A shard without writes for this time is flushed.")
+        Duration idleTimeout) {
 
   public long maxSizeBytes() {
     return Math.min(maxSizeMb, sealSizeMb) << 20;

@@ -137,6 +137,16 @@ public final class SegmentAssigner {
     return stale;
   }
 
+  /// Returns whether the shard has growing segments, none of which has had an insert within the
+  /// idle timeout. The pauses of single partitions do not count.
+  public boolean isIdle(ShardState shard, long nowMs) {
+    long timeoutMs = config.idleTimeout().toMillis();
+    List<GrowingSegmentState> growing = shard.growing();
+    return timeoutMs > 0
+        && !growing.isEmpty()
+        && growing.stream().allMatch(each -> nowMs - each.lastTick().physicalMs() >= timeoutMs);
+  }
+
   /// Returns the segments to seal, largest first, because the node exceeds `budget`.
   public List<GrowingSegmentState> findLargestOverBudget(ChannelState state, GrowingBudget budget) {
     long excess = budget.excessBytes();

@@ -34,6 +34,7 @@ public final class ShardState {
   private final TreeMap<SegmentId, GrowingSegmentState> growing = new TreeMap<>();
   private final TreeMap<PartitionId, SegmentId> activeSegments = new TreeMap<>();
   private long growingBytes;
+  private MessageId lastMessage;
 
   /// In the order of sealing.
   private final List<Sealed> sealed = new ArrayList<>(0);
@@ -44,6 +45,7 @@ public final class ShardState {
   ShardState(VChannel vchannel, MessageId createdAt, CollectionMeta collection) {
     this.vchannel = vchannel;
     this.createdAt = createdAt;
+    this.lastMessage = createdAt;
     this.collection = trimmed(collection);
     for (PartitionMeta partition : collection.partitions()) {
       partitions.add(partition.id());
@@ -81,22 +83,27 @@ public final class ShardState {
   public record Sealed(UnflushedSegment segment, HybridTs tick) {}
 
   /// The persisted form of the state.
+  ///
+  /// @param lastMessage see [ShardState#lastMessage]; null if unknown
   public record Snapshot(
       VChannel vchannel,
       MessageId createdAt,
       CollectionMeta collection,
       List<PartitionId> partitions,
       List<GrowingSegmentState> growing,
-      List<Sealed> sealed) {
+      List<Sealed> sealed,
+      @Nullable MessageId lastMessage) {
     public Snapshot {
       // Absent from snapshots that predate the counting of unflushed rows.
       sealed = Objects.requireNonNullElse(sealed, List.of());
     }
   }
 
-  static ShardState of(Snapshot snapshot) {
+  /// Restores a state from a snapshot that covers the log up to `position`.
+  static ShardState of(Snapshot snapshot, MessageId position) {
     ShardState state =
         new ShardState(snapshot.vchannel(), snapshot.createdAt(), snapshot.collection());
+    state.lastMessage = Objects.requireNonNullElse(snapshot.lastMessage(), position);
     state.partitions.clear();
     state.partitions.addAll(snapshot.partitions());
     snapshot.growing().forEach(state::put);
@@ -111,7 +118,8 @@ public final class ShardState {
         collection,
         List.copyOf(partitions),
         List.copyOf(growing.values()),
-        List.copyOf(sealed));
+        List.copyOf(sealed),
+        lastMessage);
   }
 
   public VChannel vchannel() {
@@ -121,6 +129,15 @@ public final class ShardState {
   /// Returns the position of the CreateCollection message.
   public MessageId createdAt() {
     return createdAt;
+  }
+
+  /// Returns a position after which the log has no record of this shard.
+  public MessageId lastMessage() {
+    return lastMessage;
+  }
+
+  void onMessage(MessageId position) {
+    lastMessage = position;
   }
 
   /// Returns the collection, without its partitions, its properties and all fields but the key.

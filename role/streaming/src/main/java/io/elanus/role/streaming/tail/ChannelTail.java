@@ -17,6 +17,7 @@ import io.elanus.role.streaming.txn.WalUnit;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
@@ -64,6 +65,11 @@ public final class ChannelTail {
   /// The highest time tick that the readers of each VChannel are waiting for.
   @GuardedBy("lock")
   private final TreeMap<VChannel, HybridTs> demands = new TreeMap<>();
+
+  /// For each known VChannel, a position after which it has no unit. A new reader of an idle
+  /// VChannel therefore need not scan what the others have written since its checkpoint.
+  @GuardedBy("lock")
+  private final Map<VChannel, MessageId> lastUnits = new HashMap<>();
 
   @GuardedBy("lock")
   private long cachedBytes;
@@ -123,6 +129,14 @@ public final class ChannelTail {
     this.metrics = metrics;
   }
 
+  /// Records that the recovered log has no unit of `vchannel` after `position`. Must be called
+  /// before the first batch is published.
+  public void recoverLastUnit(VChannel vchannel, MessageId position) {
+    synchronized (lock) {
+      lastUnits.put(vchannel, position);
+    }
+  }
+
   /// Publishes a confirmed batch. Must be called in log order.
   ///
   /// @param last the position of the batch's last record
@@ -157,6 +171,7 @@ public final class ChannelTail {
             synced,
             tick);
         cursors.onPublished(unit, end);
+        lastUnits.put(unit.vchannel(), unit.last());
       }
       Entry entry = new Entry(end, List.copyOf(units), vchannels, tick, bytes);
       end = last;
@@ -278,7 +293,8 @@ public final class ChannelTail {
   public TailCursor openCursor(
       @Nullable VChannel filter, MessageId from, Loop loop, UnitListener listener) {
     synchronized (lock) {
-      TailCursor cursor = new TailCursor(this, filter, from, synced, loop, listener);
+      MessageId lastUnit = filter == null ? end : lastUnits.getOrDefault(filter, end);
+      TailCursor cursor = new TailCursor(this, filter, from, lastUnit, synced, loop, listener);
       cursors.add(cursor);
       hasSubscribers |= filter != null;
       metrics.addScanners(1);
@@ -384,6 +400,9 @@ public final class ChannelTail {
   /// Records that the flusher has processed the drop of `vchannel`.
   public void clearDropped(VChannel vchannel) {
     drops.remove(vchannel);
+    synchronized (lock) {
+      lastUnits.remove(vchannel);
+    }
   }
 
   public boolean isClosed() {

@@ -63,6 +63,7 @@ public final class TailCursor implements WalTail.Subscription {
       ChannelTail tail,
       @Nullable VChannel filter,
       MessageId from,
+      MessageId lastUnit,
       HybridTs synced,
       Loop loop,
       UnitListener listener) {
@@ -71,10 +72,10 @@ public final class TailCursor implements WalTail.Subscription {
     this.next = from;
     this.loop = loop;
     this.listener = listener;
-    this.lastEvicted = tail.end();
-    this.lastUnit = lastEvicted;
+    this.lastEvicted = lastUnit;
+    this.lastUnit = lastUnit;
     this.lastUnitTick = synced;
-    this.backlog = new CursorBacklog(lastEvicted);
+    this.backlog = new CursorBacklog(tail.end());
   }
 
   CursorBacklog backlog() {
