@@ -6,7 +6,7 @@
 Scenarios, each meant for a freshly started, empty server:
   ingest   searches while wide vectors are inserted and upserted, without a flush
   warmup   server CPU of the first searches compared with later ones
-  tenants  memory and idle CPU with many small collections
+  tenants  memory with many small collections before and after they are closed, cold reads and a restart
 
 Prints one line of JSON per measurement. Server CPU includes background work. Needs Linux, numpy and pymilvus.
 """
@@ -19,6 +19,7 @@ from pymilvus import MilvusClient
 from harness.cli import report, server_parser
 from harness.dataset import Dataset, exact_neighbors, widen
 from harness.process import Usage, cpu_seconds, memory_mib
+from harness.server import restarted_server
 from harness.stats import Latencies, hit_ids, recall
 
 TOP_K = 10
@@ -96,8 +97,18 @@ def tenants(client, data, args):
         name = f"tenant{number}"
         client.create_collection(name, dimension=data.dim)
         write(client.insert, name, data.base, range(number, number + 100))
-        hits = client.search(name, [data.base[number].tolist()], limit=1, consistency_level="Strong")[0]
-        assert hit_ids(hits) == [number], f"{name} did not return its first row"
+        search(client, number)
+
+    def search(connection, number):
+        hits = connection.search(f"tenant{number}", [data.base[number].tolist()], limit=1, consistency_level="Strong")[0]
+        assert hit_ids(hits) == [number], f"tenant{number} did not return its first row"
+
+    def measure_cold_reads(stage, connection, first):
+        latencies = Latencies()
+        for number in range(first, args.tenants, max(2, args.tenants // 200)):
+            with latencies.timed():
+                search(connection, number)
+        report(stage, **latencies.summary())
 
     # pymilvus sleeps for half a second in each create_collection, so the calls run concurrently.
     with Usage(args.pid) as usage, ThreadPoolExecutor(16) as pool:
@@ -105,6 +116,16 @@ def tenants(client, data, args):
     time.sleep(15)
     report("tenants", collections=args.tenants, idle_cores=cores_used(args.pid, 30),
            **usage.per_operation(args.tenants), **memory_mib(args.pid))
+    time.sleep(max(0, args.close_seconds - 45))
+    await_idle(args)
+    report("closed", idle_cores=cores_used(args.pid, 15), **memory_mib(args.pid))
+    measure_cold_reads("cold reads", client, 0)
+    if args.restart:
+        killed = time.monotonic()
+        with restarted_server(args.pid, args.restart, args.uri) as (pid, connection):
+            search(connection, args.tenants - 1)
+            report("restart", first_search_s=time.monotonic() - killed, **memory_mib(pid))
+            measure_cold_reads("cold reads after the restart", connection, 1)
 
 
 def main():
@@ -116,6 +137,8 @@ def main():
     parser.add_argument("--searches", type=int, nargs="+", default=[1000, 3000, 10_000, 20_000, 30_000, 40_000],
                         help="warmup: search counts at which to report")
     parser.add_argument("--tenants", type=int, default=2000, help="tenants: number of collections")
+    parser.add_argument("--close-seconds", type=int, default=300, help="tenants: the server's elanus.idle.timeout")
+    parser.add_argument("--restart", help="tenants: a command that starts the server again after it has been killed")
     parser.add_argument("--idle-timeout", type=int, default=900, help="seconds to wait for background work")
     args = parser.parse_args()
     scenarios[args.scenario](MilvusClient(args.uri), Dataset(args.data), args)

@@ -1,5 +1,6 @@
 package io.elanus.role.streaming;
 
+import io.elanus.base.id.MessageId;
 import static io.elanus.role.streaming.StreamingFixtures.PCHANNEL;
 import static io.elanus.role.streaming.StreamingFixtures.delete;
 import static io.elanus.role.streaming.StreamingFixtures.drop;
@@ -576,6 +577,37 @@ final class FlusherTest {
       assertThat(harness.coord.segments).hasSize(1);
       assertThat(harness.coord.segments.firstEntry().getValue().location().collectionId())
           .isEqualTo(new CollectionId(1));
+    }
+  }
+
+  @Test
+  void flushesIdleShardSoThatItsReadersSkipTheLog() {
+    try (StreamingHarness harness =
+        new StreamingHarness().with("elanus.idle.timeout", "30s").open()) {
+      harness.createCollection(1);
+      harness.createCollection(2);
+      harness.appendOne(insert(1, 0, 2));
+      harness.appendOne(delete(1, 0));
+      for (int i = 0; i < 5; i++) {
+        harness.appendOne(insert(2, i, 1));
+        harness.threads.advance(Duration.ofSeconds(15));
+      }
+      assertThat(harness.coord.segments.values())
+          .extracting(segment -> segment.location().collectionId())
+          .containsExactly(new CollectionId(1));
+      assertThat(harness.coord.deltas).hasSize(1);
+
+      MessageId checkpoint = harness.appendOne(insert(2, 5, 1)).id();
+      harness.appendOne(insert(2, 6, 1));
+      harness.crash();
+      harness.open();
+      harness.threads.pump();
+      double scanned = harness.meters.get("milvus_wal_scan_message").counter().count();
+
+      assertThat(harness.read(1, checkpoint).messages).isEmpty();
+      assertThat(harness.meters.get("milvus_wal_scan_message").counter().count())
+          .isEqualTo(scanned);
+      assertThat(harness.read(2, checkpoint).insertedKeys()).containsExactly(5L, 6L);
     }
   }
 

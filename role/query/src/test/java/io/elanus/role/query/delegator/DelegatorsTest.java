@@ -238,6 +238,40 @@ class DelegatorsTest {
     assertThat(shard.meters.find("milvus_querynode_consume_tt_lag_ms").gauge()).isNull();
   }
 
+  private long idleMsAfter(Duration pause) {
+    threads.advance(pause);
+    FindShardStatus request = new FindShardStatus(TestShard.VCHANNEL);
+    return threads.await(shard.delegators.status(CallContext.background("test"), request)).idleMs();
+  }
+
+  @Test
+  void onlyReadsAndWritesEndIdleTime() {
+    Duration second = Duration.ofSeconds(1);
+    watch();
+    assertThat(idleMsAfter(second)).isEqualTo(1000);
+    assertThat(idleMsAfter(second)).isEqualTo(2000);
+
+    threads.await(shard.query(new HybridTs(1)));
+    assertThat(idleMsAfter(second)).isEqualTo(1000);
+    shard.insert(1, new Row(1, 1, 1));
+    threads.pump();
+    assertThat(idleMsAfter(second)).isEqualTo(1000);
+    shard.delete(1);
+    threads.pump();
+    assertThat(idleMsAfter(second)).isEqualTo(1000);
+  }
+
+  @Test
+  void rejectsWatchThatAnUnwatchHasOvertaken() {
+    UnwatchShard request = new UnwatchShard(TestShard.VCHANNEL, /* replica= */ 0, shard.version + 1);
+    threads.await(shard.delegators.unwatch(CallContext.background("test"), request));
+
+    assertThat(shard.watch(new MessageId(0))).isCompletedExceptionally();
+    shard.version += 2;
+    watch();
+    assertThat(rows()).isEmpty();
+  }
+
   @Test
   void readAtReachedGuaranteeDoesNotWait() {
     watch();
