@@ -225,7 +225,7 @@ final class FlusherTest {
 
   @Test
   void checkpointStaysBeforeGrowingRows() {
-    try (StreamingHarness harness = new StreamingHarness().open()) {
+    try (StreamingHarness harness = new StreamingHarness().with("elanus.idle.timeout", "0").open()) {
       harness.createCollection(1);
       AppendResult old =
           harness.appendOne(insert(1, StreamingFixtures.OTHER_PARTITION, /* version= */ 1, 1, 1));
@@ -290,7 +290,7 @@ final class FlusherTest {
 
   @Test
   void doesNotFlushTwiceAfterCrash() {
-    try (StreamingHarness harness = new StreamingHarness().open()) {
+    try (StreamingHarness harness = new StreamingHarness().with("elanus.idle.timeout", "0").open()) {
       harness.createCollection(1);
       harness.appendOne(insert(1, StreamingFixtures.OTHER_PARTITION, /* version= */ 1, 1, 1));
       harness.appendOne(insert(1, 2, 1));
@@ -600,14 +600,17 @@ final class FlusherTest {
       MessageId checkpoint = harness.appendOne(insert(2, 5, 1)).id();
       harness.appendOne(insert(2, 6, 1));
       harness.crash();
-      harness.open();
       harness.threads.pump();
       double scanned = harness.meters.get("milvus_wal_scan_message").counter().count();
 
-      assertThat(harness.read(1, checkpoint).messages).isEmpty();
+      RecordingReader idle = harness.read(1, checkpoint);
+      harness.threads.pump();
+      assertThat(idle.messages).isEmpty();
       assertThat(harness.meters.get("milvus_wal_scan_message").counter().count())
           .isEqualTo(scanned);
-      assertThat(harness.read(2, checkpoint).insertedKeys()).containsExactly(5L, 6L);
+      RecordingReader busy = harness.read(2, checkpoint);
+      harness.threads.pump();
+      assertThat(busy.insertedKeys()).containsExactly(5L, 6L);
     }
   }
 

@@ -190,6 +190,7 @@ final class CollectionLoad {
       closed = false;
       reopening = new Reopening(context.loop.nanoTime(), new ArrayList<>());
       idleCheckNanos = reopening.sinceNanos() + context.config.idleTimeout().toNanos();
+      shards.values().forEach(ShardLoad::resetBackoff);
       shards.values().forEach(ShardLoad::postStep);
     }
   }
@@ -317,6 +318,10 @@ final class CollectionLoad {
     completeWaiters(/* evenIfLoading= */ true);
     endReopening();
     context.loop.post(this::step);
+  }
+
+  boolean needsStep() {
+    return shards.values().stream().anyMatch(ShardLoad::needsStep);
   }
 
   /// Lets every shard reconcile itself with the load configuration; see [ShardLoad#step].

@@ -57,7 +57,8 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
   /// share.
   private static final int SEGMENTS_PER_CHECK = 20;
 
-  /// The number of loads that each check balances and probes, in rotation.
+  /// The number of loads that each check balances and probes, in rotation, and the number of closed
+  /// ones that it steps.
   private static final int LOADS_PER_CHECK = 250;
 
   /// The shortest time between probes of a delegator when a proxy asks for its route.
@@ -146,9 +147,10 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
       if (collection != null) {
         CollectionLoad load = begin(collection, target);
         if (isOnDemand && load.mayClose()) {
-          load.markClosed(); // It reopens if a delegator is found to be serving it.
+          load.markClosed(); // It reopens if a check finds that a delegator is serving it.
+        } else {
+          load.step();
         }
-        load.step();
       }
     }
     scheduleCheck();
@@ -179,7 +181,8 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     loadContext.inventory.setLiveNodes(topology.queryNodes());
     for (CollectionLoad load : List.copyOf(loads.values())) {
       load.shards().forEach(ShardLoad::resetBackoff);
-      if (!check(load, load.refreshNodes())) {
+      boolean changed = load.refreshNodes();
+      if (load.isClosed() || !check(load, changed)) {
         loadContext.unsettled.add(load.id());
       }
     }
@@ -193,8 +196,12 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
       return;
     }
     followTopology();
+    int closedLoads = 0;
     for (CollectionId id : List.copyOf(loadContext.unsettled)) {
       CollectionLoad load = loads.get(id);
+      if (load != null && load.isClosed() && load.needsStep() && closedLoads++ >= LOADS_PER_CHECK) {
+        continue; // No read waits for it, so it must not delay those of other collections.
+      }
       if (load == null || (!isAwaitingDelegators(load) && check(load, /* changed= */ false))) {
         loadContext.unsettled.remove(id);
       }
@@ -327,6 +334,9 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
       followTopology();
       // A channel that was reopened on the same node is no change of the topology.
       for (CollectionLoad load : List.copyOf(loads.values())) {
+        if (load.isClosed()) {
+          continue;
+        }
         for (ShardLoad shard : load.shards()) {
           shard.resetBackoff();
           if (shard.needsStep()) {

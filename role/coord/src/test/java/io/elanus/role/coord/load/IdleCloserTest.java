@@ -164,10 +164,12 @@ class IdleCloserTest {
   @Test
   void newCoordinatorKeepsOpenWhatIsServedAndOpensNothingElse() {
     fixture.restart();
+    fixture.threads.advance(Duration.ofSeconds(2));
     assertThat(fixture.idsInView(SHARD_0)).containsExactly(1L);
     idle();
 
     fixture.restart();
+    fixture.threads.advance(Duration.ofSeconds(2));
 
     assertThat(fixture.loadStatus().state()).isEqualTo(LoadState.LOADED);
     assertClosed();
