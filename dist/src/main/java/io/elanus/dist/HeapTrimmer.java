@@ -1,5 +1,6 @@
 package io.elanus.dist;
 
+import com.sun.management.HotSpotDiagnosticMXBean;
 import com.sun.management.ThreadMXBean;
 import java.lang.management.ManagementFactory;
 import java.util.concurrent.CompletableFuture;
@@ -10,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 /// the old generation, so this class requests such a collection in three cases:
 ///
 /// - The heap has grown by a quarter and the server is quiet, so the JVM has no reason to collect.
-/// - The server has just become quiet, after allocating more than the size of the heap. That work
-///   may have freed live data, as closing idle collections does.
+/// - The server has been quiet for two periods, after allocating more than the size of the heap.
+///   That work may have freed live data, as closing idle collections does.
 /// - The heap has grown by half under the serial collector, which would fill the old generation
 ///   with dead request buffers up to the maximum heap size.
 ///
@@ -32,6 +33,7 @@ final class HeapTrimmer {
   private static final long MIN_QUIET_GROWTH_BYTES = 16 << 20;
   private static final long MIN_BUSY_GROWTH_BYTES = 32 << 20;
   private static final long MIN_SETTLED_BYTES = 128 << 20;
+  private static final int SETTLED_PERIODS = 2;
 
   /// The heap to observe and shrink.
   interface Heap {
@@ -45,6 +47,9 @@ final class HeapTrimmer {
 
     /// Blocks until the whole heap has been collected.
     void collect();
+
+    /// Like [#collect], but leaves the little free space that a quiet server needs.
+    void collectTightly();
   }
 
   private final Heap heap;
@@ -54,8 +59,8 @@ final class HeapTrimmer {
 
   private long allocatedBeforePeriod;
   private long checks;
-  private long allocatedAtCollection;
-  private boolean wasQuiet = true;
+  private long allocatedWhenSettled;
+  private long quietPeriods;
 
   HeapTrimmer(Heap heap) {
     this.heap = heap;
@@ -84,23 +89,23 @@ final class HeapTrimmer {
     long committed = heap.committedBytes();
     floorBytes = Math.min(floorBytes, committed);
     long growth = committed - floorBytes;
-    boolean quiet = false;
-    boolean hasSettled = false;
-    if (++checks % CHECKS_PER_PERIOD == 0) {
-      quiet = endPeriod() < QUIET_BYTES;
-      hasSettled =
-          quiet
-              && !wasQuiet
-              && committed >= MIN_SETTLED_BYTES
-              && allocatedBeforePeriod - allocatedAtCollection >= committed;
-      wasQuiet = quiet;
+    boolean isPeriodOver = ++checks % CHECKS_PER_PERIOD == 0;
+    if (isPeriodOver) {
+      quietPeriods = endPeriod() < QUIET_BYTES ? quietPeriods + 1 : 0;
     }
+    boolean quiet = isPeriodOver && quietPeriods > 0;
     if (quiet
-        ? hasSettled || growth >= Math.max(MIN_QUIET_GROWTH_BYTES, floorBytes / 4)
+        && quietPeriods == SETTLED_PERIODS
+        && committed >= MIN_SETTLED_BYTES
+        && allocatedBeforePeriod - allocatedWhenSettled >= committed) {
+      allocatedWhenSettled = allocatedBeforePeriod;
+      heap.collectTightly();
+      floorBytes = heap.committedBytes();
+    } else if (quiet
+        ? growth >= Math.max(MIN_QUIET_GROWTH_BYTES, floorBytes / 4)
         : growth >= Math.max(MIN_BUSY_GROWTH_BYTES, floorBytes / 2)
             && heap.growsBeforeCollecting()) {
       heap.collect();
-      allocatedAtCollection = heap.allocatedBytes();
       floorBytes = heap.committedBytes();
     }
   }
@@ -113,6 +118,9 @@ final class HeapTrimmer {
   }
 
   private static final class JvmHeap implements Heap {
+    private static final String MIN_FREE = "MinHeapFreeRatio";
+    private static final String MAX_FREE = "MaxHeapFreeRatio";
+
     @Override
     public long committedBytes() {
       return Runtime.getRuntime().totalMemory();
@@ -133,6 +141,20 @@ final class HeapTrimmer {
     @Override
     public void collect() {
       System.gc();
+    }
+
+    @Override
+    public void collectTightly() {
+      HotSpotDiagnosticMXBean vm =
+          ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+      String min = vm.getVMOption(MIN_FREE).getValue();
+      String max = vm.getVMOption(MAX_FREE).getValue();
+      // The minimum may never exceed the maximum.
+      vm.setVMOption(MIN_FREE, "0");
+      vm.setVMOption(MAX_FREE, Integer.toString(Math.min(10, Integer.parseInt(max))));
+      collect();
+      vm.setVMOption(MAX_FREE, max);
+      vm.setVMOption(MIN_FREE, min);
     }
   }
 }

@@ -40,6 +40,11 @@ class HeapTrimmerTest {
       collections++;
       committedMb = liveMb;
     }
+
+    @Override
+    public void collectTightly() {
+      collect();
+    }
   }
 
   @Test
@@ -80,6 +85,7 @@ class HeapTrimmerTest {
     pass(/* periods= */ 1, /* allocatedMb= */ 1);
     heap.liveMb = 150;
     pass(/* periods= */ 4, /* allocatedMb= */ 100);
+    pass(/* periods= */ 1, /* allocatedMb= */ 1);
     assertThat(heap.committedMb).isEqualTo(300);
     pass(/* periods= */ 1, /* allocatedMb= */ 1);
     assertThat(heap.committedMb).isEqualTo(150);

@@ -19,6 +19,9 @@ public final class SharedStrings {
 
   /// Returns an unmodifiable, sorted copy of `params` whose long strings are shared.
   public static Map<String, String> of(Map<String, String> params) {
+    if (params.isEmpty()) {
+      return Collections.emptySortedMap(); // Most are, and each collection has many.
+    }
     Map<String, String> shared = new TreeMap<>();
     params.forEach((key, value) -> shared.put(of(key), of(value)));
     return Collections.unmodifiableMap(shared);

@@ -1,6 +1,5 @@
 package io.elanus.role.streaming;
 
-import io.elanus.base.id.MessageId;
 import static io.elanus.role.streaming.StreamingFixtures.PCHANNEL;
 import static io.elanus.role.streaming.StreamingFixtures.delete;
 import static io.elanus.role.streaming.StreamingFixtures.drop;
@@ -13,6 +12,7 @@ import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.memory.MemoryPool;
@@ -225,7 +225,8 @@ final class FlusherTest {
 
   @Test
   void checkpointStaysBeforeGrowingRows() {
-    try (StreamingHarness harness = new StreamingHarness().with("elanus.idle.timeout", "0").open()) {
+    try (StreamingHarness harness =
+        new StreamingHarness().with("elanus.idle.timeout", "0").open()) {
       harness.createCollection(1);
       AppendResult old =
           harness.appendOne(insert(1, StreamingFixtures.OTHER_PARTITION, /* version= */ 1, 1, 1));
@@ -290,7 +291,8 @@ final class FlusherTest {
 
   @Test
   void doesNotFlushTwiceAfterCrash() {
-    try (StreamingHarness harness = new StreamingHarness().with("elanus.idle.timeout", "0").open()) {
+    try (StreamingHarness harness =
+        new StreamingHarness().with("elanus.idle.timeout", "0").open()) {
       harness.createCollection(1);
       harness.appendOne(insert(1, StreamingFixtures.OTHER_PARTITION, /* version= */ 1, 1, 1));
       harness.appendOne(insert(1, 2, 1));

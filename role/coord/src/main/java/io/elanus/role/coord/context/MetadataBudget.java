@@ -100,6 +100,9 @@ public final class MetadataBudget {
     }
   }
 
+  /// The shards of a [CollectionMeta], which are much faster to decode than all of it.
+  private record Shards(List<String> vchannels) {}
+
   private final long limitBytes;
 
   @GuardedBy("this")
@@ -160,8 +163,11 @@ public final class MetadataBudget {
     }
     if (key.startsWith("catalog/collection/")) {
       // The recovery state of each shard has its own copy of the schema.
-      CollectionMeta meta = WireJson.read(value, CollectionMeta.class);
-      entry += meta.shards() > 1 ? (meta.shards() - 1) * weigh(WireJson.write(meta.schema())) : 0;
+      int copies = WireJson.read(value, Shards.class).vchannels().size() - 1;
+      if (copies > 0) {
+        entry +=
+            copies * weigh(WireJson.write(WireJson.read(value, CollectionMeta.class).schema()));
+      }
     }
     return entry + weigh(value);
   }

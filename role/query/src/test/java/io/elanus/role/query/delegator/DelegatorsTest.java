@@ -263,7 +263,8 @@ class DelegatorsTest {
 
   @Test
   void rejectsWatchThatAnUnwatchHasOvertaken() {
-    UnwatchShard request = new UnwatchShard(TestShard.VCHANNEL, /* replica= */ 0, shard.version + 1);
+    UnwatchShard request =
+        new UnwatchShard(TestShard.VCHANNEL, /* replica= */ 0, shard.version + 1);
     threads.await(shard.delegators.unwatch(CallContext.background("test"), request));
 
     assertThat(shard.watch(new MessageId(0))).isCompletedExceptionally();
