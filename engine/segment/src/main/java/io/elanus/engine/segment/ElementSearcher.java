@@ -2,10 +2,12 @@ package io.elanus.engine.segment;
 
 import io.elanus.engine.expr.eval.ElementFilter;
 import io.elanus.engine.expr.source.ColumnSource;
+import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.index.vector.dense.ListOffsets;
+import io.elanus.engine.index.vector.rabitq.ScanIndex;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Function;
@@ -91,7 +93,7 @@ public final class ElementSearcher implements HitIdMapping {
               fromQuery,
               toQuery,
               spec.k(),
-              spec.paramsFor(index.type()),
+              spec.paramsFor(index instanceof ScanIndex ? IndexType.FLAT : index.type()),
               elements.isFull() ? null : elements,
               found);
       for (int q = fromQuery; q < toQuery; q++) {

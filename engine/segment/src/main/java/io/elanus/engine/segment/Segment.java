@@ -50,6 +50,10 @@ public interface Segment {
   /// Returns the rows that are visible at `point` and match `filter`. A null filter matches all.
   Selection select(ReadPoint point, @Nullable SegmentFilter filter);
 
+  /// Describes how a filter is evaluated: `keys` for a primary key lookup, `scan` for a scan, and
+  /// otherwise the use of indexes.
+  String describePlan(SegmentFilter filter);
+
   /// Selects at `readTs` without a TTL.
   default Selection select(HybridTs readTs, @Nullable SegmentFilter filter) {
     return select(ReadPoint.at(readTs), filter);

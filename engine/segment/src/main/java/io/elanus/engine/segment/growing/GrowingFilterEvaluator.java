@@ -70,6 +70,18 @@ final class GrowingFilterEvaluator {
     return words;
   }
 
+  /// Returns whether indexes serve `filter`, judging by the first chunk of `bound` rows.
+  boolean usesIndexes(SegmentFilter filter, int bound, List<IndexDefinition> definitions) {
+    if (bound < OnDemandIndexes.MIN_SEGMENT_ROWS) {
+      return false;
+    }
+    GrowingChunk first = chunks.chunkOf(0);
+    ColumnSource indexed =
+        indexedPrefix(
+            first, first.source(first.capacity), kindsOf(filter, definitions), indexes.read());
+    return indexed.rows() > 0 && filter.predicate().plan(indexed) != null;
+  }
+
   private static List<Scalars> kindsOf(SegmentFilter filter, List<IndexDefinition> definitions) {
     List<Scalars> kinds = new ArrayList<>();
     for (FieldSchema field : filter.fields()) {

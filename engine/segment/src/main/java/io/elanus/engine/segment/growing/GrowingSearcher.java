@@ -3,9 +3,11 @@ package io.elanus.engine.segment.growing;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.Columns;
 import io.elanus.base.id.FieldId;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.ChunkScanner;
 import io.elanus.engine.index.IndexParams;
@@ -16,8 +18,11 @@ import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndex;
+import io.elanus.engine.index.vector.dense.DenseIndex;
 import io.elanus.engine.index.vector.dense.ListOffsets;
 import io.elanus.engine.index.vector.dense.MaxSimSearcher;
+import io.elanus.engine.index.vector.rabitq.ScanCodes;
+import io.elanus.engine.index.vector.rabitq.ScanIndex;
 import io.elanus.engine.index.vector.sparse.TermStatistics;
 import io.elanus.engine.segment.ElementSearcher;
 import io.elanus.engine.segment.SearchSpec;
@@ -72,9 +77,18 @@ final class GrowingSearcher {
     RowSet set = selection.asSet();
     if (spec.isElementLevel(field.type())) {
       spec.checkQueries(spec.elementType(), field.dim());
+      boolean hasCodes =
+          selection.bound() >= OnDemandIndexes.MIN_SEGMENT_ROWS && allowsCodes(field, definitions);
+      OnDemandIndexes.Read read = indexes.read();
       elements(spec, selection.bound())
           .search(
-              spec, set, fromQuery, toQuery, chunk -> exact(chunk.offsets().lists(), spec), outs);
+              spec,
+              set,
+              fromQuery,
+              toQuery,
+              chunk ->
+                  elementIndex(chunk.offsets().lists(), chunk.firstRow(), spec, hasCodes, read),
+              outs);
       return;
     }
     spec.checkQueries(field.type(), field.dim());
@@ -234,20 +248,54 @@ final class GrowingSearcher {
   private void scanLists(
       SearchSpec spec, int bound, @Nullable RowSet set, int fromQuery, int toQuery, TopK[] outs) {
     SearchParams params = spec.paramsFor(IndexType.FLAT);
-    for (GrowingChunk chunk : chunks.all()) {
-      int count = Math.min(chunk.capacity, bound - chunk.firstRow);
-      if (count <= 0) {
-        break;
-      }
-      Column column = chunk.column(chunk.columnIndexOf(spec.field())).view(count);
-      MaxSimSearcher.of(column, exact(column, spec))
-          .search(spec.queries(), fromQuery, toQuery, params, chunk.firstRow, set, outs);
+    OnDemandIndexes.Read read = indexes.read();
+    for (Part part : chunks.parts(spec.field(), bound)) {
+      Column lists = part.view();
+      MaxSimSearcher.of(
+              lists, elementIndex(lists, part.firstRow(), spec, /* hasCodes= */ false, read))
+          .search(spec.queries(), fromQuery, toQuery, params, part.firstRow(), set, outs);
     }
   }
 
-  private static VectorIndex exact(Column lists, SearchSpec spec) {
-    return VectorIndexBuilder.exact(
-        lists.elements(spec.elementType()), spec.metric().elementMetric());
+  /// The kind of index over the vectors of a full chunk's embedding lists: their norms, if the
+  /// metric needs them, and optionally their [ScanCodes].
+  private record Elements(FieldId field, DataType type, MetricType metric, boolean hasCodes)
+      implements OnDemandIndexes.Kind<VectorIndex> {
+    @Override
+    public VectorIndex build(Column lists, boolean isComplete, Workspace workspace) {
+      VectorIndex exact = VectorIndexBuilder.exact(lists.elements(type), metric);
+      return hasCodes && exact.rows() > 0 && exact instanceof DenseIndex dense
+          ? ScanIndex.encode(dense.vectorRows(), workspace.arena())
+          : exact;
+    }
+  }
+
+  private VectorIndex elementIndex(
+      Column lists, int firstRow, SearchSpec spec, boolean hasCodes, OnDemandIndexes.Read read) {
+    MetricType metric = spec.metric().elementMetric();
+    boolean isFull = lists.rows() == chunks.chunkOf(firstRow).capacity;
+    OnDemandIndexes.Prefix<VectorIndex> built =
+        isFull && (hasCodes || metric == MetricType.COSINE)
+            ? read.get(
+                new Elements(spec.field(), spec.elementType(), metric, hasCodes),
+                firstRow,
+                lists,
+                /* isComplete= */ true)
+            : null;
+    return built == null
+        ? VectorIndexBuilder.exact(lists.elements(spec.elementType()), metric)
+        : built.index();
+  }
+
+  /// Returns whether a field of embedding lists has an approximate index, and vectors that codes
+  /// suit.
+  private static boolean allowsCodes(FieldSchema field, List<IndexDefinition> definitions) {
+    return ScanCodes.suits(field.arrayElement(), field.dim())
+        && definitions.stream()
+            .anyMatch(definition ->
+                definition.field().equals(field.id())
+                    && !IndexParamKeys.indexType(definition.params())
+                        .equalsIgnoreCase(IndexType.FLAT.name()));
   }
 
   private @Nullable FieldSchema field(FieldId id) {

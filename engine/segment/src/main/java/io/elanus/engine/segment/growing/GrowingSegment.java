@@ -263,6 +263,14 @@ public final class GrowingSegment implements Segment {
     return Selection.of(RowSet.of(words, bound));
   }
 
+  @Override
+  public String describePlan(SegmentFilter filter) {
+    if (filter.lookup() != null) {
+      return "keys";
+    }
+    return filters.usesIndexes(filter, rows(), definitions) ? "indexes in memory" : "scan";
+  }
+
   static void clearBefore(long[] words, int first) {
     int firstWord = first >> 6;
     Arrays.fill(words, 0, firstWord, 0);

@@ -258,8 +258,7 @@ public final class SealedSegment implements Segment {
     return filters.plan(filter);
   }
 
-  /// Describes how a filter is evaluated: `keys` for a primary key lookup, `scan` for a scan, and
-  /// otherwise the index [#plan].
+  @Override
   public String describePlan(SegmentFilter filter) {
     IndexPlan plan = filter.lookup() == null ? plan(filter) : null;
     return filter.lookup() != null ? "keys" : plan == null ? "scan" : plan.toString();

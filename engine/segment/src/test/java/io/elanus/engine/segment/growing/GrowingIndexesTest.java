@@ -264,6 +264,51 @@ class GrowingIndexesTest {
   }
 
   @Test
+  void elementSearchesUseCodesUnlessTheIndexIsFlat() {
+    FieldSchema key =
+        FieldSchema.of(100, "pk", DataType.INT64).withFlags(FieldSchema.Flags.PRIMARY_KEY);
+    FieldSchema lists =
+        new FieldSchema(
+            new FieldId(101),
+            "lists",
+            "",
+            DataType.ARRAY_OF_VECTOR,
+            DataType.FLOAT_VECTOR,
+            FieldSchema.Flags.NULLABLE,
+            Map.of("dim", "32"),
+            null);
+    CollectionSchema schema = schema(/* stringKeys= */ false).withFields(List.of(key, lists));
+    ColumnBuilder keys = new ColumnBuilder(DataType.INT64, 0, 1100);
+    ColumnBuilder values = new ColumnBuilder(DataType.ARRAY_OF_VECTOR, 32, 1100);
+    for (int row = 0; row < 1100; row++) {
+      keys.addInteger(row);
+      values.addFloats(IntStream.range(0, 64).mapToObj(_ -> rng.nextInt(200) / 100f - 1).toList());
+    }
+    Column stored = values.build();
+    GrowingSegment segment = new GrowingSegment(schema, budget);
+    segment.append(
+        new ColumnBatch(1100, Map.of(key.id(), keys.build(), lists.id(), stored)), new HybridTs(1));
+    SearchSpec spec =
+        new SearchSpec(
+            lists.id(),
+            MetricType.COSINE,
+            stored.elements(DataType.FLOAT_VECTOR, 700, 701),
+            1,
+            Map.of());
+    long unindexed = segment.memoryBytes();
+
+    for (String type : List.of("FLAT", "HNSW")) {
+      segment.defineIndexes(List.of(new IndexDefinition(lists.id(), Map.of("index_type", type))));
+      TopK[] found = {new TopK()};
+      segment.search(spec, segment.select(new HybridTs(1), null), 0, 1, found);
+
+      assertThat(segment.hitMapping(spec).rowOf(found[0].rowAt(0))).isEqualTo(700);
+      assertThat(segment.memoryBytes() > unindexed).isEqualTo(type.equals("HNSW"));
+    }
+    segment.retire();
+  }
+
+  @Test
   void onlyReadsOfLargeSegmentsBuildIndexesAndDroppedOnesAreFreed() {
     GrowingSegment segment = newSegment(/* stringKeys= */ false);
     CollectionSchema schema = schema(/* stringKeys= */ false);
@@ -278,6 +323,9 @@ class GrowingIndexesTest {
     long unindexed = pool.reservedBytes();
     segment.select(new HybridTs(2), SegmentFilter.compile("num == 1", schema));
     assertThat(pool.reservedBytes()).isGreaterThan(unindexed);
+    assertThat(
+            segment.describePlan(Objects.requireNonNull(SegmentFilter.compile("num == 1", schema))))
+        .isEqualTo("indexes in memory");
 
     segment.defineIndexes(List.of());
     assertThat(pool.reservedBytes()).isEqualTo(unindexed);

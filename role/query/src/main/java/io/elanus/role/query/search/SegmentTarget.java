@@ -45,9 +45,7 @@ public record SegmentTarget(SegmentId id, Segment segment, ReadPoint readPoint, 
   /// Records on `span` whether the filter is served by indexes or by a scan.
   void explain(Span span, @Nullable SegmentFilter filter) {
     if (!span.equals(Span.NONE) && filter != null) {
-      span.with(
-          "filter.plan",
-          segment instanceof SealedSegment sealed ? sealed.describePlan(filter) : "scan");
+      span.with("filter.plan", segment.describePlan(filter));
     }
   }
 

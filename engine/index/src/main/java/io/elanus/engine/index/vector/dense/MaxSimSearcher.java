@@ -40,6 +40,11 @@ public final class MaxSimSearcher {
   /// The cost of retrieving one neighbor from an index, measured in vectors scanned.
   private static final int INDEX_HIT_COST = 300;
 
+  /// The limits of a *tile*, the rows that are scored together. Its values fit in the L1 cache.
+  private static final int TILE_ROWS = 64;
+
+  private static final int TILE_VALUES = 4096;
+
   private final ListOffsets offsets;
   private final VectorIndex index;
   private final VectorRows vectors;
@@ -110,6 +115,11 @@ public final class MaxSimSearcher {
     private final Cancellation cancellation = WorkScope.cancellation();
     private float[] scores = new float[16];
 
+    /// By row of a tile, the index of its first score; and its score so far.
+    private final int[] bounds = new int[TILE_ROWS + 1];
+
+    private final double[] sums = new double[TILE_ROWS];
+
     Query(Column queryVectors, QueryBatch batch, int firstRow, TopK out) {
       this.batch = batch;
       this.queryVectors = queryVectors;
@@ -120,17 +130,35 @@ public final class MaxSimSearcher {
       batch.set(vectors, queryVectors, 0, queryVectors.rows(), none);
     }
 
+    /// Scores runs of consecutive accepted rows together, which spares short lists most calls.
     void scan(@Nullable RowSet filter) {
-      for (int row = 0; row < offsets.lists().rows(); row++) {
-        if (filter == null || filter.contains(firstRow + row)) {
-          offer(row);
+      int rows = offsets.lists().rows();
+      int maxVectors = TILE_VALUES / vectors.dim();
+      int from = 0;
+      while (from < rows) {
+        int to = from;
+        while (to < rows
+            && to - from < TILE_ROWS
+            && (filter == null || filter.contains(firstRow + to))
+            && offsets.start(to) - offsets.start(from) <= maxVectors) {
+          to++;
         }
+        if (to > from) {
+          offer(from, to);
+        }
+        from = Math.max(to, from + 1);
       }
     }
 
-    private void offer(int row) {
-      int start = offsets.start(row);
-      int count = offsets.start(row + 1) - start;
+    /// Offers the non-empty ones among the rows `[from, to)`, which are at most [#TILE_ROWS].
+    private void offer(int from, int to) {
+      int rows = to - from;
+      int start = offsets.start(from);
+      for (int row = 0; row < rows; row++) {
+        bounds[row + 1] = offsets.start(from + row + 1) - start;
+        sums[row] = 0;
+      }
+      int count = bounds[rows];
       if (count == 0) {
         return;
       }
@@ -138,17 +166,22 @@ public final class MaxSimSearcher {
       if (scores.length < count + 3) {
         scores = new float[2 * count + 4];
       }
-      double sum = 0;
       for (int i = 0; i < batch.count(); i++) {
         cancellation.check();
         vectors.scoreRange(batch.address(i), batch.factor(i), start, count, scores);
-        float best = scores[0];
-        for (int j = 1; j < count; j++) {
-          best = Math.max(best, scores[j]);
+        for (int row = 0; row < rows; row++) {
+          float best = Float.NEGATIVE_INFINITY;
+          for (int j = bounds[row]; j < bounds[row + 1]; j++) {
+            best = Math.max(best, scores[j]);
+          }
+          sums[row] += vectors.toScore(best);
         }
-        sum += vectors.toScore(best);
       }
-      out.offer(firstRow + row, Scores.saturate(sum));
+      for (int row = 0; row < rows; row++) {
+        if (bounds[row] < bounds[row + 1]) {
+          out.offer(firstRow + from + row, Scores.saturate(sums[row]));
+        }
+      }
     }
 
     /// Searches through the index. Returns false, leaving the collector empty, if a scan is
@@ -176,7 +209,7 @@ public final class MaxSimSearcher {
           int[][] rows = new int[found.length][];
           Arrays.setAll(rows, i -> rowsOf(found[i]));
           for (int row : distinct(rows)) {
-            offer(row);
+            offer(row, row + 1);
           }
           if (out.isFull()
               && (hasExplicitRatio
