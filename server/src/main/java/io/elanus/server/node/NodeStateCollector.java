@@ -48,6 +48,9 @@ final class NodeStateCollector implements ManagementHandler.Sources {
   private static final Path PROCESS_STATUS = Path.of("/proc/self/status");
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
+  /// The time to wait for StreamingNodes, after which row counts omit their unflushed rows.
+  private static final Duration UNFLUSHED_ROWS_TIMEOUT = Duration.ofSeconds(1);
+
   private final NodeDescriptor node;
   private final Clock clock;
   private final NodeStatus status;
@@ -139,7 +142,8 @@ final class NodeStateCollector implements ManagementHandler.Sources {
   }
 
   private CompletableFuture<List<Collection>> collections(Coordinator active) {
-    CallContext context = new CallContext(Deadline.after(clock, TIMEOUT), "node state");
+    CallContext context =
+        new CallContext(Deadline.after(clock, UNFLUSHED_ROWS_TIMEOUT), "node state");
     List<CompletableFuture<Optional<Collection>>> futures =
         active.catalogView().collections().stream()
             .map(meta -> collection(active, context, meta))
