@@ -1,0 +1,64 @@
+"""Runs MinIO behind a proxy that delays and counts its requests.
+
+    python -m harness.slow_store COUNTERS DELAY_MS MINIO server DIRECTORY --address HOST:PORT
+
+COUNTERS is a file of two int64 values: the number of requests, and the bytes of their responses.
+"""
+import asyncio
+import contextlib
+import mmap
+import re
+import socket
+import subprocess
+import sys
+import urllib.request
+from pathlib import Path
+
+REQUEST_LINE = re.compile(rb"(GET|HEAD|PUT|POST|DELETE) /")
+CHUNK_BYTES = 1 << 20
+
+
+def open_counters(path):
+    with open(path, "r+b") as file:
+        return memoryview(mmap.mmap(file.fileno(), 16)).cast("q")
+
+
+async def serve(host, port, store_port, delay_s, counters):
+    async def relay(reader, writer, is_request):
+        with contextlib.closing(writer), contextlib.suppress(OSError):
+            while chunk := await reader.read(CHUNK_BYTES):
+                if not is_request:
+                    counters[1] += len(chunk)
+                elif REQUEST_LINE.match(chunk):  # Without pipelining, a request always starts a chunk.
+                    counters[0] += 1
+                    await asyncio.sleep(delay_s)
+                writer.write(chunk)
+                await writer.drain()
+
+    async def connect(reader, writer):
+        with contextlib.closing(writer), contextlib.suppress(OSError):
+            store_reader, store_writer = await asyncio.open_connection(host, store_port, limit=CHUNK_BYTES)
+            await asyncio.gather(relay(reader, store_writer, True), relay(store_reader, writer, False))
+
+    while True:  # The cluster takes an open port to mean that the store is ready.
+        with contextlib.suppress(OSError), urllib.request.urlopen(f"http://{host}:{store_port}/minio/health/cluster"):
+            break
+        await asyncio.sleep(0.1)
+    server = await asyncio.start_server(connect, host, port, limit=CHUNK_BYTES, backlog=1024)
+    await server.serve_forever()
+
+
+def main():
+    counters, delay_ms, *command, address = sys.argv[1:]
+    host, port = address.split(":")
+    with socket.create_server((host, 0)) as reserved:
+        store_port = reserved.getsockname()[1]
+    with subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *command, f"{host}:{store_port}"]) as store:
+        try:
+            asyncio.run(serve(host, int(port), store_port, int(delay_ms) / 1000, open_counters(Path(counters))))
+        finally:
+            store.kill()
+
+
+if __name__ == "__main__":
+    main()

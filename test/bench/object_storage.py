@@ -1,0 +1,290 @@
+#!/usr/bin/env python3
+"""Searches a local cluster whose MinIO is behind a proxy that delays every request.
+
+    python test/bench/object_storage.py load    WORK    ingest one large collection and many small ones
+    python test/bench/object_storage.py large   WORK    a new QueryNode, its restart, and warm searches
+    python test/bench/object_storage.py tenants WORK    Zipf-distributed searches with a cache of a quarter of the data
+
+WORK is written by `scale.py make`. The small collections divide its rows among them. Their results are compared
+with an exact search, also after the QueryNode is killed while it fills its cache and the cache files are corrupted.
+Needs Linux, numpy, pymilvus, and the stores of `elanus cluster`, with MinIO on the PATH.
+"""
+import contextlib
+import json
+import os
+import shlex
+import shutil
+import signal
+import subprocess
+import sys
+import time
+import urllib.request
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import grpc
+import numpy as np
+from pymilvus import DataType, MilvusClient, MilvusException
+from pymilvus.grpc_gen import milvus_pb2, milvus_pb2_grpc, schema_pb2
+
+from harness.cli import new_parser, report
+from harness.process import cpu_seconds
+from harness.slow_store import open_counters
+from harness.stats import Latencies, hit_ids, recall
+from scale import DIM, GENERATED_ROWS, WORKLOADS, Corpus, files_of, query_numbers
+from startup import free_ports
+
+LARGE, TENANT_ROWS, TOP_K, TIMEOUT_S = "large", 2000, 10, 300
+SESSION_TTL_S = 10
+CACHE_LIMIT_SETTING = "elanus.cache.maxBytes"
+
+
+def wait_for(condition):
+    deadline = time.monotonic() + TIMEOUT_S
+    while not condition():
+        if time.monotonic() > deadline:
+            raise SystemExit("Timed out; see the logs in the work directory.")
+        time.sleep(0.02)
+
+
+def is_ready(management_port):
+    with contextlib.suppress(OSError), urllib.request.urlopen(f"http://127.0.0.1:{management_port}/readyz", timeout=5):
+        return True
+    return False
+
+
+def allocated_mib(directory):
+    blocks = 0
+    for path in files_of(directory):
+        with contextlib.suppress(FileNotFoundError):
+            blocks += path.stat().st_blocks
+    return blocks / 2048
+
+
+class Cluster:
+    """A local cluster, and a QueryNode that the benchmark starts and kills itself."""
+
+    def __init__(self, args, stack):
+        self._args, self._node = args, None
+        self.data, self.node_files = args.work / "cluster", args.work / "querynode"
+        counters, store = args.work / "counters", args.work / "slow-minio"
+        counters.write_bytes(bytes(16))
+        self._counters = open_counters(counters)
+        proxy = [sys.executable, "-m", "harness.slow_store", str(counters), str(args.delay_ms), shutil.which("minio")]
+        store.write_text(f'#!/bin/sh\ncd {shlex.quote(str(Path(__file__).resolve().parent))} && exec {shlex.join(proxy)} "$@"\n')
+        store.chmod(0o755)
+        self._log = stack.enter_context(open(args.work / "cluster.log", "wb"))
+        port, management_port = free_ports()
+        self.launcher = stack.enter_context(subprocess.Popen(
+            [args.launcher, "cluster", "--data", self.data, "--port", str(port),
+             "--management-port", str(management_port), *self._options(())],
+            env=os.environ | {"ELANUS_MINIO": str(store)}, stdout=self._log, stderr=self._log))
+        stack.callback(self.launcher.terminate)
+        stack.callback(self.kill_node)
+        wait_for(lambda: "elanus ready" in (args.work / "cluster.log").read_text())
+        self._processes = {each["name"]: each for each in json.loads((self.data / "processes.json").read_text())}
+        self.launcher.send_signal(signal.SIGSTOP)  # It would restart its QueryNode.
+        stack.callback(self.launcher.send_signal, signal.SIGCONT)
+        os.kill(self._processes["querynode-1"]["pid"], signal.SIGKILL)
+        time.sleep(SESSION_TTL_S + 1)
+        self.client = stack.enter_context(contextlib.closing(MilvusClient(f"http://127.0.0.1:{port}")))
+        self.stub = milvus_pb2_grpc.MilvusServiceStub(stack.enter_context(grpc.insecure_channel(f"127.0.0.1:{port}")))
+
+    def _options(self, settings):
+        return [part for each in (f"common.session.ttl={SESSION_TTL_S}", *settings, *self._args.set) for part in ("--set", each)]
+
+    def start_node(self, *settings):
+        """Returns when the QueryNode is ready."""
+        ports = {name: each["port"] for name, each in self._processes.items()}
+        management_port, _ = free_ports()
+        options = self._options((f"etcd.endpoints=127.0.0.1:{ports['etcd']}", f"minio.address=127.0.0.1:{ports['minio']}",
+                                 f"localStorage.path={self.node_files}", *settings))
+        self._node = subprocess.Popen([self._args.launcher, "querynode", "--management-port", str(management_port), *options],
+                                      stdout=self._log, stderr=self._log)
+        wait_for(lambda: is_ready(management_port))
+
+    def kill_node(self):
+        if self._node:
+            self._node.kill()
+            self._node.wait()
+
+    def traffic(self):
+        """Returns the requests to the object store so far, and the MiB of their responses."""
+        return np.array([self._counters[0], self._counters[1] / 2**20])
+
+    def stored_mib(self, names):
+        ids = [self.client.describe_collection(name)["collection_id"] for name in names]
+        return sum(allocated_mib(path) for each in ids for path in (self.data / "minio").glob(f"*/*/*/{each}"))
+
+    def create(self, name):
+        schema = self.client.create_schema().add_field("id", DataType.INT64, is_primary=True)
+        self.client.create_collection(name, schema=schema.add_field("vector", DataType.FLOAT_VECTOR, dim=DIM))
+        index = self.client.prepare_index_params()
+        index.add_index("vector", index_type="AUTOINDEX", metric_type="COSINE")
+        self.client.create_index(name, index, sync=False)
+
+    def insert(self, name, ids, vectors):
+        # A packed float field has the encoding of a bytes field, which saves converting each value.
+        packed = schema_pb2.BytesArray(data=[vectors.astype("<f4").tobytes()]).SerializeToString()
+        columns = [
+            schema_pb2.FieldData(type=schema_pb2.Int64, field_name="id",
+                                 scalars=schema_pb2.ScalarField(long_data=schema_pb2.LongArray(data=ids.tolist()))),
+            schema_pb2.FieldData(type=schema_pb2.FloatVector, field_name="vector",
+                                 vectors=schema_pb2.VectorField(dim=DIM, float_vector=schema_pb2.FloatArray.FromString(packed)))]
+        request = milvus_pb2.InsertRequest(collection_name=name, num_rows=len(ids), fields_data=columns)
+        response = self.stub.Insert(request, timeout=TIMEOUT_S)
+        assert response.insert_cnt == len(ids), response.status
+
+    def search(self, name, query, **options):
+        return self.client.search(name, [query.tolist()], limit=TOP_K, timeout=TIMEOUT_S, **options)[0]
+
+    def responds(self, name, query):
+        with contextlib.suppress(MilvusException):
+            return len(self.search(name, query)) == TOP_K
+        return False
+
+
+def tenant_names(args):
+    return [f"tenant_{number}" for number in range(args.tenants)]
+
+
+def load(args, cluster, corpus):
+    tenants = tenant_names(args)
+    cluster.create(LARGE)
+    for number, (ids, vectors, _) in enumerate(corpus.batches(TENANT_ROWS)):
+        cluster.insert(LARGE, ids, vectors)
+        if number < len(tenants):
+            cluster.create(tenants[number])
+            cluster.insert(tenants[number], ids, vectors)
+            cluster.stub.Flush(milvus_pb2.FlushRequest(collection_names=[tenants[number]]), timeout=TIMEOUT_S)
+    cluster.client.flush(LARGE)
+    while True:  # Waits for a period without builds and compactions, after which replaced files are deleted.
+        before = cpu_seconds(cluster.launcher.pid)
+        time.sleep(args.settle_seconds)
+        if cpu_seconds(cluster.launcher.pid) - before < args.settle_seconds / 4:
+            break
+    report("loaded", large_mib=cluster.stored_mib([LARGE]), tenants_mib=cluster.stored_mib(tenants))
+
+
+def measure_searches(cluster, label, queries, truth=None):
+    latencies, results, before = Latencies(), [], cluster.traffic()
+    for query in queries:
+        with latencies.timed():
+            results.append(hit_ids(cluster.search(LARGE, query)))
+    requests, mib = (cluster.traffic() - before) / len(queries)
+    report(label, **latencies.summary(), requests_per_search=requests, mib_per_search=mib,
+           **({} if truth is None else {"recall": recall(results, truth)}))
+
+
+def large(args, cluster, corpus):
+    queries, truth = corpus.queries[query_numbers(WORKLOADS[0])], np.load(args.work / "truth.npz")[WORKLOADS[0].name]
+    stored_mib = cluster.stored_mib([LARGE])
+    cluster.start_node()
+    cluster.client.load_collection(LARGE)
+    for label in ("new node", "restarted node"):
+        cluster.kill_node()
+        if label == "new node":
+            shutil.rmtree(cluster.node_files)
+        time.sleep(SESSION_TTL_S + 2)
+        before, launched = cluster.traffic(), time.perf_counter()
+        cluster.start_node()
+        ready = time.perf_counter()
+        wait_for(lambda: cluster.responds(LARGE, queries[0]))
+        now, (requests, mib) = time.perf_counter(), cluster.traffic() - before
+        report(f"{label}: first search", since_launch_s=now - launched, since_ready_s=now - ready, requests=requests,
+               mib=mib, share_of_collection=mib / stored_mib)
+        measure_searches(cluster, f"{label}: next searches", queries[1:], truth[1:])
+    measure_searches(cluster, "warm-up", np.tile(queries, (args.warm_rounds, 1)))
+    for _ in range(3):
+        measure_searches(cluster, "warm", np.tile(queries, (3, 1)))
+    cluster.client.release_collection(LARGE)
+
+
+def check(corpus, tenant, query, hits):
+    """Returns the recall of a tenant's hits, and fails if one has a wrong score or vector."""
+    first = tenant * TENANT_ROWS
+    batches = corpus.batches(TENANT_ROWS, first - first % GENERATED_ROWS, first + TENANT_ROWS)
+    *_, (_, vectors, _) = batches
+    scores, rows = vectors @ query, np.array(hit_ids(hits)) - first
+    assert len(rows) == TOP_K and np.allclose([hit["distance"] for hit in hits], scores[rows], atol=1e-4), tenant
+    assert np.allclose([hit["entity"]["vector"] for hit in hits], vectors[rows], atol=1e-6), tenant
+    return recall([rows], [np.argsort(-scores)[:TOP_K]])
+
+
+def corrupt(directory, random):
+    """Overwrites a part of every file, and truncates some of them."""
+    for path in files_of(directory):
+        size = path.stat().st_size
+        with open(path, "r+b") as file:
+            for offset in (0, *random.integers(size + 1, size=20)):
+                file.seek(offset)
+                file.write(random.bytes(min(512, size - offset)))
+            if random.random() < 0.1:
+                file.truncate(size // 2)
+
+
+def tenants(args, cluster, corpus):
+    names, random = tenant_names(args), np.random.default_rng(1)
+    limit_mib = int(cluster.stored_mib(names) / 4)
+    limit = f"{CACHE_LIMIT_SETTING}={limit_mib << 20}"
+    weights = 1 / np.arange(1, len(names) + 1)
+
+    def requests(count):
+        return list(zip(random.choice(len(names), count, p=weights / weights.sum()).tolist(),
+                        corpus.queries[random.integers(len(corpus.queries), size=count)]))
+
+    def search(request):
+        return cluster.search(names[request[0]], request[1], output_fields=["vector"])
+
+    def measure(label, count):
+        cold, warm, results, peak_mib, start = Latencies(), Latencies(), [], 0, cluster.traffic()
+        for number, request in enumerate(requests(count)):
+            before, started = cluster.traffic()[0], time.perf_counter()
+            results.append((*request, search(request)))
+            (cold if cluster.traffic()[0] > before else warm).append(time.perf_counter() - started)
+            if number % 20 == 0:
+                peak_mib = max(peak_mib, allocated_mib(cluster.node_files))
+        calls, mib = (cluster.traffic() - start) / max(1, len(cold))
+        report(label, limit_mib=limit_mib, peak_mib=peak_mib, requests_per_cold_search=calls, mib_per_cold_search=mib,
+               **{f"{kind}_{key}": value for kind, each in (("cold", cold), ("warm", warm)) if each
+                  for key, value in each.summary().items()},
+               recall=float(np.mean([check(corpus, *result) for result in results[-args.checked:]])))
+
+    shutil.rmtree(cluster.node_files, ignore_errors=True)
+    cluster.start_node(limit)
+    with ThreadPoolExecutor(8) as pool:
+        list(pool.map(cluster.client.load_collection, names))
+        measure("zipf", args.searches)
+        pending = [pool.submit(search, request) for request in requests(200)]
+        pending[100].result()
+        cluster.kill_node()
+        corrupt(cluster.node_files, random)
+        cluster.start_node(limit)
+    wait_for(lambda: all(cluster.client.get_load_state(name)["state"].name == "Loaded" for name in names))
+    measure("zipf after kill -9 and corruption", args.checked)
+    for name in names:
+        cluster.client.release_collection(name)
+
+
+def main():
+    steps = {"load": load, "large": large, "tenants": tenants}
+    parser = new_parser(__doc__)
+    parser.add_argument("step", choices=steps)
+    parser.add_argument("work", type=lambda path: Path(path).resolve(), help="directory written by scale.py make")
+    parser.add_argument("--launcher", default=os.environ.get("ELANUS", "bin/elanus"))
+    parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a setting of all roles")
+    for option, default, text in (
+            ("--delay-ms", 30, "time that the proxy adds to each request"),
+            ("--tenants", 500, "small collections"),
+            ("--settle-seconds", 70, "load: idle time to wait for; replaced files are deleted after 60"),
+            ("--warm-rounds", 30, "large: repetitions of the 100 queries before the warm searches"),
+            ("--searches", 2000, "tenants: searches"),
+            ("--checked", 300, "tenants: results that are compared with an exact search")):
+        parser.add_argument(option, type=int, default=default, help=f"{text} (default: {default})")
+    args = parser.parse_args()
+    with contextlib.ExitStack() as stack:
+        steps[args.step](args, Cluster(args, stack), Corpus(args.work))
+
+
+if __name__ == "__main__":
+    main()
