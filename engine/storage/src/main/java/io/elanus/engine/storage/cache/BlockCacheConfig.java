@@ -17,6 +17,7 @@ public record BlockCacheConfig(
     @Key(
             value = "elanus.cache.maxBytes",
             defaultValue = "0",
+            min = "0",
             doc =
                 "Disk space for the block cache of one QueryNode, in bytes; 0 sets no limit. In"
                     + " any case the cache leaves a tenth of its disk free, or half of the space"
@@ -40,6 +41,7 @@ public record BlockCacheConfig(
     @Key(
             value = "queryNode.segcore.tieredStorage.cacheTtl",
             defaultValue = "0",
+            min = "0",
             unit = "s",
             doc =
                 "Time without reads after which the data of a segment is evicted from the block"
