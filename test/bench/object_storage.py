@@ -81,7 +81,9 @@ class Cluster:
             env=os.environ | {"ELANUS_MINIO": str(store)}, stdout=self._log, stderr=self._log))
         stack.callback(self.launcher.terminate)
         stack.callback(self.kill_node)
-        wait_for(lambda: "elanus ready" in (args.work / "cluster.log").read_text())
+        wait_for(lambda: self.launcher.poll() is not None or "elanus ready" in (args.work / "cluster.log").read_text())
+        if self.launcher.returncode is not None:
+            raise SystemExit((args.work / "cluster.log").read_text())
         self._processes = {each["name"]: each for each in json.loads((self.data / "processes.json").read_text())}
         self.launcher.send_signal(signal.SIGSTOP)  # It would restart its QueryNode.
         stack.callback(self.launcher.send_signal, signal.SIGCONT)
