@@ -110,10 +110,13 @@ public final class SegmentLoader {
       SealedSegment segment = SealedSegment.open(files.store(), request.segment().path(), files);
       try {
         LoadedSegment loaded = new LoadedSegment(request.segment(), segment, files);
-        segment
-            .files()
-            .forEach(file -> warmUp(loaded, file, modeOf(file, request.modes()).warmup()));
+        Consumer<StoredFile> warmUp =
+            file -> warmUp(loaded, file, modeOf(file, request.modes()).warmup());
+        segment.files().stream().filter(file -> file.kind() == StoredFile.Kind.KEY).forEach(warmUp);
         segment.openKeyIndex();
+        // A match can make the delta logs obsolete, and they would not outlast a long warm-up.
+        applyDeltas(loaded, request);
+        segment.files().stream().filter(file -> file.kind() != StoredFile.Kind.KEY).forEach(warmUp);
         update(loaded, request);
         return loaded;
       } catch (RuntimeException e) {
@@ -198,6 +201,10 @@ public final class SegmentLoader {
     });
     loaded.indexes.keySet().retainAll(requestedPaths);
     loaded.corruptIndexes.retainAll(requestedPaths);
+    applyDeltas(loaded, request);
+  }
+
+  private void applyDeltas(LoadedSegment loaded, LoadSegment request) {
     for (DeltaLogMeta delta : request.deltas()) {
       if (!loaded.deltas.contains(delta.id())) {
         apply(loaded, read(delta));
