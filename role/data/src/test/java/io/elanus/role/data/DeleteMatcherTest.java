@@ -6,24 +6,37 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
+import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.random.Rng;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.segment.format.DeltaLog;
+import io.elanus.engine.storage.cache.BlockCache;
+import io.elanus.engine.storage.cache.BlockCacheConfig;
+import io.elanus.engine.storage.cache.CachedObjectStore;
 import io.elanus.engine.storage.object.MemoryObjectStore;
+import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.data.SegmentFixture.Row;
 import io.elanus.role.data.compaction.DeleteMatcher;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataNodeService.DeletesMatched;
 import io.elanus.wire.service.DataNodeService.MatchDeletes;
+import java.lang.foreign.MemorySegment;
+import java.lang.reflect.Proxy;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class DeleteMatcherTest {
   private final MemoryObjectStore store = new MemoryObjectStore();
   private final SegmentFixture fixture = new SegmentFixture(store, new Rng(1));
+
+  private ObjectStore matcherStore = store;
 
   /// Key 1 has three versions.
   private final SegmentMeta segment =
@@ -42,7 +55,7 @@ class DeleteMatcherTest {
             List.of(deltas),
             new HybridTs(upTo),
             "matched/" + upTo + "-");
-    return new DeleteMatcher(store, Workspace.UNTRACKED).run(request).results().getFirst();
+    return new DeleteMatcher(matcherStore, Workspace.UNTRACKED).run(request).results().getFirst();
   }
 
   @Test
@@ -88,6 +101,40 @@ class DeleteMatcherTest {
     assertThat(logs).hasSize(2);
     assertThat(match(large, 0, /* upTo= */ 21, logs.getFirst(), logs.getLast()).rows())
         .isEqualTo(keys.length);
+  }
+
+  @Test
+  void fetchesLittleMoreThanTheKeysFromARemoteStore(@TempDir Path directory) {
+    String note = "x".repeat(8000);
+    SegmentMeta wide =
+        fixture.write(
+            2, LongStream.range(0, 1000).mapToObj(k -> new Row(k, note, 10 + k)).toList());
+    DeltaLogMeta deletes = fixture.deletes(1, new long[] {7}, new long[] {2000});
+    AtomicLong fetched = new AtomicLong();
+    ObjectStore remote =
+        (ObjectStore)
+            Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {ObjectStore.class},
+                (_, method, arguments) -> {
+                  Object result = method.invoke(store, arguments);
+                  if (result instanceof byte[] bytes) {
+                    fetched.addAndGet(bytes.length);
+                  } else if (method.getName().equals("readInto")) {
+                    fetched.addAndGet(((MemorySegment) arguments[2]).byteSize());
+                  }
+                  return result;
+                });
+    var config = new BlockCacheConfig("", 0, Duration.ofMinutes(1), true, Duration.ZERO);
+    SystemThreads threads = new SystemThreads("test", (_, _) -> {});
+    try (BlockCache cache = BlockCache.open(remote, "bucket", directory, config, threads)) {
+      matcherStore = new CachedObjectStore(remote, cache);
+
+      assertThat(match(wide, 0, /* upTo= */ 2000, deletes).rows()).isOne();
+    } finally {
+      threads.close();
+    }
+    assertThat(fetched.get()).isBetween(12_000L, wide.stats().sizeBytes() / 10);
   }
 
   @Test

@@ -104,6 +104,46 @@ class SnapshotCapturerTest {
   }
 
   @Test
+  void retriesWhenASegmentWasDroppedForLaterDeletes() {
+    fixture.flush(1, /* rows= */ 100);
+    CompletableFuture<Contents> pending = startCapture();
+    fixture.flushDeltaLog(1, SHARD_0, /* entries= */ 100, /* minTs= */ 4000, /* maxTs= */ 4000);
+    fixture.checkpoint(SHARD_0, /* tick= */ 5000);
+    fixture.threads.advance(Duration.ofSeconds(10));
+    assertThat(fixture.liveSegments()).isEmpty();
+    fixture.wal.lastTick = 6000;
+
+    fixture.checkpoint(SHARD_1, /* tick= */ 5000);
+    fixture.threads.advance(Duration.ofSeconds(1));
+    checkpointAll();
+
+    assertThat(await(pending).ts()).isEqualTo(new HybridTs(6010));
+  }
+
+  @Test
+  void capturesAndKeepsTheMatchedDeletesOfEachSegment() {
+    fixture.flush(1, /* rows= */ 100);
+    fixture.flush(2, /* rows= */ 100);
+    fixture.flushDeltaLog(1, SHARD_0, /* entries= */ 3, /* minTs= */ 500, /* maxTs= */ 600);
+    fixture.checkpoint(SHARD_0, /* tick= */ 700);
+    fixture.threads.advance(Duration.ofSeconds(10));
+
+    Contents contents = captureAndWait();
+    addSnapshot(contents);
+    fixture.flushDeltaLog(2, SHARD_0, /* entries= */ 3, /* minTs= */ 2000, /* maxTs= */ 2000);
+    fixture.checkpoint(SHARD_0, /* tick= */ 3000);
+    fixture.threads.advance(Duration.ofHours(2));
+
+    assertThat(contents.segments())
+        .hasSize(2)
+        .allSatisfy(segment ->
+            assertThat(contents.deltasOf(segment))
+                .allMatch(delta -> fixture.objects.exists(delta.path()))
+                .extracting(delta -> delta.segment())
+                .containsExactly(segment.id()));
+  }
+
+  @Test
   void holdsEachSegmentForAnHourAfterItsLastCapture() {
     fixture.flush(1, /* rows= */ 100);
     fixture.flush(2, PARTITION_1, SHARD_1, /* rows= */ 100);

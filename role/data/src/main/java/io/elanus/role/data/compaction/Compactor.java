@@ -70,6 +70,9 @@ public final class Compactor {
     SegmentWriter writer = new SegmentWriter(store, output.path(), schema);
     try (InputSegments inputs = new InputSegments(store, workspace)) {
       List<LiveRows> live = inputs.live(request.inputs(), DeadRowFilter.of(request));
+      if (live.stream().allMatch(input -> input.rows().length == 0)) {
+        return List.of();
+      }
       inputs.verify();
       for (LiveRows input : live) {
         input.segment().updateSchema(schema);
@@ -78,7 +81,7 @@ public final class Compactor {
             isWhole ? input.segment().columns() : new RowGatherer(workspace).take(schema, input),
             input.timestamps());
       }
-      return writer.rows() == 0 ? List.of() : List.of(finish(request, output, writer, workspace));
+      return List.of(finish(request, output, writer, workspace));
     }
   }
 
