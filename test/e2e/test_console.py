@@ -255,6 +255,6 @@ def test_empty_server_then_replication_then_many_collections(page, server, tmp_p
     assert len(set(requests)) < 10 and sum("describe" in url for url in requests) <= 75
     page.get_by_label("Filter by name").fill(f"c{count - 1}")
     expect(row(page, f"c{count - 1}")).to_contain_text("stored")
-    for title, text in ("Jobs", "All flushed rows are indexed."), ("Broadcasts", "1–25 of 200"), ("Channels", "No collection is loaded."):
+    for title, text in ("Jobs", "All flushed rows are indexed."), ("Broadcasts", "1–25 of 200"), ("Channels", "No collection is open."):
         go(page, title)
         expect(page.get_by_text(text)).to_be_visible()

@@ -92,7 +92,8 @@ final class Population {
 
   /// Returns the settings with which all members of a cluster of this size must run.
   static Map<String, String> settings(ClusterSize size) {
-    return Map.of("rootCoord.dmlChannelNum", "" + size.channels());
+    // The model describes open collections.
+    return Map.of("rootCoord.dmlChannelNum", "" + size.channels(), "elanus.idle.timeout", "0");
   }
 
   static String name(int number) {

@@ -53,7 +53,14 @@ final class StandbyProcess implements AutoCloseable {
 
   public static void main(String[] args) throws Exception {
     Settings settings =
-        Settings.of(Map.of("rootCoord.dmlChannelNum", args[1], "common.http.managementPort", "-1"));
+        Settings.of(
+            Map.of(
+                "rootCoord.dmlChannelNum",
+                args[1],
+                "common.http.managementPort",
+                "-1",
+                "elanus.idle.timeout",
+                "0"));
     try (ClusterNode _ =
         ClusterNode.start(
             List.of(Role.COORDINATOR),

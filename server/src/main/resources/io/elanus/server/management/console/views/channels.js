@@ -1,4 +1,4 @@
-// The ServiceTime of the loaded shards against the guarantee timestamps of the reads that wait for them.
+// The ServiceTime of the open shards against the guarantee timestamps of the reads that wait for them.
 
 import * as api from '../api.js';
 import {Badge, Card, Loaded, PagedTable, Span, Table, duration, html, naturalOrder, number, physicalMs, timeOfDay, useLoad} from '../ui.js';
@@ -19,7 +19,7 @@ function Shards({shards}) {
     </span>`;
   return html`
     <p class="legend"><span><i class="phase3" /> Applied, up to ServiceTime</span><span><i class="phase1" /> Awaited by reads</span></p>
-    <${PagedTable} rows=${shards} empty="No collection is loaded." columns=${[
+    <${PagedTable} rows=${shards} empty="No collection is open." columns=${[
       ['Collection', shard => shard.collection, 'key'],
       ['Shard', shard => html`<span title=${shard.name}>${shard.name.replace(/^.*_(\d+)_\d+v(\d+)$/, '$2 on PChannel $1')}</span>`, 'key'],
       ['ServiceTime', shard => time(shard.serviceTime), 'number'],
@@ -35,7 +35,7 @@ function ChannelTables({summaries}) {
     .sort((a, b) => b.waitingReads - a.waitingReads || Math.floor(b.lagMs / MIN_AXIS_MS) - Math.floor(a.lagMs / MIN_AXIS_MS) || naturalOrder(a.name, b.name));
   const count = summaries.reduce((total, summary) => total + summary.shardCount, 0);
   return html`
-    <${Card} title="Shards" hint=${count > shards.length && `These are the most delayed ones of ${number(count)} loaded shards.`}>
+    <${Card} title="Shards" hint=${count > shards.length && `These are the most delayed ones of ${number(count)} open shards.`}>
       <${Shards} shards=${shards} />
     <//>
     <${Card} title="PChannels">
@@ -45,7 +45,7 @@ function ChannelTables({summaries}) {
         ['Node', ({channel}) => channel.node, 'number'],
         ['Term', ({channel}) => channel.term, 'number'],
         ['Last time tick', ({channel}) => (BigInt(channel.lastTick ?? 0) ? time(channel.lastTick) : 'none'), 'number'],
-        ['Loaded shards', ({shardCount}) => number(shardCount), 'number'],
+        ['Open shards', ({shardCount}) => number(shardCount), 'number'],
         ['Largest lag', ({channel}) => channel.lagMs !== null && channel.lagMs !== undefined && duration(channel.lagMs), 'number'],
       ]} />
     <//>`;
