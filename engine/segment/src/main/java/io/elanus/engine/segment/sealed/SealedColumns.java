@@ -122,6 +122,10 @@ final class SealedColumns {
     }
   }
 
+  void detachTerms(FieldId field) {
+    terms.remove(field);
+  }
+
   /// Term files keep the analyzer version in the dimension field.
   private static boolean isCurrent(MappedFile termFile) {
     return termFile.entry().dim() == PackedTerms.VERSION;

@@ -235,6 +235,11 @@ public final class SealedSegment implements Segment {
     columns.attachTerms(file);
   }
 
+  /// Lets later text matches analyze the column again.
+  public void detachTerms(FieldId field) {
+    columns.detachTerms(field);
+  }
+
   /// Attaches or replaces the scalar index with this name. A field can have several.
   public void attachScalarIndex(String name, FieldId field, LazyIndex<ScalarIndex> index) {
     indexes.attachScalar(name, field, index);

@@ -2,6 +2,7 @@ package io.elanus.engine.storage.cache;
 
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.memory.PagedMemory;
 import io.elanus.engine.storage.object.ObjectReader;
 import java.lang.foreign.Arena;
@@ -33,6 +34,7 @@ public final class CacheSession implements ObjectReader {
   private final Executor afterReads;
   private final List<CachedObject> mapped = new CopyOnWriteArrayList<>();
   private final Map<String, CompletableFuture<Long>> announced = new ConcurrentHashMap<>();
+  private final Map<String, Runnable> optional = new ConcurrentHashMap<>();
   private final Set<String> keys = ConcurrentHashMap.newKeySet();
   private volatile long checkedNanos;
 
@@ -62,7 +64,40 @@ public final class CacheSession implements ObjectReader {
       if (object.entry().usedSeconds != now) {
         object.entry().usedSeconds = now;
       }
-      object.restore();
+      abandonIfGone(object);
+      try {
+        object.restore();
+      } catch (DbException e) {
+        abandonIfGone(object);
+        throw e;
+      }
+    }
+  }
+
+  /// Like [#restore], for a read that uses no [optional][#makeOptional] object.
+  public void restoreRequired() {
+    repair();
+    mapped.stream()
+        .filter(object -> !optional.containsKey(object.entry().header.key()))
+        .forEach(CachedObject::restore);
+  }
+
+  /// Declares that reads can do without an object once `onGone` has run. It runs, possibly more
+  /// than once, if the store turns out not to have the object.
+  public void makeOptional(String key, Runnable onGone) {
+    optional.put(key, onGone);
+  }
+
+  /// Fails the running reads, which may still use an optional object, and lets later ones skip it.
+  private void abandonIfGone(CachedObject object) {
+    String key = object.entry().header.key();
+    Runnable onGone = object.isGone() ? optional.get(key) : null;
+    if (onGone != null) {
+      onGone.run();
+      cache.discard(key, identity);
+      afterReads.execute(() -> mapped.remove(object));
+      throw DbException.withMessageSuffix(
+          ErrorCode.SERVICE_UNAVAILABLE, "object " + key + " is missing");
     }
   }
 

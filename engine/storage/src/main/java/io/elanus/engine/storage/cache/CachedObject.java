@@ -4,6 +4,7 @@ import static io.elanus.engine.storage.cache.CacheFile.PAGE_BYTES;
 
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.memory.DiskWait;
 import io.elanus.base.memory.RemoteMemory;
 import io.elanus.base.work.WorkScope;
@@ -101,6 +102,7 @@ final class CachedObject extends RemoteMemory {
   private int @Nullable [] evictedChecksums;
 
   private boolean isDraining;
+  private volatile boolean isGone;
 
   /// The page at which the next eviction continues.
   private int hand;
@@ -127,6 +129,11 @@ final class CachedObject extends RemoteMemory {
     }
     cache.account(entry, bytes - entry.allocatedBytes.get());
     register();
+  }
+
+  /// Returns whether a fetch has found that the store no longer has the object.
+  boolean isGone() {
+    return isGone;
   }
 
   CacheEntry entry() {
@@ -380,6 +387,9 @@ final class CachedObject extends RemoteMemory {
   private void finish(Fetch fetch, @Nullable Throwable error) {
     synchronized (this) {
       fetches.remove(fetch.first, fetch);
+    }
+    if (error instanceof DbException failure && failure.code() == ErrorCode.IO_KEY_NOT_FOUND) {
+      isGone = true;
     }
     cache.release(this);
     if (error == null) {

@@ -1,6 +1,7 @@
 package io.elanus.role.query.load;
 
 import io.elanus.base.column.SegmentStats;
+import io.elanus.base.error.DbException;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.PagedMemory;
 import io.elanus.engine.segment.format.SegmentMemory;
@@ -9,6 +10,7 @@ import io.elanus.engine.segment.format.StoredObject;
 import io.elanus.engine.segment.memory.ReadEpochs;
 import io.elanus.engine.storage.cache.CacheSession;
 import io.elanus.engine.storage.cache.CachedObjectStore;
+import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectReader;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.query.load.LoadDefaults.FileMode;
@@ -17,6 +19,7 @@ import io.elanus.wire.meta.WarmupPolicy;
 import java.lang.foreign.MemorySegment;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /// Owns and accounts for the memory of one segment's data and index files, which are mapped or
@@ -73,6 +76,13 @@ final class LoadedFiles implements SegmentMemory {
     }
   }
 
+  /// Calls `discard` if the index turns out to be missing from a remote store after its load.
+  void onIndexMissing(String key, Consumer<DbException> discard) {
+    if (store instanceof CacheSession session) {
+      session.makeOptional(key, () -> discard.accept(ObjectKeys.notFound(key)));
+    }
+  }
+
   /// Removes the objects from the cache, and returns whether there is one.
   boolean discardCached() {
     if (store instanceof CacheSession session) {
@@ -90,6 +100,13 @@ final class LoadedFiles implements SegmentMemory {
   public void restore() {
     if (store instanceof CacheSession session) {
       session.restore();
+    }
+  }
+
+  /// Like [#restore], but skips the indexes, which may be about to be replaced.
+  void restoreColumns() {
+    if (store instanceof CacheSession session) {
+      session.restoreRequired();
     }
   }
 

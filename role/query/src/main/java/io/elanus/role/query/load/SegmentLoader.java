@@ -177,7 +177,7 @@ public final class SegmentLoader {
         // Searches may still use the file of a vector index that an earlier request attached.
         boolean isShared = loaded.files.hasIndex(index.path());
         try {
-          loaded.files.restore();
+          loaded.files.restoreColumns();
           if (index.indexId().isTermIndex()) {
             attachTerms(loaded, index.path(), request.modes().of(index.fieldId()));
           } else {
@@ -224,6 +224,12 @@ public final class SegmentLoader {
     }
     loaded.segment().attachTerms(file);
     loaded.termFiles.add(path);
+    loaded.files.onIndexMissing(
+        path,
+        _ -> {
+          loaded.segment().detachTerms(file.entry().field());
+          loaded.corruptIndexes.add(path);
+        });
   }
 
   private void attach(LoadedSegment loaded, SegmentIndexMeta index, LoadMode requested) {
@@ -255,6 +261,7 @@ public final class SegmentLoader {
       LazyIndex<VectorIndex> lazy =
           openIndex(loaded, path, isDeferred ? WarmupPolicy.DISABLE : mode.warmup(), opener);
       attached.set(lazy);
+      loaded.files.onIndexMissing(path, lazy::discard);
       segment.attachIndex(field, lazy);
       String replaced = loaded.vectorIndexes.put(field, path);
       if (replaced != null && !replaced.equals(path)) {
@@ -269,7 +276,9 @@ public final class SegmentLoader {
       MemorySegment file = withPathInErrors(path, () -> loaded.files.openIndex(path, mode));
       Supplier<ScalarIndex> opener =
           () -> withPathInErrors(path, () -> ScalarIndexFormat.open(path, file, segment.rows()));
-      segment.attachScalarIndex(path, field, openIndex(loaded, path, mode.warmup(), opener));
+      LazyIndex<ScalarIndex> lazy = openIndex(loaded, path, mode.warmup(), opener);
+      loaded.files.onIndexMissing(path, lazy::discard);
+      segment.attachScalarIndex(path, field, lazy);
       if (mode.warmup() == WarmupPolicy.ASYNC) {
         loaded.warmUpLater(() -> segment.openScalarIndex(path));
       }
@@ -295,7 +304,9 @@ public final class SegmentLoader {
               .addKeyValue("segment", loaded.id())
               .addKeyValue("reason", reason)
               .log("failed to read index, falling back to scans");
-          if (error.code() == ErrorCode.DATA_INTEGRITY && reason.contains(path)) {
+          if ((error.code() == ErrorCode.DATA_INTEGRITY
+                  || error.code() == ErrorCode.IO_KEY_NOT_FOUND)
+              && reason.contains(path)) {
             loaded.corruptIndexes.add(path);
           }
         };
@@ -313,6 +324,7 @@ public final class SegmentLoader {
       String message = String.valueOf(e.getMessage());
       boolean isNamed =
           message.contains(path)
+              || e.code() == ErrorCode.IO_KEY_NOT_FOUND
               || (e.code() == ErrorCode.DATA_INTEGRITY && message.contains("object "));
       throw isNamed ? e : e.inContext("object " + path);
     }

@@ -157,6 +157,21 @@ class CachedSegmentsTest {
   }
 
   @Test
+  void reportsAndBypassesAnIndexThatHasDisappearedFromTheStore() {
+    LoadSegment request = write(BuildParams.ivfFlat(4));
+    LoadedSegment loaded = start(/* maxBytes= */ 1).load(request);
+    evict(0);
+    fixture.store.delete(INDEX_A.path());
+
+    assertThatThrownBy(() -> nearest(loaded, 77))
+        .isInstanceOfSatisfying(DbException.class, e -> assertThat(e.isRetriable()).isTrue());
+
+    assertThat(loaded.segment().index(VECTOR_FIELD_A)).isNull();
+    assertThat(loaded.corruptIndexes).containsExactly(INDEX_A.path());
+    loaded.segment().release();
+  }
+
+  @Test
   void forgetsACorruptObjectSoThatItsRepairTakesEffect() {
     LoadSegment request = write(BuildParams.flat());
     byte[] manifest = fixture.store.get(PATH + "/manifest");
