@@ -16,6 +16,7 @@ import io.elanus.role.coord.segment.SegmentCatalog;
 import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
+import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
 import io.elanus.wire.service.DataCoordService.ChannelRecovery;
@@ -32,7 +33,9 @@ import io.elanus.wire.service.StreamingService.UnflushedSegment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Read-only queries over the segment catalog: flush state, row counts, sizes, index progress and
@@ -58,8 +61,14 @@ final class SegmentQueries {
   RowCount countRows(CountRows request, Map<VChannel, List<UnflushedSegment>> unflushed) {
     CollectionMeta collection = requireCollection(request.collectionId());
     CollectionSegments state = segments.of(collection.id());
+    // The segments of a dropped partition stay live for a moment.
+    Set<PartitionId> partitions =
+        collection.partitions().stream().map(PartitionMeta::id).collect(Collectors.toSet());
     Predicate<PartitionId> isCounted =
-        partition -> request.partitionId() == null || partition.equals(request.partitionId());
+        partition ->
+            request.partitionId() == null
+                ? partitions.contains(partition)
+                : partition.equals(request.partitionId());
     long rows = 0;
     for (SegmentRecord record : state.live()) {
       if (isCounted.test(record.meta().location().partitionId())) {

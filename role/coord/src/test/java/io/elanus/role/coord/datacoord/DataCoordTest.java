@@ -15,6 +15,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.MessageId;
+import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.meta.KeyRange;
@@ -89,7 +90,9 @@ class DataCoordTest {
         List.of(
             new UnflushedSegment(new SegmentId(1), PARTITION_1, 500, new HybridTs(19)),
             new UnflushedSegment(new SegmentId(2), PARTITION_1, 30, new HybridTs(29)),
-            new UnflushedSegment(new SegmentId(3), PARTITION_2, 7, new HybridTs(39))));
+            new UnflushedSegment(new SegmentId(3), PARTITION_2, 7, new HybridTs(39)),
+            // Its partition has been dropped.
+            new UnflushedSegment(new SegmentId(4), new PartitionId(99), 1000, new HybridTs(49))));
     assertThat(fixture.rows(/* partition= */ null)).isEqualTo(537);
     assertThat(fixture.rows(PARTITION_2)).isEqualTo(7);
 
