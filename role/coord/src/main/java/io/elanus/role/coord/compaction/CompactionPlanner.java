@@ -323,8 +323,8 @@ final class CompactionPlanner {
     SegmentDeletes deletes = deletesOf(segment);
     int rows = segment.stats().rows();
     int removable = deletes.rowsUpTo(deleteHorizon);
-    hasDeferredWork |= deletes.rows() > config.deletedRatio() * rows || deletes.rows() == rows;
-    return removable > config.deletedRatio() * rows
+    hasDeferredWork |= reachesThreshold((double) deletes.rows() / rows);
+    return reachesThreshold((double) removable / rows)
         && removable >= MIN_REMOVABLE_RATIO * deletes.rows()
         && deletes.rows() < rows;
   }
@@ -338,8 +338,11 @@ final class CompactionPlanner {
       return false;
     }
     hasDeferredWork = true;
-    double expired = expiryTimes.fractionAtOrBefore(microsOf(deleteHorizon));
-    return expired > 0 && expired >= config.deletedRatio();
+    return reachesThreshold(expiryTimes.fractionAtOrBefore(microsOf(deleteHorizon)));
+  }
+
+  private boolean reachesThreshold(double garbageRatio) {
+    return garbageRatio > 0 && garbageRatio >= config.deletedRatio();
   }
 
   private boolean hasDeletedRows(SegmentMeta segment, HybridTs deleteHorizon) {

@@ -77,7 +77,7 @@ public record DataCoordConfig(Indexing indexing, Compaction compaction, GarbageC
               value = "dataCoord.compaction.single.ratio.threshold",
               max = "1",
               defaultValue = "0.2",
-              doc = "Ratio of deleted rows above which a segment is rewritten.")
+              doc = "Ratio of deleted rows at which a segment is rewritten.")
           double deletedRatio,
       @Key(
               value = "dataCoord.compaction.single.deltalog.maxnum",

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.Test;
 /// `10*id` to `10*id+9`.
 ///
 /// Four small segments trigger a merge after 5 seconds; `flushFourSmallSegments` flushes segments 1
-/// to 4 with 100 rows each. A segment is rewritten if over 20% of its rows are deleted. Files are
+/// to 4 with 100 rows each. A segment is rewritten if 20% of its rows are deleted. Files are
 /// removed a minute after their segment is dropped.
 class CompactionTest {
   private final DataCoordFixture fixture = new DataCoordFixture(/* shards= */ 2);
@@ -314,6 +314,15 @@ class CompactionTest {
     assertThat(fixture.dataNode.matches).hasSize(1);
     assertThat(fixture.loadRequestOf(1).deltas()).extracting(d -> d.entries()).containsExactly(10);
     assertThat(status(startCompaction()).done()).isOne();
+  }
+
+  @Test
+  void rewritesSegmentAtExactlyTheThreshold() {
+    flushSegmentAndDeletes(/* deletedRows= */ 1000);
+
+    fixture.threads.advance(Duration.ofMinutes(1));
+
+    assertThat(fixture.dataNode.tasksStarted).isOne();
   }
 
   @Test
