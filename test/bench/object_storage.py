@@ -12,6 +12,7 @@ Needs Linux, numpy, pymilvus, and the stores of `elanus cluster`, with MinIO on 
 import contextlib
 import json
 import os
+import re
 import shlex
 import shutil
 import signal
@@ -114,6 +115,16 @@ class Cluster:
         """Returns the requests to the object store so far, and the MiB of their responses."""
         return np.array([self._counters[0], self._counters[1] / 2**20])
 
+    def pages_read(self, since, until):
+        """Returns the 4 KiB pages of segments and indexes that were requested between two values of `time.time()`."""
+        pages = set()
+        for line in (self._args.work / "counters.log").read_text().splitlines():
+            when, method, path, span = line.split()
+            if since <= float(when) < until and method == "GET" and re.search("/(segments|indexes)/", path):
+                first, last = (0, 0) if span == "-" else map(int, span.split("-"))
+                pages.update((path, page) for page in range(first // 4096, last // 4096 + 1))
+        return pages
+
     def stored_mib(self, names):
         ids = [self.client.describe_collection(name)["collection_id"] for name in names]
         return sum(allocated_mib(path) for each in ids for path in (self.data / "minio").glob(f"*/*/*/{each}"))
@@ -183,11 +194,13 @@ def large(args, cluster, corpus):
     stored_mib = cluster.stored_mib([LARGE])
     cluster.start_node()
     cluster.client.load_collection(LARGE)
+    starts = []
     for label in ("new node", "restarted node"):
         cluster.kill_node()
         if label == "new node":
             shutil.rmtree(cluster.node_files)
         time.sleep(SESSION_TTL_S + 2)
+        starts.append(time.time())
         before, launched = cluster.traffic(), time.perf_counter()
         cluster.start_node()
         ready = time.perf_counter()
@@ -196,6 +209,7 @@ def large(args, cluster, corpus):
         report(f"{label}: first search", since_launch_s=now - launched, since_ready_s=now - ready, requests=requests,
                mib=mib, share_of_collection=mib / stored_mib)
         measure_searches(cluster, f"{label}: next searches", queries[1:], truth[1:])
+    report("fetched again", pages=len(cluster.pages_read(*starts) & cluster.pages_read(starts[1], time.time())))
     measure_searches(cluster, "warm-up", np.tile(queries, (args.warm_rounds, 1)))
     for _ in range(3):
         measure_searches(cluster, "warm", np.tile(queries, (3, 1)))

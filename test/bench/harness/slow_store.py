@@ -2,7 +2,8 @@
 
     python -m harness.slow_store COUNTERS DELAY_MS MINIO server DIRECTORY --address HOST:PORT
 
-COUNTERS is a file of two int64 values: the number of requests, and the bytes of their responses.
+COUNTERS is a file of two int64 values: the number of requests, and the bytes of their responses. Each request is
+logged to COUNTERS.log with its time, method, path and range.
 """
 import asyncio
 import contextlib
@@ -11,10 +12,11 @@ import re
 import socket
 import subprocess
 import sys
+import time
 import urllib.request
-from pathlib import Path
 
-REQUEST_LINE = re.compile(rb"(GET|HEAD|PUT|POST|DELETE) /")
+REQUEST_LINE = re.compile(rb"(?:GET|HEAD|PUT|POST|DELETE) /\S*")
+RANGE = re.compile(rb"(?i)\r\nrange: bytes=(\d+-\d+)")
 CHUNK_BYTES = 1 << 20
 
 
@@ -23,14 +25,15 @@ def open_counters(path):
         return memoryview(mmap.mmap(file.fileno(), 16)).cast("q")
 
 
-async def serve(host, port, store_port, delay_s, counters):
+async def serve(host, port, store_port, delay_s, counters, log):
     async def relay(reader, writer, is_request):
         with contextlib.closing(writer), contextlib.suppress(OSError):
             while chunk := await reader.read(CHUNK_BYTES):
                 if not is_request:
                     counters[1] += len(chunk)
-                elif REQUEST_LINE.match(chunk):  # Without pipelining, a request always starts a chunk.
+                elif line := REQUEST_LINE.match(chunk):  # Without pipelining, a request always starts a chunk.
                     counters[0] += 1
+                    log.write(b"%.3f %s %s\n" % (time.time(), line[0], found[1] if (found := RANGE.search(chunk)) else b"-"))
                     await asyncio.sleep(delay_s)
                 writer.write(chunk)
                 await writer.drain()
@@ -53,9 +56,10 @@ def main():
     host, port = address.split(":")
     with socket.create_server((host, 0)) as reserved:
         store_port = reserved.getsockname()[1]
-    with subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *command, f"{host}:{store_port}"]) as store:
+    with (open(f"{counters}.log", "wb", buffering=0) as log,
+          subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *command, f"{host}:{store_port}"]) as store):
         try:
-            asyncio.run(serve(host, int(port), store_port, int(delay_ms) / 1000, open_counters(Path(counters))))
+            asyncio.run(serve(host, int(port), store_port, int(delay_ms) / 1000, open_counters(counters), log))
         finally:
             store.kill()
 
