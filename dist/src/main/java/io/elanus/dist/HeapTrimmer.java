@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 /// the old generation, so this class requests such a collection in three cases:
 ///
 /// - The heap has grown by a quarter and the server is quiet, so the JVM has no reason to collect.
-/// - The server has been quiet for two periods, after allocating more than the size of the heap.
-///   That work may have freed live data, as closing idle collections does.
+/// - Heavy work that allocated more than the size of the heap ended two periods ago. That work may
+///   have freed live data, as closing idle collections does.
 /// - The heap has grown by half under the serial collector, which would fill the old generation
 ///   with dead request buffers up to the maximum heap size.
 ///
@@ -33,7 +33,8 @@ final class HeapTrimmer {
   private static final long MIN_QUIET_GROWTH_BYTES = 16 << 20;
   private static final long MIN_BUSY_GROWTH_BYTES = 32 << 20;
   private static final long MIN_SETTLED_BYTES = 128 << 20;
-  private static final int SETTLED_PERIODS = 2;
+  private static final long MIN_HEAVY_BYTES = 48 << 20;
+  private static final int MIN_CHECKS_BETWEEN_SETTLING = 12 * CHECKS_PER_PERIOD;
 
   /// The heap to observe and shrink.
   interface Heap {
@@ -59,8 +60,8 @@ final class HeapTrimmer {
 
   private long allocatedBeforePeriod;
   private long checks;
-  private long allocatedWhenSettled;
-  private long quietPeriods;
+  private long heavyBytes;
+  private long settleAtCheck;
 
   HeapTrimmer(Heap heap) {
     this.heap = heap;
@@ -89,16 +90,9 @@ final class HeapTrimmer {
     long committed = heap.committedBytes();
     floorBytes = Math.min(floorBytes, committed);
     long growth = committed - floorBytes;
-    boolean isPeriodOver = ++checks % CHECKS_PER_PERIOD == 0;
-    if (isPeriodOver) {
-      quietPeriods = endPeriod() < QUIET_BYTES ? quietPeriods + 1 : 0;
-    }
-    boolean quiet = isPeriodOver && quietPeriods > 0;
-    if (quiet
-        && quietPeriods == SETTLED_PERIODS
-        && committed >= MIN_SETTLED_BYTES
-        && allocatedBeforePeriod - allocatedWhenSettled >= committed) {
-      allocatedWhenSettled = allocatedBeforePeriod;
+    long periodBytes = ++checks % CHECKS_PER_PERIOD == 0 ? endPeriod() : -1;
+    boolean quiet = periodBytes >= 0 && periodBytes < QUIET_BYTES;
+    if (periodBytes >= 0 && hasSettled(periodBytes, committed)) {
       heap.collectTightly();
       floorBytes = heap.committedBytes();
     } else if (quiet
@@ -108,6 +102,21 @@ final class HeapTrimmer {
       heap.collect();
       floorBytes = heap.committedBytes();
     }
+  }
+
+  /// Records a period, and returns true once after each stretch of heavy work has ended.
+  private boolean hasSettled(long periodBytes, long committed) {
+    // The periodic tasks of thousands of collections alone keep a server from being quiet.
+    if (periodBytes >= Math.max(MIN_HEAVY_BYTES, committed / 8)) {
+      heavyBytes += periodBytes;
+      settleAtCheck = Math.max(settleAtCheck, checks + 2 * CHECKS_PER_PERIOD);
+    }
+    if (checks < settleAtCheck || committed < MIN_SETTLED_BYTES || heavyBytes < committed) {
+      return false;
+    }
+    heavyBytes = 0;
+    settleAtCheck = checks + MIN_CHECKS_BETWEEN_SETTLING;
+    return true;
   }
 
   /// Starts a new period and returns the bytes allocated in the previous one.

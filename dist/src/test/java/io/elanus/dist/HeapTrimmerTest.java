@@ -85,11 +85,11 @@ class HeapTrimmerTest {
     pass(/* periods= */ 1, /* allocatedMb= */ 1);
     heap.liveMb = 150;
     pass(/* periods= */ 4, /* allocatedMb= */ 100);
-    pass(/* periods= */ 1, /* allocatedMb= */ 1);
+    pass(/* periods= */ 1, /* allocatedMb= */ 30);
     assertThat(heap.committedMb).isEqualTo(300);
-    pass(/* periods= */ 1, /* allocatedMb= */ 1);
+    pass(/* periods= */ 1, /* allocatedMb= */ 30);
     assertThat(heap.committedMb).isEqualTo(150);
-    pass(/* periods= */ 200, /* allocatedMb= */ 1);
+    pass(/* periods= */ 200, /* allocatedMb= */ 30);
     assertThat(heap.collections).isEqualTo(2);
   }
 
