@@ -1,6 +1,5 @@
 package io.elanus.role.data.parquet;
 
-import io.elanus.common.ingest.NumberArray;
 import io.elanus.common.ingest.NumberArray.Element;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -142,7 +141,7 @@ public record LeafType(Physical physical, int widthBytes, Logical logical, int s
         || physical == Physical.INT96;
   }
 
-  /// Returns the encoding of a plain value if a [NumberArray] can hold it, and otherwise null.
+  /// Returns the encoding of a plain value if a `NumberArray` can hold it, and otherwise null.
   @Nullable Element packedElement() {
     return switch (physical) {
       case FLOAT -> Element.FLOAT;

@@ -1,7 +1,6 @@
 package io.elanus.role.data.parquet;
 
 import io.elanus.base.memory.Workspace;
-import io.elanus.common.ingest.NumberArray;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -18,7 +17,7 @@ import tools.jackson.databind.node.ObjectNode;
 
 /// Assembles the rows of a Parquet file as JSON objects. Lists become arrays, structs objects,
 /// timestamps ISO 8601 strings, and byte arrays without an annotation binary nodes. Lists of
-/// numbers are decoded in bulk, as a [NumberArray].
+/// numbers are decoded in bulk, as a `NumberArray`.
 ///
 /// Methods throw [ParquetException] for a file that cannot be read, and pass on the errors of the
 /// source and the workspace.
