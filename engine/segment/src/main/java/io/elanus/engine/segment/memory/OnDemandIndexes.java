@@ -50,6 +50,9 @@ public final class OnDemandIndexes {
   /// A read starts no more builds once it has indexed this much, which bounds its latency.
   private static final long BUILD_BYTES_PER_READ = 4 << 20;
 
+  /// A larger chunk is scanned, because its build would delay a read for too long.
+  private static final long MAX_CHUNK_BYTES = 32 << 20;
+
   private final SegmentArena arena;
   private final ReadEpochs epochs;
   private final Cancellation cancellation;
@@ -135,21 +138,31 @@ public final class OnDemandIndexes {
     @SuppressWarnings("unchecked") // A slot holds only what the kind in its key has built.
     public <T> @Nullable Prefix<T> get(
         Kind<T> kind, int firstRow, Column column, boolean isComplete) {
-      Slot slot = slots.computeIfAbsent(new Key(kind, firstRow), _ -> new Slot());
+      Key key = new Key(kind, firstRow);
+      Slot slot = slots.computeIfAbsent(key, _ -> new Slot());
       if (slot.isDue(column.rows(), isComplete)
+          && sizeOf(column) <= MAX_CHUNK_BYTES
           && builtBytes < BUILD_BYTES_PER_READ
           && slot.isBuilding.compareAndSet(false, true)) {
         try {
           WorkScope.checkCancelled();
-          builtBytes += Columns.dataBytes(column, 0, column.rows());
+          builtBytes += sizeOf(column);
           build(slot, kind, column, isComplete);
         } finally {
           slot.isBuilding.set(false);
+        }
+        if (!slot.equals(slots.get(key))) {
+          retire(slot); // It was removed during the build.
+          return null;
         }
       }
       Built built = slot.built;
       return built == null ? null : (Prefix<T>) built.prefix;
     }
+  }
+
+  private static long sizeOf(Column column) {
+    return Columns.dataBytes(column, 0, column.rows());
   }
 
   private void build(Slot slot, Kind<?> kind, Column column, boolean isComplete) {
@@ -181,10 +194,16 @@ public final class OnDemandIndexes {
   public void remove(Predicate<Kind<?>> kinds) {
     for (Key key : List.copyOf(slots.keySet())) {
       Slot slot = kinds.test(key.kind) ? slots.remove(key) : null;
-      Built built = slot == null ? null : slot.built;
-      if (built != null) {
-        epochs.retire(built.free);
+      if (slot != null) {
+        retire(slot);
       }
+    }
+  }
+
+  private void retire(Slot slot) {
+    Built built = slot.built;
+    if (built != null) {
+      epochs.retire(built.free);
     }
   }
 

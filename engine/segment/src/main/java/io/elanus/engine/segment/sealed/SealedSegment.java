@@ -62,9 +62,6 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe: files are immutable, deletes may be applied concurrently, and indexes are replaced
 /// atomically.
 public final class SealedSegment implements Segment {
-  /// A larger column would delay the read that indexes it for too long, and waits for its file.
-  private static final long MAX_ON_DEMAND_BYTES = 32 << 20;
-
   private final SegmentManifest manifest;
   private final SealedColumns columns;
   private final SegmentIndexes indexes = new SegmentIndexes();
@@ -205,6 +202,7 @@ public final class SealedSegment implements Segment {
   /// Attaches or replaces the vector index of a field. Searches in flight keep the previous one.
   public void attachIndex(FieldId field, LazyIndex<VectorIndex> index) {
     indexes.attachVector(field, index);
+    onDemand.remove(kind -> kind instanceof OnDemandIndexes.Vectors built && built.field().equals(field));
   }
 
   /// Tracks the reads that use vector indexes, so that the file of a replaced one can be freed, and
@@ -421,15 +419,12 @@ public final class SealedSegment implements Segment {
 
   /// Returns the attached index, or else postings that are built in memory, or else a scan.
   private VectorIndex indexFor(FieldId field, MetricType metric, Column vectors) {
-    if (vectors.type() == DataType.SPARSE_FLOAT_VECTOR && !isIndexed(field)) {
-      long bytes = Columns.dataBytes(vectors, 0, vectors.rows());
-      if (bytes >= OnDemandIndexes.MIN_SPARSE_BYTES && bytes <= MAX_ON_DEMAND_BYTES) {
-        var kind = new OnDemandIndexes.Vectors(field, BuildParams.sparse(), metric);
-        var postings =
-            onDemand.read().get(kind, /* firstRow= */ 0, vectors, /* isComplete= */ true);
-        if (postings != null) {
-          return postings.index();
-        }
+    if (vectors.type() == DataType.SPARSE_FLOAT_VECTOR && !isIndexed(field)
+        && Columns.dataBytes(vectors, 0, vectors.rows()) >= OnDemandIndexes.MIN_SPARSE_BYTES) {
+      var kind = new OnDemandIndexes.Vectors(field, BuildParams.sparse(), metric);
+      var postings = onDemand.read().get(kind, /* firstRow= */ 0, vectors, /* isComplete= */ true);
+      if (postings != null) {
+        return postings.index();
       }
     }
     return indexes.forSearch(field, metric, vectors);

@@ -333,6 +333,21 @@ class GrowingIndexesTest {
   }
 
   @Test
+  void anIndexThatIsRemovedDuringItsBuildIsFreed() {
+    try (SegmentArena arena = new SegmentArena(budget)) {
+      OnDemandIndexes indexes = new OnDemandIndexes(arena, new ReadEpochs(), Cancellation.NONE);
+      OnDemandIndexes.Kind<Long> kind =
+          (_, _, workspace) -> {
+            indexes.remove(_ -> true);
+            return workspace.allocate(1024).byteSize();
+          };
+
+      assertThat(indexes.read().get(kind, 0, signatures(10), /* isComplete= */ true)).isNull();
+      assertThat(budget.pool(MemoryUse.SEGMENTS).reservedBytes()).isZero();
+    }
+  }
+
+  @Test
   void aTrickleOfRowsRebuildsRarelyAndFailedBuildsAreRetried() {
     AtomicInteger builds = new AtomicInteger();
     OnDemandIndexes.Kind<String> kind =

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.column.Columns;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
@@ -19,6 +20,8 @@ import io.elanus.engine.segment.SearchSpec;
 import io.elanus.engine.segment.format.SegmentWriter;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import java.lang.foreign.Arena;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -87,7 +90,7 @@ class InterimIndexesTest {
   @ParameterizedTest
   @EnumSource(names = {"FLOAT_VECTOR", "FLOAT16_VECTOR"})
   void findsTheSameRowsAmongNullsAndDeletes(DataType type) {
-    SealedSegment segment = write(type);
+    SealedSegment segment = write(vectors(type, ROWS, /* hasNulls= */ true), Map.of("dim", Integer.toString(DIM)));
     long[] deleted = LongStream.range(0, ROWS / 3).map(i -> 3 * i).toArray();
     segment.applyDeletes(PrimaryKeys.of(deleted), ticks(deleted.length, 2));
     segment.enableInterimIndexes(Set.of(), tasks::add);
@@ -101,22 +104,40 @@ class InterimIndexesTest {
     segment.release();
   }
 
+  @Test
+  void postingsInMemoryAreFreedOnceTheIndexIsAttached() {
+    ByteBuffer entries = ByteBuffer.allocate(64).order(ByteOrder.LITTLE_ENDIAN);
+    IntStream.range(0, 8).forEach(term -> entries.putInt(term).putFloat(1));
+    ColumnBuilder builder = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, 0, ROWS);
+    IntStream.range(0, ROWS).forEach(_ -> builder.addBytes(entries.array()));
+    Column rows = builder.build();
+    SealedSegment segment = write(rows, Map.of());
+    SearchSpec spec = new SearchSpec(VECTOR, MetricType.IP, Columns.slice(rows, 0, 1), 3, Map.of());
+    List<Integer> expected = search(segment, spec);
+    long withPostings = segment.memoryBytes();
+
+    segment.attachIndex(VECTOR, vectors -> VectorIndexBuilder.exact(vectors, MetricType.IP));
+
+    assertThat(search(segment, spec)).isEqualTo(expected);
+    assertThat(segment.memoryBytes()).isLessThan(withPostings);
+    segment.release();
+  }
+
   private static long[] ticks(int count, long tick) {
     return LongStream.generate(() -> tick).limit(count).toArray();
   }
 
-  private SealedSegment write(DataType type) {
+  private SealedSegment write(Column vectors, Map<String, String> typeParams) {
     List<FieldSchema> fields =
         List.of(
             FieldSchema.of(KEY.value(), "pk", DataType.INT64)
                 .withFlags(FieldSchema.Flags.PRIMARY_KEY),
-            FieldSchema.of(VECTOR.value(), "v", type)
+            FieldSchema.of(VECTOR.value(), "v", vectors.type())
                 .withFlags(FieldSchema.Flags.NONE.nullable(true))
-                .withTypeParams(Map.of("dim", Integer.toString(DIM))));
+                .withTypeParams(typeParams));
     var schema = new CollectionSchema("c", "", /* dynamicFieldEnabled= */ false, 1, fields);
     ColumnBuilder keys = new ColumnBuilder(DataType.INT64, 0, ROWS);
     LongStream.range(0, ROWS).forEach(keys::addInteger);
-    Column vectors = vectors(type, ROWS, /* hasNulls= */ true);
     MemoryObjectStore store = new MemoryObjectStore();
     SegmentWriter writer = new SegmentWriter(store, "segments/1", schema);
     writer.add(new ColumnBatch(ROWS, Map.of(KEY, keys.build(), VECTOR, vectors)), ticks(ROWS, 1));
