@@ -193,10 +193,12 @@ public final class FilterRewriter {
     Analyzer analyzer = FieldAnalyzer.of(field.field()).defaultAnalyzer();
     List<String> queries = matches.stream().map(e -> ((Expr.TextMatch) e).query()).toList();
     String joined = String.join(" ", queries);
-    return !analyzer.canExpand()
-            && analyze(analyzer, queries).equals(analyze(analyzer, List.of(joined)))
-        ? List.of(new Expr.TextMatch(field, joined, /* minimumShouldMatch= */ 1))
-        : matches;
+    try (var _ = WorkScope.temporary()) {
+      return !analyzer.canExpand()
+              && analyze(analyzer, queries).equals(analyze(analyzer, List.of(joined)))
+          ? List.of(new Expr.TextMatch(field, joined, /* minimumShouldMatch= */ 1))
+          : matches;
+    }
   }
 
   private static Set<String> analyze(Analyzer analyzer, List<String> texts) {

@@ -3,7 +3,6 @@ package io.elanus.role.proxy.plan;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
-import io.elanus.engine.expr.rewrite.FilterRewriter;
 import io.elanus.engine.expr.tree.Expr;
 import io.elanus.engine.expr.tree.ExprAnalysis;
 import io.elanus.engine.expr.tree.Value;
@@ -24,7 +23,7 @@ public final class PartitionKeyValues {
   /// key are INT64 or VARCHAR and are hashed by the same code.
   public static @Nullable PrimaryKeys of(Expr expr, FieldSchema partitionKey) {
     List<Value> values =
-        ExprAnalysis.allowedValues(FilterRewriter.rewrite(expr), partitionKey.id());
+        ExprAnalysis.allowedValues(expr, partitionKey.id());
     if (values == null) {
       return null;
     }
