@@ -217,25 +217,10 @@ record EmbeddingChangeValidator(ProxyDeps deps, CallContext context, CachedColle
             running -> running ? CompletableFuture.completedFuture(true) : hasStoredRows());
   }
 
-  /// Flushes first, because the coordinator counts only flushed rows.
   private CompletableFuture<Boolean> hasStoredRows() {
-    DataCoordService data = deps.services().data();
+    var request = new DataCoordService.CountRows(collection.id(), /* partitionId= */ null);
     return deps.retry()
-        .onRoutingError(
-            context,
-            () -> data.flush(context, new DataCoordService.FlushCollection(collection.id())))
-        .thenApply(flush ->
-            new DataCoordService.FindFlushState(collection.id(), flush.sealed(), flush.flushTs()))
-        .thenCompose(state ->
-            deps.retry()
-                .pollUntil(
-                    context,
-                    () ->
-                        data.flushState(context, state)
-                            .thenApply(DataCoordService.FlushState::flushed)))
-        .thenCompose(_ ->
-            data.countRows(
-                context, new DataCoordService.CountRows(collection.id(), /* partitionId= */ null)))
+        .onRoutingError(context, () -> deps.services().data().countRows(context, request))
         .thenApply(count -> count.rows() > 0);
   }
 }
