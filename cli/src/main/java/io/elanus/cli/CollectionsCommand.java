@@ -22,8 +22,8 @@ final class CollectionsCommand implements Command {
     return """
     Usage: elanus collections [OPTIONS]
 
-    Lists the collections of a database. The row count of a collection that is not loaded includes
-    deleted rows until compaction, and is marked with ~.
+    Lists the collections of a database. The row count of a collection that is not loaded, or is
+    closed while idle, includes deleted rows until compaction and is marked with ~.
     """;
   }
 
@@ -80,8 +80,10 @@ final class CollectionsCommand implements Command {
     JsonNode described = collection.client().rest("collections/describe", collection.request());
     String load = described.path("load").asString();
     boolean isLoaded = load.equals("LoadStateLoaded");
+    // A query would reopen every idle collection.
+    boolean isExact = isLoaded && !described.path("closed").asBoolean(false);
     JsonNode rows =
-        isLoaded
+        isExact
             ? collection
                 .client()
                 .rest(
@@ -101,7 +103,7 @@ final class CollectionsCommand implements Command {
             .objectNode()
             .put("name", collection.name())
             .put("rows", rows.asLong())
-            .put("exact", isLoaded)
+            .put("exact", isExact)
             .put(
                 "state",
                 isLoaded ? "loaded" : load.equals("LoadStateLoading") ? "loading" : "not loaded");

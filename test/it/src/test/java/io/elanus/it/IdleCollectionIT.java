@@ -50,6 +50,7 @@ class IdleCollectionIT {
         .send(metrics, HttpResponse.BodyHandlers.ofString())
         .body()
         .contains("\nelanus_querycoord_closed_collections 1"));
+    assertThat(post(rest, "collections/describe", "").toString()).contains("\"closed\":true");
   }
 
   private static String row(int id) {

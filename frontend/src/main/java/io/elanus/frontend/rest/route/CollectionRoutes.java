@@ -211,6 +211,9 @@ final class CollectionRoutes {
           "metricType", status.index().userParams().getOrDefault(IndexParamKeys.METRIC_TYPE, ""));
     }
     out.put("load", LoadRoutes.stateName(load.state()));
+    if (load.closed()) {
+      out.put("closed", true);
+    }
     out.put("shardsNum", meta.shards());
     out.put("partitionsNum", meta.partitions().size());
     out.put("consistencyLevel", meta.options().consistency().wireName());

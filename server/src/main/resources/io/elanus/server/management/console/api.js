@@ -76,10 +76,11 @@ export async function metrics() {
   return series;
 }
 
-/** Returns the number of rows, which is exact if the collection is loaded and otherwise includes deleted rows. */
+/** Returns the number of rows, which is exact if the collection is open and otherwise includes deleted rows. */
 export async function countRows(dbName, collection) {
   const request = {dbName, collectionName: collection.collectionName};
-  if (!isLoaded(collection)) return {rows: (await rest('collections/get_stats', request)).rowCount, exact: false};
+  // A query would reopen an idle collection.
+  if (!isLoaded(collection) || collection.closed) return {rows: (await rest('collections/get_stats', request)).rowCount, exact: false};
   const [row] = await rest('entities/query', {...request, outputFields: ['count(*)'], consistencyLevel: 'Strong'});
   return {rows: row['count(*)'], exact: true};
 }

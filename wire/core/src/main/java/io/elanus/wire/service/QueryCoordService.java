@@ -77,13 +77,15 @@ public interface QueryCoordService {
   /// @param loadedPartitions the partitions in the load configuration
   /// @param memoryError the error of a node that lacks the memory to load a segment, or null. The
   ///   coordinator keeps retrying.
+  /// @param closed whether the collection is loaded but idle, so that a read would reopen it
   record LoadStatus(
       LoadState state,
       int progress,
       List<PartitionId> loadedPartitions,
-      @JsonProperty("refusal") @Nullable String memoryError) {
+      @JsonProperty("refusal") @Nullable String memoryError,
+      boolean closed) {
     public LoadStatus(LoadState state, int progress, List<PartitionId> loadedPartitions) {
-      this(state, progress, loadedPartitions, null);
+      this(state, progress, loadedPartitions, /* memoryError= */ null, /* closed= */ false);
     }
   }
 

@@ -202,7 +202,8 @@ public final class SealedSegment implements Segment {
   /// Attaches or replaces the vector index of a field. Searches in flight keep the previous one.
   public void attachIndex(FieldId field, LazyIndex<VectorIndex> index) {
     indexes.attachVector(field, index);
-    onDemand.remove(kind -> kind instanceof OnDemandIndexes.Vectors built && built.field().equals(field));
+    onDemand.remove(
+        kind -> kind instanceof OnDemandIndexes.Vectors built && built.field().equals(field));
   }
 
   /// Tracks the reads that use vector indexes, so that the file of a replaced one can be freed, and
@@ -419,7 +420,8 @@ public final class SealedSegment implements Segment {
 
   /// Returns the attached index, or else postings that are built in memory, or else a scan.
   private VectorIndex indexFor(FieldId field, MetricType metric, Column vectors) {
-    if (vectors.type() == DataType.SPARSE_FLOAT_VECTOR && !isIndexed(field)
+    if (vectors.type() == DataType.SPARSE_FLOAT_VECTOR
+        && !isIndexed(field)
         && Columns.dataBytes(vectors, 0, vectors.rows()) >= OnDemandIndexes.MIN_SPARSE_BYTES) {
       var kind = new OnDemandIndexes.Vectors(field, BuildParams.sparse(), metric);
       var postings = onDemand.read().get(kind, /* firstRow= */ 0, vectors, /* isComplete= */ true);

@@ -90,7 +90,8 @@ class InterimIndexesTest {
   @ParameterizedTest
   @EnumSource(names = {"FLOAT_VECTOR", "FLOAT16_VECTOR"})
   void findsTheSameRowsAmongNullsAndDeletes(DataType type) {
-    SealedSegment segment = write(vectors(type, ROWS, /* hasNulls= */ true), Map.of("dim", Integer.toString(DIM)));
+    SealedSegment segment =
+        write(vectors(type, ROWS, /* hasNulls= */ true), Map.of("dim", Integer.toString(DIM)));
     long[] deleted = LongStream.range(0, ROWS / 3).map(i -> 3 * i).toArray();
     segment.applyDeletes(PrimaryKeys.of(deleted), ticks(deleted.length, 2));
     segment.enableInterimIndexes(Set.of(), tasks::add);

@@ -430,7 +430,12 @@ final class CollectionLoad {
       }
     }
     if (isLoadedOnDemand() || isLoaded(selected)) {
-      return new LoadStatus(LoadState.LOADED, /* progress= */ 100, List.copyOf(requested));
+      return new LoadStatus(
+          LoadState.LOADED,
+          /* progress= */ 100,
+          List.copyOf(requested),
+          /* memoryError= */ null,
+          closed);
     }
     long done = 0;
     long target = 0;
@@ -444,7 +449,8 @@ final class CollectionLoad {
         LoadState.LOADING,
         percent,
         List.copyOf(requested),
-        firstReason(shard -> shard.loader().memoryRejection()));
+        firstReason(shard -> shard.loader().memoryRejection()),
+        /* closed= */ false);
   }
 
   /// Returns the shard leaders and the partitions that are served or still loading. The placement

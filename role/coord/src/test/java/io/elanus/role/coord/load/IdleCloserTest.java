@@ -85,6 +85,7 @@ class IdleCloserTest {
     idle();
 
     assertThat(fixture.loadStatus().state()).isEqualTo(LoadState.LOADED);
+    assertThat(fixture.loadStatus().closed()).isTrue();
     assertThat(fixture.loadStatus(PARTITION_2).state()).isEqualTo(LoadState.NOT_LOADED);
     assertThat(fixture.shards().replicas().getFirst().shards()).hasSize(2);
     assertThat(

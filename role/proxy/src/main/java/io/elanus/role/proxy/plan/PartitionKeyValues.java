@@ -22,8 +22,7 @@ public final class PartitionKeyValues {
   /// The values are not primary keys. [PrimaryKeys] serves as their container because both kinds of
   /// key are INT64 or VARCHAR and are hashed by the same code.
   public static @Nullable PrimaryKeys of(Expr expr, FieldSchema partitionKey) {
-    List<Value> values =
-        ExprAnalysis.allowedValues(expr, partitionKey.id());
+    List<Value> values = ExprAnalysis.allowedValues(expr, partitionKey.id());
     if (values == null) {
       return null;
     }
