@@ -6,7 +6,8 @@
     python test/bench/object_storage.py tenants WORK    Zipf-distributed searches with a cache of a quarter of the data
 
 WORK is written by `scale.py make`. The small collections divide its rows among them. Their results are compared
-with an exact search, also after the QueryNode is killed while it fills its cache and the cache files are corrupted.
+with an exact search, also while the cache files are being corrupted, and after the QueryNode is killed while it fills
+its cache. Add `--set elanus.idle.timeout=20s` to search collections that have been closed.
 Needs Linux, numpy, pymilvus, and the stores of `elanus cluster`, with MinIO on the PATH.
 """
 import contextlib
@@ -36,7 +37,7 @@ from scale import DIM, GENERATED_ROWS, WORKLOADS, Corpus, files_of, query_number
 from startup import free_ports
 
 LARGE, TENANT_ROWS, TOP_K, TIMEOUT_S = "large", 2000, 10, 300
-SESSION_TTL_S = 10
+SESSION_TTL_S, OUTAGE_S = 10, 40
 CACHE_LIMIT_SETTING = "elanus.cache.maxBytes"
 
 
@@ -69,7 +70,7 @@ class Cluster:
         self._args, self._node = args, None
         self.data, self.node_files = args.work / "cluster", args.work / "querynode"
         counters, store = args.work / "counters", args.work / "slow-minio"
-        counters.write_bytes(bytes(16))
+        counters.write_bytes(bytes(24))
         self._counters = open_counters(counters)
         proxy = [sys.executable, "-m", "harness.slow_store", str(counters), str(args.delay_ms), shutil.which("minio")]
         store.write_text(f'#!/bin/sh\ncd {shlex.quote(str(Path(__file__).resolve().parent))} && exec {shlex.join(proxy)} "$@"\n')
@@ -114,6 +115,22 @@ class Cluster:
     def traffic(self):
         """Returns the requests to the object store so far, and the MiB of their responses."""
         return np.array([self._counters[0], self._counters[1] / 2**20])
+
+    def data_reads(self):
+        """Returns the requests for data so far, without those that check the store's health."""
+        return self._counters[2]
+
+    def cpu_seconds(self):
+        """Returns the CPU time of the QueryNode, and of the store with its proxy."""
+        return np.array([cpu_seconds(self._node.pid), cpu_seconds(self._processes["minio"]["pid"])])
+
+    @contextlib.contextmanager
+    def hung_store(self):
+        os.kill(self._processes["minio"]["pid"], signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            os.kill(self._processes["minio"]["pid"], signal.SIGCONT)
 
     def pages_read(self, since, until):
         """Returns the 4 KiB pages of segments and indexes that were requested between two values of `time.time()`."""
@@ -180,12 +197,14 @@ def load(args, cluster, corpus):
 
 
 def measure_searches(cluster, label, queries, truth=None):
-    latencies, results, before = Latencies(), [], cluster.traffic()
+    latencies, results, before, cpu_before = Latencies(), [], cluster.traffic(), cluster.cpu_seconds()
     for query in queries:
         with latencies.timed():
             results.append(hit_ids(cluster.search(LARGE, query)))
     requests, mib = (cluster.traffic() - before) / len(queries)
+    node_ms, store_ms = 1000 * (cluster.cpu_seconds() - cpu_before) / len(queries)
     report(label, **latencies.summary(), requests_per_search=requests, mib_per_search=mib,
+           node_cpu_ms=node_ms, store_cpu_ms=store_ms,
            **({} if truth is None else {"recall": recall(results, truth)}))
 
 
@@ -203,11 +222,12 @@ def large(args, cluster, corpus):
         starts.append(time.time())
         before, launched = cluster.traffic(), time.perf_counter()
         cluster.start_node()
-        ready = time.perf_counter()
+        ready, cpu_before = time.perf_counter(), cluster.cpu_seconds()
         wait_for(lambda: cluster.responds(LARGE, queries[0]))
         now, (requests, mib) = time.perf_counter(), cluster.traffic() - before
+        node_s, store_s = cluster.cpu_seconds() - cpu_before
         report(f"{label}: first search", since_launch_s=now - launched, since_ready_s=now - ready, requests=requests,
-               mib=mib, share_of_collection=mib / stored_mib)
+               mib=mib, share_of_collection=mib / stored_mib, node_cpu_s=node_s, store_cpu_s=store_s)
         measure_searches(cluster, f"{label}: next searches", queries[1:], truth[1:])
     report("fetched again", pages=len(cluster.pages_read(*starts) & cluster.pages_read(starts[1], time.time())))
     measure_searches(cluster, "warm-up", np.tile(queries, (args.warm_rounds, 1)))
@@ -228,22 +248,40 @@ def check(corpus, tenant, query, hits):
 
 
 def corrupt(directory, random):
-    """Overwrites a part of every file, and truncates some of them."""
-    for path in files_of(directory):
-        size = path.stat().st_size
-        with open(path, "r+b") as file:
-            for offset in (0, *random.integers(size + 1, size=20)):
+    """Overwrites parts of every file, and truncates or deletes some of them."""
+    for path in list(directory.rglob("*.blocks")):
+        with contextlib.suppress(FileNotFoundError), open(path, "r+b") as file:
+            size = path.stat().st_size
+            for offset in random.integers(size + 1, size=20):
                 file.seek(offset)
                 file.write(random.bytes(min(512, size - offset)))
             if random.random() < 0.1:
                 file.truncate(size // 2)
+            elif random.random() < 0.1:
+                path.unlink()
+
+
+def measure_outage(cluster, search, query, cold_tenant):
+    """Searches cached and uncached data while the store hangs, and the latter again afterwards."""
+    search((0, query))
+    cached = Latencies()
+    with ThreadPoolExecutor(1) as pool, cluster.hung_store():
+        started, cold = time.perf_counter(), pool.submit(search, (cold_tenant, query))
+        while not cold.done() and time.perf_counter() < started + OUTAGE_S:
+            with cached.timed():
+                search((0, query))
+            time.sleep(0.1)
+        seconds, error = time.perf_counter() - started, cold.exception() if cold.done() else "none yet"
+    started = time.perf_counter()
+    search((cold_tenant, query))
+    report("hung store", **cached.summary(), cold_s=seconds, cold_error=str(error), recovery_s=time.perf_counter() - started)
 
 
 def tenants(args, cluster, corpus):
     names, random = tenant_names(args), np.random.default_rng(1)
     limit_mib = int(cluster.stored_mib(names) / 4)
     limit = f"{CACHE_LIMIT_SETTING}={limit_mib << 20}"
-    weights = 1 / np.arange(1, len(names) + 1)
+    weights, searched = 1 / np.arange(1, len(names) + 1), set()
 
     def requests(count):
         return list(zip(random.choice(len(names), count, p=weights / weights.sum()).tolist(),
@@ -253,16 +291,20 @@ def tenants(args, cluster, corpus):
         return cluster.search(names[request[0]], request[1], output_fields=["vector"])
 
     def measure(label, count):
-        cold, warm, results, peak_mib, start = Latencies(), Latencies(), [], 0, cluster.traffic()
+        first, cold, warm, results, peak_mib, start = Latencies(), Latencies(), Latencies(), [], 0, cluster.traffic()
         for number, request in enumerate(requests(count)):
-            before, started = cluster.traffic()[0], time.perf_counter()
+            before, started = cluster.data_reads(), time.perf_counter()
             results.append((*request, search(request)))
-            (cold if cluster.traffic()[0] > before else warm).append(time.perf_counter() - started)
+            seconds = time.perf_counter() - started
+            (cold if cluster.data_reads() > before else warm).append(seconds)
+            if request[0] not in searched:
+                searched.add(request[0])
+                first.append(seconds)
             if number % 20 == 0:
                 peak_mib = max(peak_mib, allocated_mib(cluster.node_files))
         calls, mib = (cluster.traffic() - start) / max(1, len(cold))
         report(label, limit_mib=limit_mib, peak_mib=peak_mib, requests_per_cold_search=calls, mib_per_cold_search=mib,
-               **{f"{kind}_{key}": value for kind, each in (("cold", cold), ("warm", warm)) if each
+               **{f"{kind}_{key}": value for kind, each in (("first", first), ("cold", cold), ("warm", warm)) if each
                   for key, value in each.summary().items()},
                recall=float(np.mean([check(corpus, *result) for result in results[-args.checked:]])))
 
@@ -271,12 +313,19 @@ def tenants(args, cluster, corpus):
     with ThreadPoolExecutor(8) as pool:
         list(pool.map(cluster.client.load_collection, names))
         measure("zipf", args.searches)
+        measure_outage(cluster, search, corpus.queries[0], max(set(range(len(names))) - searched, default=len(names) - 1))
+        pending = [(*request, pool.submit(search, request)) for request in requests(args.checked)]
+        pending[len(pending) // 10][2].result()
+        corrupt(cluster.node_files, random)
+        report("zipf during corruption",
+               recall=float(np.mean([check(corpus, tenant, query, hits.result()) for tenant, query, hits in pending])))
         pending = [pool.submit(search, request) for request in requests(200)]
         pending[100].result()
         cluster.kill_node()
         corrupt(cluster.node_files, random)
         cluster.start_node(limit)
     wait_for(lambda: all(cluster.client.get_load_state(name)["state"].name == "Loaded" for name in names))
+    searched.clear()
     measure("zipf after kill -9 and corruption", args.checked)
     for name in names:
         cluster.client.release_collection(name)

@@ -2,8 +2,9 @@
 
     python -m harness.slow_store COUNTERS DELAY_MS MINIO server DIRECTORY --address HOST:PORT
 
-COUNTERS is a file of two int64 values: the number of requests, and the bytes of their responses. Each request is
-logged to COUNTERS.log with its time, method, path and range.
+COUNTERS is a file of three int64 values: the number of requests, the bytes of their responses, and the number of
+requests that read a segment, an index or a delta log. Each request is logged to COUNTERS.log with its time, method,
+path and range.
 """
 import asyncio
 import contextlib
@@ -16,13 +17,14 @@ import time
 import urllib.request
 
 REQUEST_LINE = re.compile(rb"(?:GET|HEAD|PUT|POST|DELETE) /\S*")
+DATA_READ = re.compile(rb"GET \S*/(?:segments|indexes|deltas)/")
 RANGE = re.compile(rb"(?i)\r\nrange: bytes=(\d+-\d+)")
 CHUNK_BYTES = 1 << 20
 
 
 def open_counters(path):
     with open(path, "r+b") as file:
-        return memoryview(mmap.mmap(file.fileno(), 16)).cast("q")
+        return memoryview(mmap.mmap(file.fileno(), 24)).cast("q")
 
 
 async def serve(host, port, store_port, delay_s, counters, log):
@@ -33,6 +35,7 @@ async def serve(host, port, store_port, delay_s, counters, log):
                     counters[1] += len(chunk)
                 elif line := REQUEST_LINE.match(chunk):  # Without pipelining, a request always starts a chunk.
                     counters[0] += 1
+                    counters[2] += DATA_READ.match(line[0]) is not None
                     log.write(b"%.3f %s %s\n" % (time.time(), line[0], found[1] if (found := RANGE.search(chunk)) else b"-"))
                     await asyncio.sleep(delay_s)
                 writer.write(chunk)

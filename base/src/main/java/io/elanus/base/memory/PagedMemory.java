@@ -258,6 +258,10 @@ public final class PagedMemory {
 
   /// Starts the reads of a later [#loadRows] without waiting for them.
   public void prefetchRows(int[] ids, int count, long rowBytes) {
+    RemoteReader source = unretained;
+    if (source != null) {
+      source.prefetchIfCheaperThan(count);
+    }
     prefetch(count, i -> ids[i] * rowBytes, i -> (ids[i] + 1L) * rowBytes);
   }
 

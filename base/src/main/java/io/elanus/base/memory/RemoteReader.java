@@ -4,6 +4,7 @@ import io.elanus.base.memory.RemoteMemory.Use;
 import java.lang.foreign.MemorySegment;
 import java.lang.invoke.VarHandle;
 import java.util.function.IntToLongFunction;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// Loads ranges of one part of a [RemoteMemory], such as a column, and decides what to fetch ahead.
@@ -20,6 +21,11 @@ final class RemoteReader {
   /// A batch is part of a scan if it has this many ascending ranges that cover at least one in this
   /// many bytes.
   private static final int SCAN_DENSITY = 16;
+
+  /// The rows of a batch whose requests take longer than fetching [#MAX_WHOLE_BYTES].
+  private static final int MANY_ROWS = 16;
+
+  private static final long MAX_WHOLE_BYTES = 8 << 20;
 
   private final RemoteMemory memory;
 
@@ -75,12 +81,23 @@ final class RemoteReader {
   /// Like [#load], for the ranges `[from(i), to(i))` of all `i < count`.
   long loadAll(int count, IntToLongFunction from, IntToLongFunction to, Use use) {
     long stamp = memory.evictions();
-    return areLoaded(count, from, to, use) ? stamp : memory.load(batch(count, from, to), use);
+    return areLoaded(count, from, to, use)
+        ? stamp
+        : memory.load(batch(count, from, to, /* mayBeScan= */ true), use);
   }
 
   void prefetchAll(int count, IntToLongFunction from, IntToLongFunction to) {
     if (!areLoaded(count, from, to, Use.BORROW)) {
-      memory.prefetch(batch(count, from, to));
+      memory.prefetch(batch(count, from, to, /* mayBeScan= */ false));
+    }
+  }
+
+  /// Starts fetching a small part whole if that costs less than `count` scattered requests.
+  void prefetchIfCheaperThan(int count) {
+    if (count >= MANY_ROWS
+        && sizeBytes <= Math.min(MAX_WHOLE_BYTES, memory.maxReadAheadBytes())
+        && !isRequested(0, sizeBytes)) {
+      prefetchStart();
     }
   }
 
@@ -112,8 +129,9 @@ final class RemoteReader {
     return true;
   }
 
-  /// Returns the ranges of a batch in the object, and reads ahead if it is part of a scan.
-  private long[] batch(int count, IntToLongFunction from, IntToLongFunction to) {
+  /// Returns the ranges of a batch in the object, and reads ahead if it is part of a scan. A reader
+  /// that prefetches its ranges, such as the lists of a search, knows all that it needs.
+  private long[] batch(int count, IntToLongFunction from, IntToLongFunction to, boolean mayBeScan) {
     long[] ranges = new long[2 * count];
     long total = 0;
     boolean isAscending = true;
@@ -125,7 +143,12 @@ final class RemoteReader {
     }
     long first = ranges[0] - base;
     long end = ranges[ranges.length - 1] - base;
-    if (isAscending && count >= SCAN_DENSITY && end - first <= SCAN_DENSITY * total) {
+    if (mayBeScan
+        && isAscending
+        && count >= SCAN_DENSITY
+        && end - first <= SCAN_DENSITY * total
+        && !IntStream.range(0, count)
+            .allMatch(i -> isRequested(from.applyAsLong(i), to.applyAsLong(i)))) {
       readAhead(first, end, /* isScan= */ true);
     } else if (memory.isReadWhole() || sizeBytes <= SMALL_PART_BYTES) {
       for (int i = 0; i < ranges.length; i += 2) {

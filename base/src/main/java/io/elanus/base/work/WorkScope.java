@@ -1,6 +1,11 @@
 package io.elanus.base.work;
 
 import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.memory.DiskWait;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
 import org.jspecify.annotations.Nullable;
 
 /// Gives the code on a thread access to the [Execution] that it runs for, so that scans, filters
@@ -10,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// A scope is confined to the thread that opened it and is closed with try-with-resources.
 public final class WorkScope implements AutoCloseable {
   private static final ThreadLocal<@Nullable WorkScope> CURRENT = new ThreadLocal<>();
+  private static final long LOCK_POLL_MS = 10;
 
   private final @Nullable Execution execution;
   private final Cancellation cancellation;
@@ -71,6 +77,37 @@ public final class WorkScope implements AutoCloseable {
   public static Cancellation cancellation() {
     WorkScope scope = CURRENT.get();
     return scope == null ? Cancellation.NONE : scope.cancellation;
+  }
+
+  /// Returns the cancellation that ends a wait for a remote store. Unlike [#cancellation], it
+  /// reaches into [detached][#detached] scopes, since the fetches continue for the next request.
+  public static Cancellation waitCancellation() {
+    WorkScope scope = CURRENT.get();
+    while (scope != null && scope.cancellation.equals(Cancellation.NONE)) {
+      scope = scope.outer;
+    }
+    return scope == null ? Cancellation.NONE : scope.cancellation;
+  }
+
+  /// Acquires a lock whose holder may be waiting for the disk or a remote store, unless the current
+  /// scope is cancelled first. A long wait counts as a [DiskWait].
+  public static void lock(Lock lock) {
+    if (!tryLock(lock)) {
+      DiskWait.run(() -> {
+        do {
+          checkCancelled();
+        } while (!tryLock(lock));
+      });
+    }
+  }
+
+  private static boolean tryLock(Lock lock) {
+    try {
+      return lock.tryLock() || lock.tryLock(LOCK_POLL_MS, TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw DbException.of(ErrorCode.SERVICE_UNAVAILABLE).causedBy(e);
+    }
   }
 
   /// Throws the reason if the current scope was cancelled.

@@ -39,6 +39,12 @@ public interface SegmentMemory extends AutoCloseable {
   /// this.
   default void repair() {}
 
+  /// Returns a number that changes when cached files turn out to be unusable. Any thread may call
+  /// this, and it does not wait for the object store.
+  default long faults() {
+    return 0;
+  }
+
   /// Returns the budget for the segment's deletes, terms and computed fields.
   default MemoryBudget budget() {
     return MemoryBudget.unlimited();

@@ -2,9 +2,7 @@ package io.elanus.engine.segment.sealed;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
-import io.elanus.base.memory.DiskWait;
 import io.elanus.base.work.WorkScope;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -15,8 +13,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: opened and discarded under `lock`.
 public final class LazyIndex<T> {
-  private static final long POLL_MS = 50;
-
   private final ReentrantLock lock = new ReentrantLock();
   private final Supplier<T> opener;
   private final Consumer<DbException> onFailure;
@@ -43,14 +39,11 @@ public final class LazyIndex<T> {
   }
 
   /// Returns the index, or null if it is unreadable. The first call blocks while it opens the
-  /// index. If it fails with IO_FAILED, which says nothing about the index, the next one tries
-  /// again.
+  /// index. If it fails with IO_FAILED or is cancelled while it waits for the object store, which
+  /// says nothing about the index, the next one tries again.
   public @Nullable T get() {
     if (!attempted) {
-      if (!lock.tryLock()) {
-        // The thread that opens the index may be waiting for the disk or the object store.
-        DiskWait.run(this::lockUnlessCancelled);
-      }
+      WorkScope.lock(lock);
       try {
         if (!attempted) {
           open();
@@ -62,22 +55,12 @@ public final class LazyIndex<T> {
     return index;
   }
 
-  private void lockUnlessCancelled() {
-    try {
-      while (!lock.tryLock(POLL_MS, TimeUnit.MILLISECONDS)) {
-        WorkScope.checkCancelled();
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw DbException.of(ErrorCode.SERVICE_UNAVAILABLE).causedBy(e);
-    }
-  }
-
   private void open() {
     // The index is shared, so it must not fail with the request that first needs it.
     try (var _ = WorkScope.detached()) {
       index = opener.get();
     } catch (DbException e) {
+      WorkScope.waitCancellation().check();
       if (e.code() == ErrorCode.IO_FAILED) {
         throw e;
       }
@@ -88,7 +71,7 @@ public final class LazyIndex<T> {
 
   /// Stops handing out an open index that has turned out to be corrupt.
   public void discard(DbException error) {
-    lock.lock();
+    WorkScope.lock(lock);
     try {
       if (index != null) {
         index = null;

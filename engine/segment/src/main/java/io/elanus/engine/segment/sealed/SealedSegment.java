@@ -213,6 +213,12 @@ public final class SealedSegment implements Segment {
     return indexReads;
   }
 
+  /// Returns a number that differs before and after a read if the cached files that it used have
+  /// been damaged or lost meanwhile.
+  public long faults() {
+    return memory.faults();
+  }
+
   /// Lets searches quantize the vectors of fields that are waiting for an index, after which they
   /// are approximate.
   ///

@@ -17,6 +17,9 @@ import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileTime;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -39,6 +42,10 @@ final class CacheFile implements AutoCloseable {
 
   private static final int VERSION = 1;
   private static final int HEADER_BYTES = 2048;
+
+  /// Every file system can store a multiple of this time.
+  private static final long TIME_STEP_NANOS = 2_000_000_000;
+
   private static final ValueLayout.OfInt INT =
       ValueLayout.JAVA_INT.withOrder(ByteOrder.LITTLE_ENDIAN);
 
@@ -49,6 +56,7 @@ final class CacheFile implements AutoCloseable {
   private final MemorySegment data;
   private final long dataOffset;
   private final int salt;
+  private final @Nullable Object fileKey;
 
   /// The modification time after the last write of this instance. This and the next two fields are
   /// guarded by `this`.
@@ -109,6 +117,7 @@ final class CacheFile implements AutoCloseable {
     this.channel = channel;
     this.dataOffset = header.dataOffset();
     this.salt = header.encode().getInt(0);
+    this.fileKey = Files.readAttributes(path, BasicFileAttributes.class).fileKey();
     this.arena = Arena.ofShared();
     MemorySegment file = channel.map(FileChannel.MapMode.READ_WRITE, 0, header.fileBytes(), arena);
     this.table = file.asSlice(HEADER_BYTES, 4L * header.pages());
@@ -217,7 +226,22 @@ final class CacheFile implements AutoCloseable {
 
   private synchronized void endWrite() {
     if (--writers == 0) {
-      modifiedNanos = readModifiedNanos();
+      backdate();
+    }
+  }
+
+  /// Records the modification time after moving it into the past. File systems round it, so a
+  /// foreign write right after one of this instance might not change it otherwise.
+  private void backdate() {
+    long actual = readModifiedNanos();
+    if (actual == modifiedNanos) {
+      return;
+    }
+    modifiedNanos = (actual / TIME_STEP_NANOS - 1) * TIME_STEP_NANOS;
+    try {
+      Files.setLastModifiedTime(path, FileTime.from(modifiedNanos, TimeUnit.NANOSECONDS));
+    } catch (IOException _) {
+      modifiedNanos = actual;
     }
   }
 
@@ -229,16 +253,19 @@ final class CacheFile implements AutoCloseable {
     // An access to the mapping beyond the end of a truncated file would fail.
     try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
       file.setLength(dataOffset + data.byteSize());
-      modifiedNanos = readModifiedNanos();
+      backdate();
     } catch (IOException _) {
       // The next call tries again.
     }
   }
 
-  /// Nothing changes a file that has been deleted.
+  /// Nothing changes a file that has been deleted, even if another one has taken its name.
   private long readModifiedNanos() {
     try {
-      return Files.getLastModifiedTime(path).to(TimeUnit.NANOSECONDS);
+      BasicFileAttributes file = Files.readAttributes(path, BasicFileAttributes.class);
+      return Objects.equals(file.fileKey(), fileKey)
+          ? file.lastModifiedTime().to(TimeUnit.NANOSECONDS)
+          : modifiedNanos;
     } catch (IOException _) {
       return modifiedNanos;
     }

@@ -1,6 +1,5 @@
 package io.elanus.engine.storage.cache;
 
-import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.memory.PagedMemory;
@@ -26,8 +25,8 @@ public final class CacheSession implements ObjectReader {
   /// An object up to this size is fetched whole when it is announced.
   private static final long SMALL_OBJECT_BYTES = 1 << 20;
 
-  /// A check costs a system call per file.
-  private static final long CHECK_INTERVAL_NANOS = 50_000_000;
+  /// Lets a burst of deletes share a check, which costs a system call per file.
+  private static final long CHECK_INTERVAL_NANOS = 1_000_000;
 
   private final BlockCache cache;
   private final String identity;
@@ -48,17 +47,35 @@ public final class CacheSession implements ObjectReader {
   /// Loads the held ranges again if another program has written to a file of the cache. Nearly free
   /// otherwise, and needs no read.
   public void repair() {
-    long now = cache.nanoTime();
-    if (now - checkedNanos >= CHECK_INTERVAL_NANOS) {
-      mapped.forEach(CachedObject::checkFile);
-      checkedNanos = now;
+    if (cache.nanoTime() - checkedNanos >= CHECK_INTERVAL_NANOS) {
+      checkFiles();
     }
     mapped.forEach(CachedObject::repair);
   }
 
-  /// Loads what earlier reads have retained and has been evicted since. Nearly free otherwise.
+  private void checkFiles() {
+    long now = cache.nanoTime();
+    mapped.forEach(CachedObject::checkFile);
+    checkedNanos = now;
+  }
+
+  /// Checks the files, and returns a number that changes whenever one turns out to be damaged or an
+  /// [optional][#makeOptional] object to be missing. A read is valid if the number is the same
+  /// before and after it. Does not wait for the store.
+  public long faults() {
+    checkFiles();
+    long faults = 0;
+    for (CachedObject object : mapped) {
+      boolean isAbandoned = object.isGone() && optional.containsKey(object.entry().header.key());
+      faults += object.damages() + (isAbandoned ? 1 : 0);
+    }
+    return faults;
+  }
+
+  /// Loads what earlier reads have retained or held, and has been evicted or found damaged since.
+  /// Nearly free otherwise.
   public void restore() {
-    repair();
+    mapped.forEach(CachedObject::repair);
     long now = cache.seconds();
     for (CachedObject object : mapped) {
       if (object.entry().usedSeconds != now) {
@@ -103,20 +120,13 @@ public final class CacheSession implements ObjectReader {
 
   /// Starts the request for the size of an object that will be opened soon.
   public void announce(String key) {
-    CompletableFuture<Long> size = new CompletableFuture<>();
-    if (cache.sizeOf(key, identity) < 0 && announced.putIfAbsent(key, size) == null) {
-      cache
-          .fetcher()
-          .submit(
-              key,
-              () -> size.complete(cache.fetcher().size(key)),
-              error -> {
-                if (error != null) {
-                  announced.remove(key, size);
-                  size.completeExceptionally(error);
-                }
-              });
+    if (cache.sizeOf(key, identity) < 0) {
+      announced.computeIfAbsent(key, this::requestSize);
     }
+  }
+
+  private CompletableFuture<Long> requestSize(String key) {
+    return cache.fetcher().start(key, () -> cache.fetcher().size(key));
   }
 
   /// Removes the objects of this session from the cache, because they may be corrupt.
@@ -128,12 +138,10 @@ public final class CacheSession implements ObjectReader {
   @Override
   public long sizeOrFail(String key) {
     long cached = cache.sizeOf(key, identity);
-    CompletableFuture<Long> requested = announced.get(key);
-    if (cached >= 0 || requested == null) {
-      return cached >= 0 ? cached : cache.fetcher().size(key);
-    }
-    cache.fetcher().await(key, List.of(requested), Cancellation.NONE);
-    return requested.join();
+    CompletableFuture<Long> requested = announced.remove(key);
+    return cached >= 0
+        ? cached
+        : cache.fetcher().join(key, requested == null ? requestSize(key) : requested);
   }
 
   @Override
@@ -144,7 +152,8 @@ public final class CacheSession implements ObjectReader {
       copy(key, MemorySegment.ofArray(bytes));
       return bytes;
     }
-    byte[] bytes = cache.fetcher().get(key);
+    byte[] bytes =
+        cache.fetcher().join(key, cache.fetcher().start(key, () -> cache.fetcher().get(key)));
     CachedObject object;
     try {
       object = enter(key, bytes.length);

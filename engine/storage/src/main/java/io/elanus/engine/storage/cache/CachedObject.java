@@ -226,7 +226,7 @@ final class CachedObject extends RemoteMemory {
   }
 
   private Cancellation cancellation() {
-    return task == null ? WorkScope.cancellation() : task;
+    return task == null ? WorkScope.waitCancellation() : task;
   }
 
   /// Marks the valid pages of the ranges, and returns the others in ascending order.
@@ -409,6 +409,11 @@ final class CachedObject extends RemoteMemory {
       ages.incrementAndGet();
       damages.incrementAndGet();
     }
+  }
+
+  /// Returns how often the file has been found damaged.
+  long damages() {
+    return damages.get();
   }
 
   /// Makes the held pages readable again after [#checkFile] has distrusted them.

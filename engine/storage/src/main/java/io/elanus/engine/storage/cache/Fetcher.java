@@ -13,6 +13,7 @@ import io.elanus.engine.storage.object.ObjectStore;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
@@ -21,6 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Sends the requests of a [BlockCache] to the object store in parallel, and bounds the waits for
@@ -66,6 +68,26 @@ final class Fetcher implements AutoCloseable {
     byte[] bytes = store.get(key);
     fetchedBytes.add(bytes.length);
     return bytes;
+  }
+
+  /// Starts a request on the pool.
+  <T> CompletableFuture<T> start(String key, Supplier<T> request) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    submit(
+        key,
+        () -> result.complete(request.get()),
+        error -> {
+          if (error != null) {
+            result.completeExceptionally(error);
+          }
+        });
+    return result;
+  }
+
+  /// Returns the result of a request, or fails after the timeout.
+  <T> T join(String key, CompletableFuture<T> request) {
+    await(key, List.of(request), Cancellation.NONE);
+    return request.join();
   }
 
   long size(String key) {

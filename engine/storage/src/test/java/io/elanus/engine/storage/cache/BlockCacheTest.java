@@ -27,7 +27,6 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -191,6 +190,7 @@ class BlockCacheTest {
     BlockCache cache = open(0);
     PagedMemory memory = map(cache, "s/1/a");
     long before = cache.stats().requests();
+    long missesBefore = cache.stats().misses();
     int[] rows = {900, 3, 5, 400};
 
     memory.loadRows(rows, rows.length, 4096);
@@ -198,7 +198,45 @@ class BlockCacheTest {
     IntStream.of(rows).forEach(row -> assertHasContent(memory, row * 4096, 4096));
     assertThat(cache.stats().requests() - before).isEqualTo(3);
     assertThat(cache.stats().fetchedBytes()).isEqualTo(5 * 4096);
-    assertThat(cache.stats().misses()).isEqualTo(1);
+    assertThat(cache.stats().misses() - missesBefore).isEqualTo(1);
+  }
+
+  @Test
+  void readsAheadOfADenseBatchOnlyIfItWasNotPrefetched() {
+    BlockCache cache = open(0);
+    PagedMemory memory = map(cache, "s/1/a");
+    int[] rows = IntStream.range(0, 16).map(i -> 2 * i).toArray();
+
+    memory.prefetch(rows.length, i -> rows[i] * 4096L, i -> (rows[i] + 1) * 4096L);
+    memory.loadRows(rows, rows.length, 4096);
+    assertThat(memory.needsFetch(31 * 4096, 1)).isTrue();
+
+    memory.loadRows(IntStream.of(rows).map(row -> row + 32).toArray(), rows.length, 4096);
+    assertThat(memory.needsFetch(MIB, 3 * MIB)).isFalse();
+  }
+
+  @Test
+  void fetchesASmallColumnWholeRatherThanManyOfItsRows() {
+    PagedMemory memory = map(open(0), "s/1/a");
+    int[] rows = IntStream.range(0, 16).map(i -> 60 * i).toArray();
+
+    memory.prefetchRows(rows, 15, 4096);
+    assertThat(memory.needsFetch(4096, 1)).isTrue();
+
+    memory.prefetchRows(rows, 16, 4096);
+    assertThat(memory.needsFetch(0, SIZE)).isFalse();
+  }
+
+  @Test
+  void doesNotMistakeTheSuccessorOfADiscardedFileForDamage() {
+    BlockCache cache = open(0);
+    CacheSession old = session(cache, "v1");
+    PagedMemory.of(old.mapLazily("s/1/a", SIZE, Arena.global(), closers::add)).load(0, 10);
+    old.discard();
+
+    cache.session("v1", Runnable::run).mapLazily("s/1/a", SIZE, Arena.global(), closers::add);
+
+    assertThat(old.faults()).isZero();
   }
 
   @Test
@@ -249,10 +287,8 @@ class BlockCacheTest {
       file.write(new byte[2 * MIB]);
       file.setLength(isTruncated ? 0 : file.length());
     }
-    // The clock of the file system is too coarse to be sure that it has advanced.
-    Files.setLastModifiedTime(files().getFirst(), FileTime.fromMillis(1));
-    manual.advance(Duration.ofSeconds(1));
 
+    assertThat(session.faults()).isOne();
     session.restore();
 
     assertHasContent(memory, 0, MIB);
@@ -363,9 +399,12 @@ class BlockCacheTest {
     BlockCache warm = open(0);
     map(warm, "s/1/a").load(0, 10);
     timeout = Duration.ofMillis(20);
-    PagedMemory memory = map(restart(), "s/1/a");
+    BlockCache cache = restart();
+    PagedMemory memory = map(cache, "s/1/a");
     outage = new CompletableFuture<>();
 
+    assertThatThrownBy(() -> session(cache, "v1").get("s/1/manifest"))
+        .hasMessageContaining("did not respond");
     assertThatThrownBy(() -> memory.load(MIB, 10))
         .isInstanceOfSatisfying(DbException.class, e -> assertThat(e.isRetriable()).isTrue());
     memory.load(0, 10);

@@ -17,6 +17,7 @@ import io.elanus.engine.segment.ReadPoint;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.engine.segment.memory.ReadEpochs;
 import io.elanus.role.query.search.ParallelRunner;
+import io.elanus.role.query.search.SegmentPins;
 import io.elanus.role.query.search.SegmentTarget;
 import io.elanus.role.query.search.SegmentWork;
 import io.elanus.wire.service.CallContext;
@@ -80,7 +81,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
   private final AtomicReference<WorkCounts> remoteWork = new AtomicReference<>(WorkCounts.NONE);
   private @Nullable ShardReadView view;
   private ReadEpochs.Pin growingRowsPin = () -> {};
-  private ReadEpochs.Pin indexesPin = () -> {};
+  private SegmentPins segmentPins = SegmentPins.NONE;
   private Cancellation.Registration callerRegistration = () -> {};
   private HybridTs readTs = HybridTs.ZERO;
   private String filter = "";
@@ -223,7 +224,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
         compiled = shard.deps().filters().get(schema.collection(), schema.schema(), filter);
       }
       List<SegmentTarget> targets = targets(compiled);
-      indexesPin = SegmentTarget.pinIndexes(targets.stream().map(SegmentTarget::segment));
+      segmentPins = new SegmentPins(targets.stream().map(SegmentTarget::segment));
       SegmentWork prepared = prepare(targets, compiled);
 
       callRemoteNodes();
@@ -345,8 +346,9 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
   }
 
   private void onPartComplete(@Nullable Throwable error) {
-    if (error != null) {
-      failure.compareAndSet(null, Futures.unwrap(error));
+    if (error != null && failure.compareAndSet(null, Futures.unwrap(error))) {
+      // The other parts would delay the retry, by seconds if their data is not cached.
+      cancellation().cancel(DbException.of(ErrorCode.SERVICE_UNAVAILABLE).causedBy(error));
     }
     // The count is still 0 if begin() failed before it started any part.
     if (pendingParts.get() == 0 || pendingParts.decrementAndGet() == 0) {
@@ -387,14 +389,16 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
   }
 
   private void completeWith(CompletableFuture<ReadResponse> response) {
-    execution.finishAfter(response, ReadResponse::heapBytes).whenComplete(this::complete);
+    execution
+        .finishAfter(segmentPins.validate(response), ReadResponse::heapBytes)
+        .whenComplete(this::complete);
   }
 
   /// Unpins the view and completes the result.
   private void complete(@Nullable ReadResponse response, @Nullable Throwable error) {
     dropIntermediates();
     growingRowsPin.close();
-    indexesPin.close();
+    segmentPins.close();
     view().unpin();
     mergeSpan.end();
     shard.deps().metrics().recordWork(execution.counts());

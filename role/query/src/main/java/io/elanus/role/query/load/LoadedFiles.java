@@ -117,6 +117,11 @@ final class LoadedFiles implements SegmentMemory {
     }
   }
 
+  @Override
+  public long faults() {
+    return store instanceof CacheSession session ? session.faults() : 0;
+  }
+
   /// Also starts fetching the files that the load will read.
   @Override
   public MemorySegment open(StoredObject object) {

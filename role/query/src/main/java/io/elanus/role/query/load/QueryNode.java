@@ -17,7 +17,6 @@ import io.elanus.engine.index.vector.sparse.TermStatistics;
 import io.elanus.engine.segment.ReadPoint;
 import io.elanus.engine.segment.SearchSpec;
 import io.elanus.engine.segment.SegmentFilter;
-import io.elanus.engine.segment.memory.ReadEpochs;
 import io.elanus.engine.segment.search.HitWindowCache;
 import io.elanus.role.query.QueryMetrics;
 import io.elanus.role.query.reduce.MergedHits;
@@ -27,6 +26,7 @@ import io.elanus.role.query.search.OutputMaterializer;
 import io.elanus.role.query.search.ParallelRunner;
 import io.elanus.role.query.search.RowSlice;
 import io.elanus.role.query.search.SearchStrategy;
+import io.elanus.role.query.search.SegmentPins;
 import io.elanus.role.query.search.SegmentScan;
 import io.elanus.role.query.search.SegmentSearch;
 import io.elanus.role.query.search.SegmentTarget;
@@ -168,8 +168,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
       CallContext context, List<LoadedSegment> acquired, Supplier<Job<T>> planner) {
     Execution execution = execution(context, acquired);
     // A job may choose its indexes when it is created, so they must be pinned by then.
-    ReadEpochs.Pin indexes =
-        SegmentTarget.pinIndexes(acquired.stream().map(LoadedSegment::segment));
+    SegmentPins indexes = new SegmentPins(acquired.stream().map(LoadedSegment::segment));
     Job<T> job;
     try {
       job = planner.get();
@@ -194,7 +193,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
         () -> ParallelRunner.run(execution, job.work(), onComplete),
         onComplete);
     return execution
-        .finishAfter(result, job::sizeBytes)
+        .finishAfter(indexes.validate(result), job::sizeBytes)
         .whenComplete((_, _) -> indexes.close())
         .whenComplete((_, _) -> finish(execution, acquired));
   }
@@ -417,13 +416,13 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
       return CompletableFuture.failedFuture(e);
     }
     Execution execution = execution(context, acquired);
-    ReadEpochs.Pin pin = SegmentTarget.pinIndexes(acquired.stream().map(LoadedSegment::segment));
+    SegmentPins pin = new SegmentPins(acquired.stream().map(LoadedSegment::segment));
     CompletableFuture<ColumnBatch> fields =
         execution
             .submit(0, () -> outputs(request, acquired, sourceIndexes))
             .thenCompose(outputs -> outputs.fetchIn(execution));
     return execution
-        .finishAfter(fields, ColumnBatch::sizeBytes)
+        .finishAfter(pin.validate(fields), ColumnBatch::sizeBytes)
         .whenComplete((_, _) -> pin.close())
         .whenComplete((_, _) -> finish(execution, acquired))
         .thenApply(batch -> new FetchedRows(batch, execution.counts()));

@@ -247,6 +247,7 @@ final class SealedSegmentManager implements AutoCloseable {
       return;
     }
     try (var _ = segment.segment().indexReads().pin()) {
+      segment.files.repair();
       segment.files.restore();
       read.run();
     } catch (DbException e) {

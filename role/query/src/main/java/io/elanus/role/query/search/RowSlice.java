@@ -1,8 +1,14 @@
 package io.elanus.role.query.search;
 
+import io.elanus.base.column.Column;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.memory.PagedMemory;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.engine.segment.Selection;
+import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.wire.service.ReadRequest;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -30,9 +36,22 @@ public record RowSlice(int index, int count) {
         new RowSlice(
             Integer.parseInt(text.substring(0, slash)),
             Integer.parseInt(text.substring(slash + 1)));
+    if (slice.count > 1) {
+      targets.forEach(target -> checkCached(target, search.target().field()));
+    }
     return targets.stream()
         .map(t -> new SegmentTarget(t.id(), t.segment(), t.readPoint(), slice))
         .toList();
+  }
+
+  /// Slices serve only to sample the recall, which is not worth downloading a whole column.
+  private static void checkCached(SegmentTarget target, FieldId field) {
+    Column column = target.segment() instanceof SealedSegment sealed ? sealed.column(field) : null;
+    PagedMemory pages = column == null ? null : column.pages();
+    if (pages != null && pages.needsFetch(0, pages.unverified().byteSize())) {
+      throw DbException.withMessageSuffix(
+          ErrorCode.OPERATION_UNSUPPORTED, "segment " + target.id() + " is not cached");
+    }
   }
 
   Selection select(SegmentTarget target, @Nullable SegmentFilter filter) {

@@ -21,6 +21,8 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /// Runs a vector search on local segments. A unit of work is one segment and a batch of query
@@ -76,15 +78,25 @@ public final class SegmentSearch implements SegmentWork {
 
     TopK[] topKs = {};
     int selected;
-    private @Nullable Selection selection;
-    private int completedUnits;
+    private final ReentrantLock lock = new ReentrantLock();
+    private final AtomicInteger completedUnits = new AtomicInteger();
+    private volatile @Nullable Selection selection;
 
     SegmentState(SegmentTarget target) {
       this.target = target;
       this.rows = target.segment().rows();
     }
 
-    synchronized Selection select() {
+    Selection select() {
+      WorkScope.lock(lock);
+      try {
+        return selectOnce();
+      } finally {
+        lock.unlock();
+      }
+    }
+
+    private Selection selectOnce() {
       Selection existing = selection;
       if (existing == null) {
         // One compressed reference per query.
@@ -116,8 +128,9 @@ public final class SegmentSearch implements SegmentWork {
     }
 
     /// Drops the selection after the last unit, so that a search holds only a few at a time.
-    synchronized void onUnitComplete() {
-      if (++completedUnits == (jointIndex == null ? unitsPerSegment : 1 + jointUnits)) {
+    void onUnitComplete() {
+      if (completedUnits.incrementAndGet()
+          == (jointIndex == null ? unitsPerSegment : 1 + jointUnits)) {
         selection = null;
       }
     }

@@ -7,10 +7,7 @@ import io.elanus.engine.segment.ReadPoint;
 import io.elanus.engine.segment.Segment;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.engine.segment.Selection;
-import io.elanus.engine.segment.memory.ReadEpochs;
 import io.elanus.engine.segment.sealed.SealedSegment;
-import java.util.List;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A segment to read and the MVCC snapshot to read it at. The creator holds the reference to the
@@ -26,20 +23,6 @@ public record SegmentTarget(SegmentId id, Segment segment, ReadPoint readPoint, 
   /// Returns the visible rows of the slice that match `filter`.
   Selection select(@Nullable SegmentFilter filter) {
     return slice.select(this, filter);
-  }
-
-  /// Keeps the vector indexes of `segments` valid, even if they are replaced, until the pin is
-  /// closed.
-  public static ReadEpochs.Pin pinIndexes(Stream<? extends Segment> segments) {
-    List<ReadEpochs.Pin> pins =
-        segments
-            .<ReadEpochs.Pin>mapMulti((segment, out) -> {
-              if (segment instanceof SealedSegment sealed) {
-                out.accept(sealed.indexReads().pin());
-              }
-            })
-            .toList();
-    return () -> pins.forEach(ReadEpochs.Pin::close);
   }
 
   /// Records on `span` whether the filter is served by indexes or by a scan.

@@ -117,6 +117,30 @@ class RemoteSegmentsTest {
   }
 
   @Test
+  void failedPartCancelsTheOthers() {
+    InterceptedQueryNode slow = new InterceptedQueryNode(shard.node);
+    serveFrom(slow, new Row(10, 1, 1));
+    InterceptedQueryNode failing = new InterceptedQueryNode(shard.node);
+    NodeId failingId = new NodeId(3);
+    shard.nodes.put(failingId, failing);
+    shard.insert(2, new Row(11, 1, 2));
+    SegmentMeta meta = shard.flush(2);
+    threads.await(shard.load(failingId, meta));
+    shard.viewSegments.add(new ViewSegment(meta.id(), failingId));
+    threads.await(shard.updateView());
+    slow.pause("search");
+    failing.pause("search");
+    var search = shard.search(shard.tail.lastTick(), 1, Map.of(), 0f);
+    threads.pump();
+
+    failing.failPaused();
+    slow.resumeAll();
+
+    assertThatThrownBy(() -> threads.await(search)).hasMessageContaining("connection lost");
+    assertThat(shard.meters.counter("elanus_querynode_rescored_rows").count()).isZero();
+  }
+
+  @Test
   void costIncludesTheWorkOfRemoteNodesOnce() {
     serveFrom(new InterceptedQueryNode(shard.node), new Row(10, 1, 1), new Row(11, 2, 1));
 

@@ -7,29 +7,41 @@ import static io.elanus.role.query.load.QueryNodeFixture.VECTOR_FIELD_A;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.schema.DataType;
+import io.elanus.base.time.HybridTs;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.BuildParams;
 import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TopK;
+import io.elanus.engine.segment.ReadPoint;
 import io.elanus.engine.storage.cache.BlockCache;
 import io.elanus.engine.storage.cache.BlockCacheConfig;
 import io.elanus.engine.storage.cache.CachedObjectStore;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.query.QueryMetrics;
+import io.elanus.role.query.search.RowSlice;
+import io.elanus.role.query.search.SegmentPins;
+import io.elanus.role.query.search.SegmentTarget;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.QueryNodeService.LoadSegment;
+import io.elanus.wire.service.ReadRequest;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -47,8 +59,12 @@ class CachedSegmentsTest {
   private @Nullable BlockCache cache;
   private volatile boolean isDown;
 
+  /// The store answers once this is complete.
+  private volatile CompletableFuture<Boolean> hang = CompletableFuture.completedFuture(true);
+
   @AfterEach
   void close() {
+    hang.complete(true);
     cache().close();
     threads.close();
   }
@@ -68,6 +84,7 @@ class CachedSegmentsTest {
                 getClass().getClassLoader(),
                 new Class<?>[] {ObjectStore.class},
                 (_, method, arguments) -> {
+                  hang.join();
                   if (isDown) {
                     throw DbException.of(ErrorCode.IO_FAILED).asRetriable();
                   }
@@ -153,6 +170,67 @@ class CachedSegmentsTest {
 
     assertThat(nearest(loaded, 77)).isEqualTo(77);
     assertThat(loaded.corruptIndexes).isEmpty();
+    loaded.segment().release();
+  }
+
+  @Test
+  void stopsOpeningAnIndexWhenItsRequestIsCancelled() {
+    LoadSegment request = write(BuildParams.hnsw(4, 12));
+    LoadedSegment loaded = start(/* maxBytes= */ 1).load(request);
+    evict(0);
+    loaded.files.restore();
+    Cancellation cancellation = new Cancellation();
+    DbException reason = DbException.of(ErrorCode.DEADLINE_EXCEEDED);
+    cancellation.cancel(reason);
+    hang = new CompletableFuture<>();
+
+    try (var _ = WorkScope.cancelledBy(cancellation)) {
+      assertThatThrownBy(() -> nearest(loaded, 77)).isSameAs(reason);
+    }
+    hang.complete(true);
+
+    assertThat(nearest(loaded, 77)).isEqualTo(77);
+    loaded.segment().release();
+  }
+
+  @Test
+  void rejectsTheOutcomeOfAReadDuringWhichAFileWasDamaged() throws IOException {
+    LoadSegment request = write(BuildParams.ivfFlat(4));
+    LoadedSegment loaded = start(0).load(request);
+    try (SegmentPins pins = new SegmentPins(Stream.of(loaded.segment()));
+        Stream<Path> files = Files.walk(directory)) {
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        Files.write(file, new byte[0]);
+      }
+
+      assertThatThrownBy(pins.validate(CompletableFuture.completedFuture(0))::join)
+          .cause()
+          .isInstanceOfSatisfying(DbException.class, e -> assertThat(e.isRetriable()).isTrue());
+    }
+
+    try (SegmentPins pins = new SegmentPins(Stream.of(loaded.segment()))) {
+      assertThat(pins.validate(CompletableFuture.completedFuture(nearest(loaded, 77))))
+          .isCompletedWithValue(77);
+    }
+    loaded.segment().release();
+  }
+
+  @Test
+  void samplesTheRecallOnlyOfCachedVectors() {
+    LoadSegment request = write(BuildParams.flat());
+    LoadedSegment loaded = start(/* maxBytes= */ 1).load(request);
+    evict(0);
+    var search =
+        QueryNodeFixture.searchOf(
+            VECTOR_FIELD_A, 0, Map.of(ReadRequest.Search.Target.SLICE, "0/2"));
+    var targets =
+        List.of(new SegmentTarget(loaded.id(), loaded.segment(), ReadPoint.of(new HybridTs(9), 0)));
+
+    assertThatThrownBy(() -> RowSlice.restrict(search, targets)).hasMessageContaining("not cached");
+    try (var _ = new SegmentPins(Stream.of(loaded.segment()))) {
+      Objects.requireNonNull(loaded.segment().column(VECTOR_FIELD_A)).data();
+      assertThat(RowSlice.restrict(search, targets)).hasSize(1);
+    }
     loaded.segment().release();
   }
 

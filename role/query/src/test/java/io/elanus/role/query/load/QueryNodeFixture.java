@@ -191,20 +191,23 @@ final class QueryNodeFixture {
 
   /// Starts a search for the row that is closest to `(x, 0)`.
   CompletableFuture<SegmentHits> search(List<SegmentId> segments, FieldId field, float x) {
-    ColumnBuilder query = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, 1);
-    query.addFloatVector(new float[] {x, 0}, 0);
     return node.search(
         CONTEXT,
         new SearchSegments(
             segments,
             new ReadSnapshot(new HybridTs(9), HybridTs.ZERO, schema(), /* ttlMs= */ 0),
-            new ReadRequest.Search(
-                new ReadRequest.Scope(VCHANNEL, COLLECTION, List.of(), /* ignoreGrowing= */ false),
-                new ReadRequest.Guarantee(HybridTs.ZERO, /* readTs= */ null),
-                "",
-                new ReadRequest.Search.Target(
-                    field, MetricType.L2, query.build(), 1, Map.of("ef", "64")),
-                List.of())));
+            searchOf(field, x, Map.of("ef", "64"))));
+  }
+
+  static ReadRequest.Search searchOf(FieldId field, float x, Map<String, String> params) {
+    ColumnBuilder query = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, 1);
+    query.addFloatVector(new float[] {x, 0}, 0);
+    return new ReadRequest.Search(
+        new ReadRequest.Scope(VCHANNEL, COLLECTION, List.of(), /* ignoreGrowing= */ false),
+        new ReadRequest.Guarantee(HybridTs.ZERO, /* readTs= */ null),
+        "",
+        new ReadRequest.Search.Target(field, MetricType.L2, query.build(), 1, params),
+        List.of());
   }
 
   void assertBothFieldsSearchable() {

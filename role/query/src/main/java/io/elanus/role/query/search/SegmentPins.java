@@ -1,0 +1,59 @@
+package io.elanus.role.query.search;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.engine.segment.Segment;
+import io.elanus.engine.segment.memory.ReadEpochs;
+import io.elanus.engine.segment.sealed.SealedSegment;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/// Keeps the indexes and the cached pages that one read uses valid, even if they are replaced or
+/// due for eviction. The caller holds the references to the segments.
+///
+/// Thread-safe. Must be closed exactly once.
+public final class SegmentPins implements AutoCloseable {
+  public static final SegmentPins NONE = new SegmentPins(Stream.empty());
+
+  private final List<Pinned> segments;
+
+  private record Pinned(SealedSegment segment, long faults, ReadEpochs.Pin pin) {}
+
+  /// Pins the sealed ones among `segments`.
+  public SegmentPins(Stream<? extends Segment> segments) {
+    this.segments =
+        segments
+            .<Pinned>mapMulti((segment, out) -> {
+              if (segment instanceof SealedSegment sealed) {
+                out.accept(new Pinned(sealed, sealed.faults(), sealed.indexReads().pin()));
+              }
+            })
+            .toList();
+  }
+
+  /// Returns the outcome of the read, unless a cached file was damaged or lost during it. Then the
+  /// outcome may stem from wrong bytes, and is replaced by an error that makes the proxy retry.
+  public <T> CompletableFuture<T> validate(CompletableFuture<T> read) {
+    if (segments.isEmpty()) {
+      return read;
+    }
+    return read.handle((_, _) -> isIntact())
+        .thenCompose(isIntact ->
+            isIntact
+                ? read
+                : CompletableFuture.failedFuture(
+                    DbException.withMessageSuffix(
+                        ErrorCode.SERVICE_UNAVAILABLE,
+                        "a cached file was damaged or lost during the read")));
+  }
+
+  private boolean isIntact() {
+    return segments.stream().allMatch(pinned -> pinned.segment.faults() == pinned.faults);
+  }
+
+  @Override
+  public void close() {
+    segments.forEach(pinned -> pinned.pin.close());
+  }
+}
