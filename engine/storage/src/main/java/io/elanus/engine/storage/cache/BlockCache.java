@@ -41,8 +41,8 @@ public final class BlockCache implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(BlockCache.class);
 
-  /// One part in this many of the limit is left to the file system's metadata, and an eviction
-  /// frees another.
+  /// One part in this many of the limit is left to the file system's metadata, and the maintenance
+  /// keeps another free for the next fetches.
   private static final int SLACK_DIVISOR = 64;
 
   /// The hand clears the marks in its first round, and finds the unmarked pages in its second.
@@ -66,8 +66,11 @@ public final class BlockCache implements AutoCloseable {
   /// In the order in which the hand visits them. Guarded by `this`.
   private final SequencedMap<Path, CacheEntry> entries = new LinkedHashMap<>();
 
+  /// Held while making room, which can wait for the disk. Taken before the lock of `this`.
+  private final Object hand = new Object();
+
   private final long startNanos;
-  private Timers.@Nullable Cancellable timer;
+  private volatile Timers.@Nullable Cancellable timer;
   private volatile long seconds;
   private volatile long diskLimitBytes = Long.MAX_VALUE;
 
@@ -121,13 +124,17 @@ public final class BlockCache implements AutoCloseable {
     }
   }
 
-  private synchronized void start(Timers timers) throws IOException {
-    for (CacheEntry entry : directory.scan(location)) {
+  private synchronized void adopt(List<CacheEntry> found) {
+    for (CacheEntry entry : found) {
       entry.usedSeconds = 0;
       scheduleCheck(entry);
       entries.put(entry.path, entry);
       sizeBytes.addAndGet(entry.allocatedBytes.get());
     }
+  }
+
+  private void start(Timers timers) throws IOException {
+    adopt(directory.scan(location));
     maintain();
     timer = timers.every(Duration.ofSeconds(1), maintenance, this::maintain);
     log.atInfo()
@@ -184,7 +191,14 @@ public final class BlockCache implements AutoCloseable {
   }
 
   /// Opens an object, creating its file if necessary. The caller must [#leave] it.
-  synchronized CachedObject enter(CacheFile.Header header, Executor user) {
+  CachedObject enter(CacheFile.Header header, Executor user) {
+    if (sizeOf(header.key(), header.identity()) < 0) {
+      makeRoom(header.dataOffset());
+    }
+    return enterCached(header, user);
+  }
+
+  private synchronized CachedObject enterCached(CacheFile.Header header, Executor user) {
     Path path = directory.fileOf(header.key(), header.identity());
     CacheEntry entry = entries.get(path);
     if (entry != null && (entry.isDiscarded || !entry.header.equals(header))) {
@@ -193,7 +207,8 @@ public final class BlockCache implements AutoCloseable {
     }
     if (entry == null) {
       entry = new CacheEntry(path, header, /* isTemporary= */ false);
-      reserve(entry, header.dataOffset());
+      checkDisk(entry, header.dataOffset());
+      account(entry, header.dataOffset());
       entries.put(path, entry);
     }
     entry.usedSeconds = seconds;
@@ -280,60 +295,109 @@ public final class BlockCache implements AutoCloseable {
   }
 
   /// Makes room for `bytes` of an entry and accounts for them.
-  synchronized void reserve(CacheEntry entry, long bytes) {
-    if (!entry.isTemporary) {
-      makeRoom(bytes);
-      if (sizeBytes.get() + bytes > diskLimitBytes) {
-        throw Fetcher.failure(
-            entry.header.key(), "the disk of the cache in " + directory + " is full");
-      }
+  void reserve(CacheEntry entry, long bytes) {
+    if (entry.isTemporary) {
+      account(entry, bytes);
+      return;
     }
-    account(entry, bytes);
+    long ceiling = limitBytes() - slackBytes() - bytes;
+    if (sizeBytes.getAndUpdate(size -> size <= ceiling ? size + bytes : size) <= ceiling) {
+      entry.allocatedBytes.addAndGet(bytes);
+      return;
+    }
+    synchronized (hand) {
+      makeRoom(bytes);
+      checkDisk(entry, bytes);
+      account(entry, bytes);
+    }
+  }
+
+  private void checkDisk(CacheEntry entry, long bytes) {
+    if (sizeBytes.get() + bytes > diskLimitBytes) {
+      throw Fetcher.failure(
+          entry.header.key(), "the disk of the cache in " + directory + " is full");
+    }
+  }
+
+  private long slackBytes() {
+    return limitBytes() / SLACK_DIVISOR;
   }
 
   void onEvictable() {
     futileBelowBytes = 0;
   }
 
+  /// Must not be called under the lock of `this`.
   private void makeRoom(long bytes) {
-    long slack = limitBytes() / SLACK_DIVISOR;
-    long ceiling = limitBytes() - slack - bytes;
-    if (sizeBytes.get() <= ceiling || sizeBytes.get() < futileBelowBytes) {
+    long target = limitBytes() - slackBytes() - bytes;
+    if (sizeBytes.get() <= target || sizeBytes.get() < futileBelowBytes) {
       return;
     }
-    long target = ceiling - slack;
-    for (int steps = ROUNDS * entries.size(); steps > 0 && sizeBytes.get() > target; steps--) {
-      if (!entries.isEmpty()) {
-        visit(entries.firstEntry().getValue(), sizeBytes.get() - target);
+    synchronized (hand) {
+      for (int steps = ROUNDS * entryCount(); steps > 0 && sizeBytes.get() > target; steps--) {
+        visitNext(sizeBytes.get() - target);
       }
+      futileBelowBytes = sizeBytes.get() > target + bytes ? sizeBytes.get() + slackBytes() : 0;
     }
-    futileBelowBytes = sizeBytes.get() > ceiling ? sizeBytes.get() + slack : 0;
+  }
+
+  private synchronized int entryCount() {
+    return entries.size();
   }
 
   /// Evicts up to about `wantedBytes` of an entry. If that is all it can give, the hand moves on.
-  private void visit(CacheEntry entry, long wantedBytes) {
-    CachedObject object = entry.open;
-    if (object == null && !entry.isRecent) {
-      evictedBytes.add(entry.allocatedBytes.get());
-      remove(entry);
-      return;
-    }
-    if (object != null && config.isEvictionEnabled()) {
-      long freed = object.evict(wantedBytes);
-      evictedBytes.add(freed);
-      if (freed >= wantedBytes) {
+  private void visitNext(long wantedBytes) {
+    CacheEntry entry;
+    CachedObject object;
+    synchronized (this) {
+      if (entries.isEmpty()) {
         return;
       }
-      object.age();
+      entry = entries.firstEntry().getValue();
+      object = retainOrEvict(entry, /* isClosedEvictable= */ !entry.isRecent);
     }
-    entry.isRecent = false;
-    if (!entry.isDiscarded) {
-      entries.putLast(entry.path, entry);
+    if (object != null) {
+      try {
+        if (config.isEvictionEnabled()) {
+          if (evict(object, wantedBytes) >= wantedBytes) {
+            return;
+          }
+          object.age();
+        }
+      } finally {
+        release(object);
+      }
+    }
+    synchronized (this) {
+      entry.isRecent = false;
+      if (!entry.isDiscarded) {
+        entries.putLast(entry.path, entry);
+      }
     }
   }
 
-  /// Adapts to the free disk space, and removes what has expired or been deleted from the store.
-  synchronized void maintain() {
+  /// Returns the object of an open file, which the caller must [#release].
+  private synchronized @Nullable CachedObject retainOrEvict(
+      CacheEntry entry, boolean isClosedEvictable) {
+    CachedObject object = entry.open;
+    if (object != null) {
+      object.references.incrementAndGet();
+    } else if (isClosedEvictable) {
+      evictedBytes.add(entry.allocatedBytes.get());
+      remove(entry);
+    }
+    return object;
+  }
+
+  private long evict(CachedObject object, long wantedBytes) {
+    long freed = object.evict(wantedBytes);
+    evictedBytes.add(freed);
+    return freed;
+  }
+
+  /// Adapts to the free disk space, makes room for the next fetches, and removes what has expired
+  /// or been deleted from the store.
+  void maintain() {
     seconds = Duration.ofNanos(clock.nanoTime() - startNanos).toSeconds();
     try {
       diskLimitBytes = directory.capacityBytes(sizeBytes.get());
@@ -341,11 +405,18 @@ public final class BlockCache implements AutoCloseable {
       log.atDebug().setCause(e).log("failed to read the free space of the cache's disk");
     }
     onEvictable();
-    makeRoom(0);
+    makeRoom(slackBytes());
     if (config.isEvictionEnabled() && config.ttl().isPositive()) {
-      long oldest = seconds - config.ttl().toSeconds();
-      entries.values().stream().filter(e -> e.usedSeconds < oldest).toList().forEach(this::expire);
+      unusedSince(seconds - config.ttl().toSeconds()).forEach(this::expire);
     }
+    startChecks();
+  }
+
+  private synchronized List<CacheEntry> unusedSince(long oldest) {
+    return entries.values().stream().filter(entry -> entry.usedSeconds < oldest).toList();
+  }
+
+  private synchronized void startChecks() {
     List<CacheEntry> due =
         entries.values().stream()
             .filter(entry -> entry.open == null && entry.checkSeconds <= seconds)
@@ -358,14 +429,16 @@ public final class BlockCache implements AutoCloseable {
   }
 
   private void expire(CacheEntry entry) {
-    CachedObject object = entry.open;
+    CachedObject object = retainOrEvict(entry, /* isClosedEvictable= */ true);
     if (object == null) {
-      evictedBytes.add(entry.allocatedBytes.get());
-      remove(entry);
-    } else {
+      return;
+    }
+    try {
       object.age();
-      evictedBytes.add(object.evict(entry.allocatedBytes.get()));
+      evict(object, entry.allocatedBytes.get());
       entry.usedSeconds = object.isDraining() ? entry.usedSeconds : seconds;
+    } finally {
+      release(object);
     }
   }
 
@@ -403,10 +476,9 @@ public final class BlockCache implements AutoCloseable {
   /// Stops all fetches and unlocks the directory. The files stay.
   @Override
   public void close() {
-    synchronized (this) {
-      if (timer != null) {
-        timer.cancel();
-      }
+    Timers.Cancellable started = timer;
+    if (started != null) {
+      started.cancel();
     }
     maintenance.close();
     fetcher.close();

@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
 /// marks of all pages, which sends later readers to [#load], where they mark their pages again.
 /// Once the reads that were running at that time have ended, [#evict] may free the unmarked pages.
 ///
-/// Thread-safe. The flags are written under the instance's lock, which is never held during a
-/// fetch, and may be taken under that of the [BlockCache].
+/// Thread-safe. The flags are written under the instance's lock, which is never held during a fetch
+/// or an eviction, and may be taken under that of the [BlockCache].
 final class CachedObject extends RemoteMemory {
   /// The table has an entry for the page, and the page counts toward the size of the cache.
   private static final int PRESENT = 1;
@@ -83,7 +83,8 @@ final class CachedObject extends RemoteMemory {
   /// The number of users and fetches.
   final AtomicInteger references = new AtomicInteger();
 
-  /// The running fetches by their first page. They do not overlap, and cover only absent pages.
+  /// The running fetches and evictions by their first page. They do not overlap, and cover only
+  /// absent pages.
   private final TreeMap<Integer, Fetch> fetches = new TreeMap<>();
 
   private final AtomicLong evictions = new AtomicLong();
@@ -497,38 +498,64 @@ final class CachedObject extends RemoteMemory {
   }
 
   /// Frees unmarked pages until they amount to `wantedBytes`, and returns how many bytes they had.
-  synchronized long evict(long wantedBytes) {
+  long evict(long wantedBytes) {
     long freed = 0;
-    int start = hand;
-    for (int step = 0; step < flags.length && freed < wantedBytes; ) {
-      int first = (start + step) % flags.length;
-      int limit = (int) Math.min(flags.length, first + 1 + (wantedBytes - freed) / PAGE_BYTES);
-      int end = first;
-      while (end < limit && has(end, PRESENT) && !has(end, USED | READABLE | DRAINING | HELD)) {
-        end++;
+    while (freed < wantedBytes) {
+      Fetch run = claimUnmarked(wantedBytes - freed);
+      if (run == null || !free(run)) {
+        break;
       }
-      if (end > first && free(first, end)) {
-        freed += (long) (end - first) * PAGE_BYTES;
-        hand = end % flags.length;
-      }
-      step += Math.max(1, end - first);
+      freed += run.bytes();
     }
     return freed;
   }
 
-  private boolean free(int first, int end) {
+  /// Makes the next unmarked pages absent, and keeps fetches away from them as a fetch would.
+  private synchronized @Nullable Fetch claimUnmarked(long wantedBytes) {
     checkFile();
-    int[] checksums = evictedChecksums == null ? new int[flags.length] : evictedChecksums;
-    evictedChecksums = checksums;
-    for (int page = first; page < end; page++) {
-      checksums[page] = has(page, VALID) ? file.entryOf(page) : checksums[page];
+    for (int step = 0; step < flags.length; step++) {
+      int first = (hand + step) % flags.length;
+      if (!isEvictable(first)) {
+        continue;
+      }
+      int[] checksums = evictedChecksums == null ? new int[flags.length] : evictedChecksums;
+      evictedChecksums = checksums;
+      evictions.incrementAndGet();
+      long limit = Math.min(flags.length, first + Math.ceilDiv(wantedBytes, PAGE_BYTES));
+      int end = first;
+      for (; end < limit && isEvictable(end); end++) {
+        checksums[end] = has(end, VALID) ? file.entryOf(end) : checksums[end];
+        update(end, 0, PRESENT | VALID);
+      }
+      hand = end;
+      Fetch run = new Fetch(first, end, new CompletableFuture<>());
+      fetches.put(first, run);
+      return run;
     }
-    evictions.incrementAndGet();
-    if (!file.free(first, end)) {
-      return false;
+    return null;
+  }
+
+  private boolean isEvictable(int page) {
+    return has(page, PRESENT) && !has(page, USED | READABLE | DRAINING | HELD);
+  }
+
+  /// Runs without the lock, because punching a hole can wait for the disk.
+  private boolean free(Fetch run) {
+    boolean isFreed = false;
+    try {
+      isFreed = file.free(run.first, run.end);
+      return isFreed;
+    } finally {
+      synchronized (this) {
+        if (isFreed) {
+          cache.account(entry, -run.bytes());
+        } else {
+          IntStream.range(run.first, run.end).forEach(page -> update(page, PRESENT, 0));
+        }
+        fetches.remove(run.first);
+      }
+      run.done.complete(null);
     }
-    IntStream.range(first, end).forEach(this::forget);
-    return true;
   }
 
   @Override

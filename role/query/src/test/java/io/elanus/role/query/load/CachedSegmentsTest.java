@@ -42,6 +42,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -141,6 +144,28 @@ class CachedSegmentsTest {
       assertThat(nearest(loaded, key)).isEqualTo(key);
       assertThat(cache().stats().fetchedBytes()).isGreaterThan(before);
     }
+    loaded.segment().release();
+  }
+
+  @Test
+  void concurrentReadsNeverSeeEvictedPages() {
+    LoadSegment request = write(BuildParams.ivfFlat(4));
+    LoadedSegment loaded = start(/* maxBytes= */ 1).load(request);
+    Executor readers = threads.blocking("readers");
+    IntConsumer read =
+        key -> {
+          evict(key);
+          assertThat(nearest(loaded, key)).isEqualTo(key);
+        };
+
+    IntStream.range(0, 4)
+        .mapToObj(reader ->
+            CompletableFuture.runAsync(
+                () -> IntStream.range(0, 15).map(i -> (97 * i + reader) % ROWS).forEach(read),
+                readers))
+        .toList()
+        .forEach(CompletableFuture::join);
+
     loaded.segment().release();
   }
 
