@@ -41,8 +41,9 @@ final class SealedSegmentManager implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(SealedSegmentManager.class);
   private static final int LOADERS = 4;
 
-  /// Loads from a remote store mostly wait for it.
-  private static final int REMOTE_LOADERS = 16;
+  /// Loads from a remote store mostly wait for it, so they should rarely share a loop. An idle loop
+  /// has no thread, and the coordinator limits the concurrent loads.
+  private static final int REMOTE_LOADERS = 251;
 
   private static final int LOADER_MAILBOX = 16_384;
 
