@@ -89,10 +89,11 @@ record CompactionJob(
     return new CompactionJob(id, collectionId, changed, sortedBy, regular);
   }
 
-  /// Returns a copy of a job that is not planned yet, whose only step has failed.
-  CompactionJob abandoned(String reason) {
-    Step failed = new Step(List.of(), List.of(), State.FAILED, reason);
-    return new CompactionJob(id, collectionId, List.of(failed), sortedBy, regular);
+  /// Returns a copy with one more step, which has no inputs and has failed.
+  CompactionJob withFailure(String reason) {
+    List<Step> all = new ArrayList<>(steps);
+    all.add(new Step(List.of(), List.of(), State.FAILED, reason));
+    return new CompactionJob(id, collectionId, all, sortedBy, regular);
   }
 
   /// Returns false while the job waits with placeholder steps, until the collection's running

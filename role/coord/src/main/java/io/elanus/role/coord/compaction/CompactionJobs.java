@@ -92,7 +92,7 @@ public final class CompactionJobs {
     for (CompactionJob job : ordered) {
       CollectionSegments state = segments.of(job.collectionId());
       if (!job.isPlanned()) {
-        scheduler.whenIdle(job.collectionId(), error -> planDeferred(job, error));
+        resumeUnplanned(job);
         continue;
       }
       for (int i = 0; i < job.steps().size(); i++) {
@@ -120,6 +120,16 @@ public final class CompactionJobs {
           save(current.failed(i, "its segments were compacted or dropped"));
         }
       }
+    }
+  }
+
+  /// Fails the job if its match has no attempts left, because that may be what stops the server.
+  private void resumeUnplanned(CompactionJob job) {
+    String failure = scheduler.matchFailure(job.collectionId());
+    if (failure == null) {
+      scheduler.whenIdle(job.collectionId(), error -> planDeferred(job, error));
+    } else {
+      save(job.with(List.of()).withFailure(failure));
     }
   }
 
@@ -260,11 +270,9 @@ public final class CompactionJobs {
     return response;
   }
 
+  /// A failed match is reported as a failed step. It does not keep other segments from being
+  /// compacted.
   private void planDeferred(CompactionJob job, @Nullable DbException matchError) {
-    if (matchError != null) {
-      save(job.abandoned(String.valueOf(matchError.getMessage())));
-      return;
-    }
     CollectionId collection = job.collectionId();
     FieldId clusteringKey = job.sortedBy();
     CompactionPlanner.Mode mode =
@@ -277,7 +285,10 @@ public final class CompactionJobs {
     plans.forEach(plan -> plan.inputs().forEach(unchanged::remove));
     CompactionJob planned =
         job.with(plans).withUnchanged(job.regular() ? List.of() : List.copyOf(unchanged));
-    save(planned);
+    save(
+        matchError == null
+            ? planned
+            : planned.withFailure(String.valueOf(matchError.getMessage())));
     submit(planned, plans);
   }
 

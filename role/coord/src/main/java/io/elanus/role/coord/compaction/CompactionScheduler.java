@@ -64,11 +64,11 @@ public final class CompactionScheduler {
   private static final Duration PAUSE_POLL_INTERVAL = Duration.ofMillis(200);
   private static final Duration TIMEOUT = Duration.ofHours(1);
   private static final int MAX_TASKS = 10_000;
-  private static final ExponentialBackoff BACKOFF =
+  static final ExponentialBackoff BACKOFF =
       new ExponentialBackoff(Duration.ofSeconds(5), Duration.ofMinutes(10));
 
-  /// The number of retries for lack of free memory after which a compaction fails.
-  private static final int MAX_MEMORY_WAITS = 6;
+  /// The number of retries for lack of free memory after which a compaction or match fails.
+  static final int MAX_MEMORY_WAITS = 6;
 
   /// Receives the results of compactions, on the data loop.
   public interface Observer {
@@ -165,7 +165,8 @@ public final class CompactionScheduler {
     this.attempts = new AttemptTracker(deps, BACKOFF);
     this.pins = new ReadPins(config.iteratorIdleTimeout(), loop::nanoTime);
     this.slots = new DataNodeSlots(loop, nodes);
-    this.matches = new DeleteMatchScheduler(deps, config, observer, this::reservedSegments);
+    this.matches =
+        new DeleteMatchScheduler(deps, config, observer, attempts, this::reservedSegments);
   }
 
   /// Cancels all compactions and starts no more.
@@ -225,10 +226,14 @@ public final class CompactionScheduler {
         HybridTs.of(loop.wallMs() - config.retention().toMillis(), /* logical= */ 0);
     DeleteMatchPlanner deletes = new DeleteMatchPlanner(config, segments.of(id), retained);
     List<SegmentRecord> unmatched = deletes.plan(reservedSegments(id));
-    if (!unmatched.isEmpty() && mayMatch && !matches.isBackingOff(id)) {
+    List<SegmentRecord> due =
+        unmatched.stream()
+            .filter(record -> attempts.delayNanos(record, TaskAttempts.MATCH) == 0)
+            .toList();
+    if (!due.isEmpty() && mayMatch) {
       matches.start(
           id,
-          unmatched,
+          due,
           _ -> {
             // Without another match, which a steady stream of deletes would always make due.
             check(id, /* mayMatch= */ false);
@@ -256,11 +261,12 @@ public final class CompactionScheduler {
     }
   }
 
-  /// Logs, once per segment, that its compaction is suspended after repeated failures. An attempt
-  /// that crashed the process could not log this itself.
+  /// Logs, once per segment, that its compaction or match is suspended after repeated failures. An
+  /// attempt that crashed the process could not log this itself.
   private void logAbandoned(CollectionId id) {
     for (SegmentRecord record : segments.of(id).live()) {
       String failure = record.attemptsOf(TaskAttempts.COMPACTION).assumingStopped().failure();
+      failure = failure == null ? matchFailureOf(record) : failure;
       if (failure != null
           && !reservedSegments(id).contains(record.id())
           && loggedAsFailed.add(record.id())) {
@@ -271,6 +277,20 @@ public final class CompactionScheduler {
             .log("automatic compaction is suspended");
       }
     }
+  }
+
+  /// Returns why the match of one of the collection's segments is suspended, or null if none is.
+  /// The collection must have no running match.
+  @Nullable String matchFailure(CollectionId id) {
+    return segments.of(id).live().stream()
+        .map(CompactionScheduler::matchFailureOf)
+        .filter(Objects::nonNull)
+        .findFirst()
+        .orElse(null);
+  }
+
+  private static @Nullable String matchFailureOf(SegmentRecord record) {
+    return record.attemptsOf(TaskAttempts.MATCH).assumingStopped().failure();
   }
 
   private boolean awaitsRetry(CollectionId id) {

@@ -7,8 +7,8 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
-import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.HybridTs;
+import io.elanus.role.coord.segment.AttemptTracker;
 import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.DataCoordConfig;
 import io.elanus.role.coord.segment.ObjectPaths;
@@ -16,6 +16,7 @@ import io.elanus.role.coord.segment.SchedulerDeps;
 import io.elanus.role.coord.segment.SegmentChange;
 import io.elanus.role.coord.segment.SegmentDeletes;
 import io.elanus.role.coord.segment.SegmentRecord;
+import io.elanus.role.coord.segment.TaskAttempts;
 import io.elanus.role.coord.task.CallOutcome;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.role.coord.task.DataNodeSlots;
@@ -26,12 +27,13 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -50,25 +52,18 @@ final class DeleteMatchScheduler {
   private static final Logger log = LoggerFactory.getLogger(DeleteMatchScheduler.class);
   private static final Duration PAUSE_POLL_INTERVAL = Duration.ofMillis(200);
   private static final Duration TIMEOUT = Duration.ofHours(1);
-  private static final ExponentialBackoff BACKOFF =
-      new ExponentialBackoff(Duration.ofSeconds(5), Duration.ofMinutes(10));
 
   /// Keeps a transaction within the operation limit of the metadata store.
   private static final int MAX_RECORDS_PER_TXN = 100;
-
-  /// The state of a collection whose last round failed.
-  ///
-  /// @param segments are matched one by one, so that a corrupt one does not hold up the others
-  private record Failure(int rounds, long retryAtNanos, Set<SegmentId> segments) {}
 
   private final SchedulerDeps deps;
   private final DataLoop loop;
   private final DataCoordConfig.Compaction config;
   private final CompactionScheduler.Observer observer;
+  private final AttemptTracker attempts;
   private final Function<CollectionId, Set<SegmentId>> reserved;
   private final DataNodeSlots slots;
   private final Map<CollectionId, Round> rounds = new TreeMap<>();
-  private final Map<CollectionId, Failure> failures = new TreeMap<>();
   private boolean closed;
 
   /// Creates an idle scheduler.
@@ -79,11 +74,13 @@ final class DeleteMatchScheduler {
       SchedulerDeps deps,
       DataCoordConfig.Compaction config,
       CompactionScheduler.Observer observer,
+      AttemptTracker attempts,
       Function<CollectionId, Set<SegmentId>> reserved) {
     this.deps = deps;
     this.loop = deps.loop();
     this.config = config;
     this.observer = observer;
+    this.attempts = attempts;
     this.reserved = reserved;
     this.slots = new DataNodeSlots(loop, deps.nodes());
   }
@@ -97,7 +94,6 @@ final class DeleteMatchScheduler {
 
   /// Cancels the rounds of dropped collections.
   void cancelObsolete() {
-    failures.keySet().removeIf(id -> deps.catalog().collection(id) == null);
     List.copyOf(rounds.values()).stream()
         .filter(round -> deps.catalog().collection(round.collection) == null)
         .forEach(Round::cancel);
@@ -107,33 +103,28 @@ final class DeleteMatchScheduler {
     return rounds.containsKey(id);
   }
 
-  /// Returns whether the collection's last round failed so recently that it is too early to retry.
-  boolean isBackingOff(CollectionId id) {
-    Failure failure = failures.get(id);
-    return failure != null && failure.retryAtNanos() - loop.nanoTime() > 0;
-  }
-
   /// Starts a round for a collection that has none.
   ///
   /// @param onFinished receives the first error, or null, in a later task of the loop
   void start(
       CollectionId id, List<SegmentRecord> segments, Consumer<@Nullable DbException> onFinished) {
-    Round round = new Round(id, batchesOf(id, segments), onFinished);
+    Round round = new Round(id, batchesOf(segments), onFinished);
     rounds.put(id, round);
     loop.post(round::next);
   }
 
   /// Divides segments into batches of one shard that are no larger than the inputs of a compaction.
-  private Queue<List<SegmentId>> batchesOf(CollectionId id, List<SegmentRecord> segments) {
-    Failure failure = failures.get(id);
-    Queue<List<SegmentId>> batches = new ArrayDeque<>();
+  /// A segment whose match has failed is matched alone, so that it does not use up the attempts of
+  /// the others.
+  private Deque<List<SegmentId>> batchesOf(List<SegmentRecord> segments) {
+    Deque<List<SegmentId>> batches = new ArrayDeque<>();
     List<SegmentRecord> byShard = new ArrayList<>(segments);
     byShard.sort(Comparator.comparing(DeleteMatchScheduler::shardOf));
     List<SegmentId> batch = new ArrayList<>();
     VChannel shard = null;
     long bytes = 0;
     for (SegmentRecord record : byShard) {
-      if (failure != null && failure.segments().contains(record.id())) {
+      if (record.attemptsOf(TaskAttempts.MATCH).assumingStopped().failures() > 0) {
         batches.add(List.of(record.id()));
         continue;
       }
@@ -155,18 +146,27 @@ final class DeleteMatchScheduler {
     return record.meta().location().vchannel();
   }
 
+  /// Returns whether a batch can fail like this although most of its segments would succeed alone.
+  private static boolean mayConcernOneSegment(DbException error) {
+    return switch (error.code()) {
+      case SEGMENT_LOAD_FAILED, DATA_INTEGRITY, IO_KEY_NOT_FOUND, MEMORY_LIMIT_EXCEEDED -> true;
+      default -> false;
+    };
+  }
+
   private final class Round {
     final CollectionId collection;
-    final Queue<List<SegmentId>> batches;
+    final Deque<List<SegmentId>> batches;
     final Consumer<@Nullable DbException> onFinished;
-    final Set<SegmentId> failed = new TreeSet<>();
     Cancellation cancellation = new Cancellation();
     List<SegmentId> batch = List.of();
+    @Nullable NodeId node;
+    int memoryWaits;
     @Nullable DbException firstError;
 
     Round(
         CollectionId collection,
-        Queue<List<SegmentId>> batches,
+        Deque<List<SegmentId>> batches,
         Consumer<@Nullable DbException> onFinished) {
       this.collection = collection;
       this.batches = batches;
@@ -184,23 +184,29 @@ final class DeleteMatchScheduler {
         return;
       }
       if (batches.isEmpty()) {
-        finish();
+        rounds.remove(collection);
+        attempts.prune();
+        onFinished.accept(firstError);
         return;
       }
       batch = batches.remove();
       cancellation = new Cancellation();
-      deps.ids().next(id -> slots.submit(collection, node -> send(node, id)), this::onFailed);
+      slots.submit(collection, this::begin);
     }
 
-    private void finish() {
-      rounds.remove(collection);
-      Failure previous = failures.remove(collection);
-      if (firstError != null && deps.catalog().collection(collection) != null) {
-        int count = previous == null ? 1 : previous.rounds() + 1;
-        long retryAt = loop.nanoTime() + BACKOFF.delayAfterFailures(count).toNanos();
-        failures.put(collection, new Failure(count, retryAt, failed));
-      }
-      onFinished.accept(firstError);
+    private void begin(NodeId assigned) {
+      node = assigned;
+      Consumer<DbException> onError =
+          error -> {
+            slots.release(collection, assigned);
+            onFailed(AttemptTracker.asOutage(error));
+          };
+      deps.ids()
+          .next(
+              id ->
+                  attempts.begin(
+                      collection, batch, TaskAttempts.MATCH, () -> send(assigned, id), onError),
+              onError);
     }
 
     private void onFailed(DbException error) {
@@ -209,9 +215,27 @@ final class DeleteMatchScheduler {
           .addKeyValue("segments", batch)
           .addKeyValue("reason", error.getMessage())
           .log("failed to match deletes");
-      firstError = firstError == null ? error : firstError;
-      failed.addAll(batch);
-      loop.post(this::next);
+      boolean isSplit = batch.size() > 1 && mayConcernOneSegment(error);
+      // A DataNode reports RATE_LIMIT while other tasks hold the memory that this one needs.
+      boolean waits =
+          error.code() == ErrorCode.RATE_LIMIT
+              && ++memoryWaits <= CompactionScheduler.MAX_MEMORY_WAITS;
+      if (isSplit) {
+        batch.forEach(segment -> batches.add(List.of(segment)));
+      } else if (waits) {
+        batches.addFirst(batch);
+      } else if (firstError == null) {
+        firstError = error;
+      }
+      Duration delay =
+          waits ? CompactionScheduler.BACKOFF.delayAfterFailures(memoryWaits) : Duration.ZERO;
+      attempts.recordFailure(
+          collection,
+          batch,
+          TaskAttempts.MATCH,
+          Objects.requireNonNull(node),
+          isSplit ? AttemptTracker.asOutage(error) : error,
+          () -> loop.schedule(delay, this::next));
     }
 
     private void send(NodeId node, long taskId) {
@@ -271,7 +295,7 @@ final class DeleteMatchScheduler {
           .next(
               logs,
               ids -> commit(results, ids, upTo, () -> commitNext(remaining, upTo)),
-              this::onFailed);
+              error -> onFailed(AttemptTracker.asOutage(error)));
     }
 
     private void commit(
@@ -291,22 +315,31 @@ final class DeleteMatchScheduler {
                     for (DeletesMatched.Result result : results) {
                       SegmentRecord record = state.record(result.segment());
                       if (record != null && record.isLive() && !busy.contains(record.id())) {
-                        put(change, record, result, unused, upTo);
-                      } else {
-                        result.logs().forEach(delta -> observer.discard(delta.path()));
+                        put(change, withoutMatchAttempts(record), result, unused, upTo);
+                        continue;
+                      }
+                      result.logs().forEach(delta -> observer.discard(delta.path()));
+                      if (record != null && record.isLive()) {
+                        change.put(withoutMatchAttempts(record));
                       }
                     }
                     return true;
                   }),
           outcome -> {
             if (outcome instanceof CallOutcome.Failure<Boolean>(var error)) {
-              onFailed(error);
+              onFailed(AttemptTracker.asOutage(error));
             } else {
+              results.forEach(result ->
+                  attempts.recordSuccess(collection, result.segment(), TaskAttempts.MATCH));
               observer.onDeletesMatched(collection);
               then.run();
             }
           });
     }
+  }
+
+  private static SegmentRecord withoutMatchAttempts(SegmentRecord record) {
+    return record.withAttempts(TaskAttempts.none(TaskAttempts.MATCH));
   }
 
   private static void put(

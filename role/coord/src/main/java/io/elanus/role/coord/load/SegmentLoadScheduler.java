@@ -257,7 +257,7 @@ final class SegmentLoadScheduler {
   }
 
   /// Records a failed load. After an unreadable index file the load is due again at once, without
-  /// that file; other failures back off.
+  /// that file, and likewise after an obsolete delta log. Other failures back off.
   private void onLoadFailed(LoadSegment request, CopyId copy, DbException error) {
     LoadFailure previous = distribution.failures.get(copy);
     String reason = String.valueOf(error.getMessage());
@@ -271,6 +271,11 @@ final class SegmentLoadScheduler {
       distribution.failures.put(
           copy, new LoadFailure(count, error, loadContext.loop.nanoTime(), skipped));
       return;
+    }
+    CollectionSegments stored = loadContext.dataCoord.segmentCatalog().of(collection);
+    if (isCorruption(error)
+        && request.deltas().stream().anyMatch(delta -> stored.delta(delta.id()) == null)) {
+      return; // A match has replaced a delta log meanwhile, so its file may be deleted.
     }
     int count = previous == null ? 1 : previous.count() + 1;
     Duration delay = loadContext.backoff.delayAfterFailures(count);

@@ -22,8 +22,8 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// Persists the attempts of index builds and compactions, and decides when a task is retried. A
-/// task is identified by its input segments and an index id or [TaskAttempts#COMPACTION].
+/// Persists the attempts of index builds, compactions and matches, and decides when a task is
+/// retried. A task is identified by its input segments and [TaskAttempts#task].
 ///
 /// | outcome | effect |
 /// | --- | --- |
@@ -186,6 +186,7 @@ public final class AttemptTracker {
 
   private boolean exists(CollectionId collection, long task) {
     return task == TaskAttempts.COMPACTION
+        || task == TaskAttempts.MATCH
         || catalog.indexesToBuild(collection).stream()
             .anyMatch(index -> index.id().value() == task);
   }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// Immutable.
 ///
 /// @param replacedBy the compaction outputs that together hold its rows, or [#NO_ROWS]
-/// @param attempts the segment's index builds and compaction that have begun but not succeeded
+/// @param attempts the segment's tasks that have begun but not succeeded
 /// @param deletes null if the segment has only its shard's delta logs; see [#knownDeletes]
 public record SegmentRecord(
     SegmentMeta meta,
@@ -82,7 +82,7 @@ public record SegmentRecord(
 
   /// Returns the history of a task, which is empty if it has never been attempted.
   ///
-  /// @param task an index id or [TaskAttempts#COMPACTION]
+  /// @param task an index id, [TaskAttempts#COMPACTION] or [TaskAttempts#MATCH]
   public TaskAttempts attemptsOf(long task) {
     return attempts.stream()
         .filter(entry -> entry.task() == task)

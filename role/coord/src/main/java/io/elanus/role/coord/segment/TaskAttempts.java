@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The persisted history of one unfinished index build or compaction on one segment.
+/// The persisted history of one unfinished index build, compaction or match on one segment.
 ///
 /// An attempt is persisted as `running` before it is sent, so one that crashes the process counts
 /// as a failure at the next start. A process that was killed externally looks the same, so the task
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable.
 ///
-/// @param task the id of the index that is built, or [#COMPACTION]
+/// @param task the id of the index that is built, [#COMPACTION] or [#MATCH]
 /// @param failures the attempts that count against the task; outages do not
 /// @param reason the cause of the last failure or rejection
 /// @param rejected whether a DataNode reported that the task cannot succeed with its settings
@@ -22,6 +22,9 @@ public record TaskAttempts(
     long task, int failures, String reason, boolean running, boolean rejected) {
   /// The `task` value of a compaction. No index has this id.
   public static final long COMPACTION = 0;
+
+  /// The `task` value of a match of deletes. No index has this id either.
+  public static final long MATCH = Integer.MIN_VALUE;
 
   static final int MAX_FAILURES = 5;
 
