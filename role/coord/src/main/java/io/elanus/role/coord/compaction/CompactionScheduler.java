@@ -81,6 +81,10 @@ public final class CompactionScheduler {
     /// Called for an output that will not be used and can be deleted.
     void discard(String path);
 
+    /// Returns whether an output has been deleted because it was unreferenced for too long, as
+    /// during a long pause.
+    boolean wasRemovedAsOrphan(String path);
+
     /// Called at each check while delta logs wait for the collection's growing segments to be
     /// flushed.
     void requestFlush(CollectionMeta collection);
@@ -537,8 +541,8 @@ public final class CompactionScheduler {
         });
   }
 
-  /// Replaces the inputs by the `written` segments in one transaction, provided that all inputs are
-  /// still live.
+  /// Replaces the inputs by the `written` segments in one transaction, provided that these exist
+  /// and all inputs are still live.
   private void swap(Task task, List<Compact.Output> outputs, List<SegmentMeta> written) {
     if (observer.isPaused() && !closed) {
       loop.schedule(PAUSE_POLL_INTERVAL, () -> swap(task, outputs, written));
@@ -558,6 +562,9 @@ public final class CompactionScheduler {
         segments.change(
             plan.collection(),
             (state, change) -> {
+              if (written.stream().map(SegmentMeta::path).anyMatch(observer::wasRemovedAsOrphan)) {
+                return false;
+              }
               List<SegmentRecord> inputs = new ArrayList<>();
               for (SegmentId id : plan.inputs()) {
                 SegmentRecord record = state.record(id);

@@ -314,14 +314,19 @@ final class DeleteMatchScheduler {
                     Set<SegmentId> busy = reserved.apply(collection);
                     for (DeletesMatched.Result result : results) {
                       SegmentRecord record = state.record(result.segment());
-                      if (record != null && record.isLive() && !busy.contains(record.id())) {
-                        put(change, withoutMatchAttempts(record), result, unused, upTo);
-                        continue;
+                      boolean isLost =
+                          result.logs().stream()
+                              .map(DeltaLogMeta::path)
+                              .anyMatch(observer::wasRemovedAsOrphan);
+                      if (record != null && record.isLive()) {
+                        record = record.withAttempts(TaskAttempts.none(TaskAttempts.MATCH));
+                        if (!isLost && !busy.contains(record.id())) {
+                          put(change, record, result, unused, upTo);
+                          continue;
+                        }
+                        change.put(record);
                       }
                       result.logs().forEach(delta -> observer.discard(delta.path()));
-                      if (record != null && record.isLive()) {
-                        change.put(withoutMatchAttempts(record));
-                      }
                     }
                     return true;
                   }),
@@ -336,10 +341,6 @@ final class DeleteMatchScheduler {
             }
           });
     }
-  }
-
-  private static SegmentRecord withoutMatchAttempts(SegmentRecord record) {
-    return record.withAttempts(TaskAttempts.none(TaskAttempts.MATCH));
   }
 
   private static void put(

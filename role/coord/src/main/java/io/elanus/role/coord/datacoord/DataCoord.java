@@ -268,6 +268,11 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
     }
 
     @Override
+    public boolean wasRemovedAsOrphan(String path) {
+      return gc.wasRemovedAsOrphan(path);
+    }
+
+    @Override
     public boolean isPaused() {
       return transfer.isCompactionPaused();
     }

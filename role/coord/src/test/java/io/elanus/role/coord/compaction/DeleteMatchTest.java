@@ -11,6 +11,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
 import io.elanus.role.coord.fixture.DataCoordFixture;
 import io.elanus.role.coord.fixture.FakeDataNode;
+import io.elanus.role.coord.segment.DataCoordConfig;
 import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataCoordService.CompactCollection;
@@ -26,8 +27,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// Tests matches of deletes that fail or race with a load. The shard has two full segments, and a
-/// delta log that deletes ten rows of each.
+/// Tests matches of deletes that fail, or race with a load or the orphan scan. The shard has two
+/// full segments, and a delta log that deletes ten rows of each.
 class DeleteMatchTest {
   private final DataCoordFixture fixture = new DataCoordFixture(/* shards= */ 1);
 
@@ -127,6 +128,43 @@ class DeleteMatchTest {
     assertThat(fixture.queryNode.pendingLoads.getLast().request().deltas())
         .singleElement()
         .satisfies(delta -> assertThat(delta.segment()).isNotNull());
+  }
+
+  @Test
+  void resultsThatWereRemovedAsOrphansDuringAPauseAreWrittenAgain() {
+    pauseUntilOrphansAreRemoved(() -> {});
+
+    assertThat(records()).extracting(r -> r.knownDeletes().rows()).containsExactly(10, 10);
+    assertThat(fixture.recovery().deltas()).allMatch(delta -> fixture.objects.exists(delta.path()));
+  }
+
+  @Test
+  void outputsThatWereRemovedAsOrphansDuringAPauseDoNotReplaceTheirInputs() {
+    fixture.threads.advance(Duration.ofMinutes(1));
+
+    pauseUntilOrphansAreRemoved(this::compact);
+
+    assertThat(fixture.liveSegments())
+        .hasSize(2)
+        .allMatch(segment -> fixture.objects.exists(segment.path() + "/manifest"));
+  }
+
+  /// Pauses compaction like a long initial copy, for longer than orphans are kept.
+  private void pauseUntilOrphansAreRemoved(Runnable atStart) {
+    DataCoordConfig config = fixture.config;
+    Duration minute = Duration.ofMinutes(1);
+    fixture.config =
+        new DataCoordConfig(
+            config.indexing(),
+            config.compaction(),
+            new DataCoordConfig.GarbageCollection(
+                minute, minute, minute, /* forceOrphanRemoval= */ true));
+    fixture.restart();
+    fixture.dataCoord.transfer().pauseCompaction();
+    atStart.run();
+    fixture.threads.advance(Duration.ofMinutes(5));
+    fixture.dataCoord.transfer().resumeCompaction();
+    fixture.threads.advance(Duration.ofMinutes(5));
   }
 
   private List<SegmentRecord> records() {
