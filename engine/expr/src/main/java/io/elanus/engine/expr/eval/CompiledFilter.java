@@ -34,7 +34,7 @@ public final class CompiledFilter {
   }
 
   /// Returns the relative cost per row; see [FilterNode#cost].
-  int cost() {
+  public int cost() {
     return root.cost();
   }
 

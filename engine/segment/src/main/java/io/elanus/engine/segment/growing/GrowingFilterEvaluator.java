@@ -78,7 +78,10 @@ final class GrowingFilterEvaluator {
     GrowingChunk first = chunks.chunkOf(0);
     ColumnSource indexed =
         indexedPrefix(
-            first, first.source(first.capacity), kindsOf(filter, definitions), indexes.read());
+            first,
+            first.source(first.capacity),
+            kindsOf(filter, definitions),
+            indexes.read(/* costPerRow= */ 0));
     return indexed.rows() > 0 && filter.predicate().plan(indexed) != null;
   }
 
@@ -96,7 +99,7 @@ final class GrowingFilterEvaluator {
 
   private void addMatches(
       SegmentFilter filter, int from, int bound, List<Scalars> kinds, long[] words) {
-    OnDemandIndexes.Read read = indexes.read();
+    OnDemandIndexes.Read read = indexes.read(filter.predicate().cost());
     for (GrowingChunk chunk : chunks.all()) {
       int count = Math.min(chunk.capacity, bound - chunk.firstRow);
       int scanFrom = Math.max(0, from - chunk.firstRow);

@@ -27,9 +27,9 @@ import org.slf4j.LoggerFactory;
 /// only written cost neither time nor memory.
 ///
 /// An index covers a prefix of one *chunk*, a column of consecutive rows, and the read scans the
-/// rest. The index of a chunk that still grows is rebuilt when the chunk has doubled, or when those
-/// scans have cost about as much as a build. A chunk is also scanned while another thread builds
-/// its index, or if there is no room for one.
+/// rest. It is built or rebuilt when those scans have cost about as much as a build. Reads whose
+/// scans are expensive do not wait for that if the chunk is new, full or has doubled. A chunk is
+/// also scanned while another thread builds its index, or if there is no room for one.
 ///
 /// Thread-safe. An index stays valid while the reader holds a pin of the [ReadEpochs].
 public final class OnDemandIndexes {
@@ -44,11 +44,17 @@ public final class OnDemandIndexes {
   /// The number of new rows in a growing chunk that is always scanned.
   private static final int MAX_UNINDEXED_ROWS = 63;
 
-  /// The cost of indexing a row, measured in rows scanned.
-  private static final int BUILD_COST = 8;
+  /// The cost of indexing a row, measured in comparisons of numbers.
+  private static final int BUILD_COST = 256;
+
+  /// The cost of scoring or sorting a row without an index, in the same unit.
+  private static final int EXPENSIVE_SCAN_COST = 32;
 
   /// A read starts no more builds once it has indexed this much, which bounds its latency.
   private static final long BUILD_BYTES_PER_READ = 4 << 20;
+
+  /// Indexing a short value takes about as long as indexing this many bytes.
+  private static final long MIN_BYTES_PER_ROW = 64;
 
   /// A larger chunk is scanned, because its build would delay a read for too long.
   private static final long MAX_CHUNK_BYTES = 32 << 20;
@@ -92,21 +98,22 @@ public final class OnDemandIndexes {
   private static final class Slot {
     final AtomicBoolean isBuilding = new AtomicBoolean();
 
-    /// The rows that reads have scanned since the last attempt to build.
-    final AtomicLong scannedRows = new AtomicLong();
+    /// The cost of the scans since the last attempt to build.
+    final AtomicLong scanCost = new AtomicLong();
 
     volatile @Nullable Built built;
     volatile boolean hasFailed;
 
     /// Counts a read of `rows` rows, and returns whether it should build an index first.
-    boolean isDue(int rows, boolean isComplete) {
+    boolean isDue(int rows, boolean isComplete, Read read) {
       Built current = built;
       int indexed = current == null ? 0 : current.prefix.rows;
       if (rows - indexed <= (isComplete ? 0 : MAX_UNINDEXED_ROWS)) {
         return false;
       }
-      return scannedRows.addAndGet(rows - indexed) >= (long) BUILD_COST * rows
-          || (!hasFailed && (isComplete || rows >= 2 * indexed));
+      return scanCost.addAndGet((long) read.costPerRow * (rows - indexed))
+              >= (long) BUILD_COST * rows
+          || (read.isEager && !hasFailed && (isComplete || rows >= 2 * indexed));
     }
   }
 
@@ -119,16 +126,30 @@ public final class OnDemandIndexes {
     this.cancellation = cancellation;
   }
 
-  /// Starts one read of the segment.
+  /// Starts one read of the segment that builds missing indexes at once.
   public Read read() {
-    return new Read();
+    return new Read(EXPENSIVE_SCAN_COST, /* isEager= */ true);
+  }
+
+  /// Starts one read of the segment whose scan may be far cheaper than a build.
+  ///
+  /// @param costPerRow the cost of the scan, measured in comparisons of numbers
+  public Read read(int costPerRow) {
+    return new Read(costPerRow, /* isEager= */ false);
   }
 
   /// Obtains indexes for one read, and limits what it builds.
   ///
   /// Not thread-safe.
   public final class Read {
+    private final int costPerRow;
+    private final boolean isEager;
     private long builtBytes;
+
+    private Read(int costPerRow, boolean isEager) {
+      this.costPerRow = costPerRow;
+      this.isEager = isEager;
+    }
 
     /// Returns the index of a chunk after building it if that is due, or null if there is none.
     ///
@@ -140,13 +161,13 @@ public final class OnDemandIndexes {
         Kind<T> kind, int firstRow, Column column, boolean isComplete) {
       Key key = new Key(kind, firstRow);
       Slot slot = slots.computeIfAbsent(key, _ -> new Slot());
-      if (slot.isDue(column.rows(), isComplete)
+      if (slot.isDue(column.rows(), isComplete, this)
           && sizeOf(column) <= MAX_CHUNK_BYTES
           && builtBytes < BUILD_BYTES_PER_READ
           && slot.isBuilding.compareAndSet(false, true)) {
         try {
           WorkScope.checkCancelled();
-          builtBytes += sizeOf(column);
+          builtBytes += Math.max(sizeOf(column), MIN_BYTES_PER_ROW * column.rows());
           build(slot, kind, column, isComplete);
         } finally {
           slot.isBuilding.set(false);
@@ -170,7 +191,7 @@ public final class OnDemandIndexes {
     if (previous != null && previous.prefix.rows >= column.rows()) {
       return; // Another read has just built it.
     }
-    slot.scannedRows.set(0);
+    slot.scanCost.set(0);
     Workspace workspace =
         Workspace.open(arena.budget(), MemoryUse.SEGMENTS, "a segment", cancellation);
     Runnable free = arena.attachRevocably(workspace::close);

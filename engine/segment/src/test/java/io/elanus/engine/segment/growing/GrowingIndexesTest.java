@@ -182,6 +182,7 @@ class GrowingIndexesTest {
     checkWhileGrowing(
         /* stringKeys= */ false,
         (segment, ts) -> {
+          buildScalarIndexes(segment, ts);
           int[] visible = segment.select(ts, null).toRows();
           int[] expected =
               BitSet.valueOf(repeated.test(segment, visible)).stream()
@@ -190,6 +191,12 @@ class GrowingIndexesTest {
           assertThat(segment.select(ts, compile.get()).toRows()).isEqualTo(expected);
           assertThat(segment.select(ts, repeated).toRows()).isEqualTo(expected);
         });
+  }
+
+  /// Evaluates a filter that costs as much as building the indexes of its fields.
+  private static void buildScalarIndexes(GrowingSegment segment, HybridTs ts) {
+    String filter = "num == 1" + " and text_match(text, 't1')".repeat(13);
+    segment.select(ts, SegmentFilter.compile(filter, schema(/* stringKeys= */ false)));
   }
 
   private static Column column(GrowingSegment segment, FieldId id, int rows) {
@@ -321,7 +328,12 @@ class GrowingIndexesTest {
 
     segment.append(batch(24, /* stringKeys= */ false), new HybridTs(2));
     long unindexed = pool.reservedBytes();
-    segment.select(new HybridTs(2), SegmentFilter.compile("num == 1", schema));
+    Runnable read =
+        () -> segment.select(new HybridTs(2), SegmentFilter.compile("num == 1", schema));
+    read.run();
+    assertThat(pool.reservedBytes()).as("after one cheap scan").isEqualTo(unindexed);
+
+    IntStream.range(0, 256).forEach(_ -> read.run());
     assertThat(pool.reservedBytes()).isGreaterThan(unindexed);
     assertThat(
             segment.describePlan(Objects.requireNonNull(SegmentFilter.compile("num == 1", schema))))
