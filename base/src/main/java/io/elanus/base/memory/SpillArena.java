@@ -4,6 +4,7 @@ import io.elanus.base.cancel.Cancellation;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /// An arena that reserves from an off-heap [MemoryPool] before it allocates, and spills to mapped
 /// temporary files when the pool is full. The kernel can write those pages back and evict them, so
@@ -17,7 +18,6 @@ public final class SpillArena implements Arena {
   private static final long MIN_SLAB_BYTES = 128 << 10;
   private static final long MAX_SLAB_BYTES = 32 << 20;
 
-  private final Arena lifetime = Arena.ofShared();
   private final Reservation reservation;
   private final long poolLimitBytes;
   private final MappingBudget mappings;
@@ -27,6 +27,10 @@ public final class SpillArena implements Arena {
   /// The unused part of the current *slab*, a spill file that small allocations share.
   private MemorySegment slab = MemorySegment.NULL;
 
+  /// Opened on first use, because closing a shared arena waits for every running thread.
+  private @Nullable Arena lifetime;
+
+  private boolean closed;
   private long spilledBytes;
   private int spillFiles;
 
@@ -55,14 +59,14 @@ public final class SpillArena implements Arena {
     if (byteSize == 0
         || (byteSize <= poolLimitBytes - reservation.pool().reservedBytes()
             && reservation.tryGrow(byteSize))) {
-      return lifetime.allocate(byteSize, byteAlignment);
+      return lifetime().allocate(byteSize, byteAlignment);
     }
     if (padding(slab, byteAlignment) + byteSize > slab.byteSize()) {
       if (!mappings.tryAcquire()) {
         if (!reservation.tryGrow(byteSize)) {
           throw mappings.exhausted(reservation.purpose());
         }
-        return lifetime.allocate(byteSize, byteAlignment);
+        return lifetime().allocate(byteSize, byteAlignment);
       }
       // Slabs grow with the arena: small arenas stay cheap and large ones need few mappings.
       long slabBytes = Math.clamp(spilledBytes, MIN_SLAB_BYTES, MAX_SLAB_BYTES);
@@ -78,6 +82,17 @@ public final class SpillArena implements Arena {
     return allocated;
   }
 
+  @SuppressWarnings("MustBeClosedChecker") // Closed by close().
+  private synchronized Arena lifetime() {
+    if (closed && lifetime == null) {
+      throw new IllegalStateException(reservation.purpose() + " has ended");
+    }
+    if (lifetime == null) {
+      lifetime = Arena.ofShared();
+    }
+    return lifetime;
+  }
+
   /// Returns the distance from the start of `segment` to the next multiple of `alignment`, which
   /// must be a power of two.
   private static long padding(MemorySegment segment, long alignment) {
@@ -88,7 +103,7 @@ public final class SpillArena implements Arena {
   private MemorySegment map(long sizeBytes) {
     try {
       MemorySegment mapped =
-          SpillFiles.map(directory, sizeBytes, lifetime, reservation.purpose(), cancellation);
+          SpillFiles.map(directory, sizeBytes, lifetime(), reservation.purpose(), cancellation);
       spilledBytes += sizeBytes;
       spillFiles++;
       return mapped;
@@ -105,17 +120,18 @@ public final class SpillArena implements Arena {
 
   @Override
   public MemorySegment.Scope scope() {
-    return lifetime.scope();
+    return lifetime().scope();
   }
 
   /// Frees all segments, their reservation and their disk space. Idempotent.
   @Override
   public void close() {
     synchronized (this) {
-      if (lifetime.scope().isAlive()) {
+      if (!closed && lifetime != null) {
         lifetime.close();
         mappings.release(spillFiles);
       }
+      closed = true;
     }
     reservation.close();
   }

@@ -38,6 +38,13 @@ class SpillArenaTest {
   }
 
   @Test
+  void unusedArenaStaysClosed() {
+    SpillArena arena = budget.arena(MemoryUse.SEGMENTS, "the test");
+    arena.close();
+    assertThatThrownBy(() -> arena.allocate(0)).isInstanceOf(IllegalStateException.class);
+  }
+
+  @Test
   void rejectsAllocationLargerThanDisk(@TempDir Path directory) {
     budget.spillTo(directory);
     try (SpillArena arena = budget.arena(MemoryUse.SEGMENTS, "the test")) {
