@@ -583,6 +583,24 @@ final class FlusherTest {
   }
 
   @Test
+  void replayOfManyUnflushedShardsLetsTheServerStartFirst() {
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      for (long id = 1; id <= 65; id++) {
+        harness.createCollection(id);
+        harness.appendOne(insert(id, 0, 1));
+      }
+      harness.crash();
+      harness.threads.pump();
+      double scanned = harness.meters.get("milvus_wal_scan_message").counter().count();
+      assertThat(scanned).isZero();
+
+      harness.threads.advance(Duration.ofMinutes(6));
+
+      assertThat(harness.coord.segments).hasSize(65);
+    }
+  }
+
+  @Test
   void flushesIdleShardSoThatItsReadersSkipTheLog() {
     try (StreamingHarness harness =
         new StreamingHarness().with("elanus.idle.timeout", "30s").open()) {

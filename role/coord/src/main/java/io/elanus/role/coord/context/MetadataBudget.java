@@ -8,13 +8,13 @@ import io.elanus.base.memory.MemoryBudget;
 import io.elanus.common.ingest.JsonHeapEstimator;
 import io.elanus.engine.storage.meta.Delete;
 import io.elanus.engine.storage.meta.KeyRange;
-import io.elanus.engine.storage.meta.MetaStoreKeys;
 import io.elanus.engine.storage.meta.Put;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.CollectionMeta;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.nio.charset.StandardCharsets;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
@@ -100,13 +100,11 @@ public final class MetadataBudget {
     }
   }
 
-  /// The shards of a [CollectionMeta], which are much faster to decode than all of it.
-  private record Shards(List<String> vchannels) {}
-
   private final long limitBytes;
 
+  /// In the natural order, which is faster than that of the store and has the same prefix ranges.
   @GuardedBy("this")
-  private final TreeMap<String, Long> weights = new TreeMap<>(MetaStoreKeys::compare);
+  private final TreeMap<String, Long> weights = new TreeMap<>();
 
   /// The weights of the records and of the admitted changes in flight.
   @GuardedBy("this")
@@ -163,13 +161,25 @@ public final class MetadataBudget {
     }
     if (key.startsWith("catalog/collection/")) {
       // The recovery state of each shard has its own copy of the schema.
-      int copies = WireJson.read(value, Shards.class).vchannels().size() - 1;
+      int copies = additionalShards(value);
       if (copies > 0) {
         entry +=
             copies * weigh(WireJson.write(WireJson.read(value, CollectionMeta.class).schema()));
       }
     }
     return entry + weigh(value);
+  }
+
+  /// Returns the number of shards after the first in an encoded [CollectionMeta]. Decoding it would
+  /// delay the start of a server with many collections. The member's name cannot match inside a
+  /// string, where quotes are escaped.
+  private static int additionalShards(byte[] collection) {
+    String json = new String(collection, StandardCharsets.ISO_8859_1);
+    int commas = 0;
+    for (int i = json.indexOf("\"vchannels\":["); i >= 0 && json.charAt(i) != ']'; i++) {
+      commas += json.charAt(i) == ',' ? 1 : 0;
+    }
+    return commas;
   }
 
   private static long weigh(byte[] json) {
@@ -198,8 +208,9 @@ public final class MetadataBudget {
   private void count(String key, long bytes) {
     Owner owner = Owner.of(key);
     used.merge(owner.share(), bytes, Long::sum);
-    owned.merge(owner, bytes, Long::sum);
-    owned.remove(owner, 0L);
+    if (bytes != 0) {
+      owned.merge(owner, bytes, (a, b) -> a + b == 0 ? null : a + b);
+    }
   }
 
   /// Stops counting records that have been deleted or are no longer loaded.

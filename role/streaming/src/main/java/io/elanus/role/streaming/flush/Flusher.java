@@ -28,11 +28,13 @@ import io.elanus.wire.service.BroadcastService.AckCopy;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DataCoordService.FindChannelRecovery;
 import io.micrometer.core.instrument.Meter;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -65,6 +67,12 @@ public final class Flusher {
   /// Maximum number of segments that are flushed concurrently.
   private static final int MAX_PARALLEL_UPLOADS = 4;
 
+  /// A channel with more unflushed shards than this delays its replay by [#REPLAY_DELAY]. No read
+  /// depends on the replay, which would take the processors from the start of the server.
+  private static final int MAX_SHARDS_WITHOUT_DELAY = 64;
+
+  private static final Duration REPLAY_DELAY = Duration.ofSeconds(2);
+
   private final FlushConfig config;
   private final WalLog log;
   private final ChannelTail tail;
@@ -93,6 +101,10 @@ public final class Flusher {
   /// and the positions at which they were created. A resync creates a VChannel for a second time.
   private final TreeMap<VChannel, MessageId> recoveredShards = new TreeMap<>();
 
+  /// The recovered shards that have messages after their flush points, until the flusher starts.
+  private final List<VChannel> replayed = new ArrayList<>();
+
+  private final boolean isReplayDelayed;
   private final MessageId recoveredEnd;
 
   private final ArrayDeque<PendingMessage> pending = new ArrayDeque<>();
@@ -149,11 +161,17 @@ public final class Flusher {
       if (point != null) {
         shards.put(
             shard.vchannel(), ShardFlushState.recovered(point, recovered.position(), memory));
+        if (!start.isAfter(shard.lastMessage())) {
+          replayed.add(shard.vchannel());
+        }
       }
     }
     for (MessageId copy : recovered.unacknowledgedCopies()) {
       from = min(from, isInLog(copy) ? copy : from);
     }
+    this.isReplayDelayed =
+        recovered.shards().stream().filter(shard -> !shard.growing().isEmpty()).count()
+            > MAX_SHARDS_WITHOUT_DELAY;
     this.recoveredEnd = recovered.position();
     HybridTs tick = from.isAfter(recoveredEnd) ? recovered.lastTick() : HybridTs.ZERO;
     this.checkpointer =
@@ -178,15 +196,23 @@ public final class Flusher {
   public void start() {
     loop.execute(() -> {
       gauge = metrics.registerGauge(pchannel(), () -> checkpointer.consumedTick().physicalMs());
-      List<CompletableFuture<?>> fetches = new ArrayList<>();
-      for (ShardFlushState shard : shards.values()) {
-        if (shard.start().compareTo(tail.end()) <= 0) {
-          fetches.add(fetchFlushedSegments(shard));
-        }
+      if (isReplayDelayed) {
+        timer = timers.after(REPLAY_DELAY, loop, this::prepareReplay);
+      } else {
+        prepareReplay();
       }
-      continueAfter(
-          CompletableFuture.allOf(fetches.toArray(CompletableFuture[]::new)), this::subscribe);
     });
+  }
+
+  private void prepareReplay() {
+    CompletableFuture<?>[] fetches =
+        replayed.stream()
+            .map(shards::get)
+            .filter(Objects::nonNull)
+            .map(this::fetchFlushedSegments)
+            .toArray(CompletableFuture[]::new);
+    replayed.clear();
+    continueAfter(CompletableFuture.allOf(fetches), this::subscribe);
   }
 
   private CompletableFuture<?> fetchFlushedSegments(ShardFlushState shard) {
