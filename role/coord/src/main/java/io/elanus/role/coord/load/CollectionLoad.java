@@ -457,7 +457,8 @@ final class CollectionLoad {
   /// of a closed collection is the one that reopening will give it.
   ///
   /// @throws DbException CHANNEL_NOT_AVAILABLE while a shard is changing its leader or is being
-  ///   taken over, or COLLECTION_NOT_FULLY_LOADED if it has had no leader or no partition is served
+  ///   taken over, or COLLECTION_NOT_FULLY_LOADED if it has had no leader, fails to reopen or no
+  ///   partition is served
   ShardList routes(boolean withPlacement) {
     List<Shard> routes = new ArrayList<>();
     SortedSet<PartitionId> served = partitions();
@@ -465,7 +466,11 @@ final class CollectionLoad {
     for (ShardLoad shard : shards.values()) {
       NodeId leader = isPlanned ? shard.channelOwner() : shard.leader();
       if (leader == null || (!isPlanned && shard.needsDiscovery())) {
-        throw (everLoaded || shard.needsDiscovery()) && !shard.loader().hasCorruptData()
+        // Proxies wait a minute for a leader, but only ten seconds for a load.
+        boolean cannotLoad =
+            shard.loader().hasCorruptData()
+                || (reopening != null && shard.loader().failureReason() != null);
+        throw (everLoaded || shard.needsDiscovery()) && !cannotLoad
             ? DbException.withFields(ErrorCode.CHANNEL_NOT_AVAILABLE, "channel", shard.vchannel())
                 .inContext(whyUnserved(shard))
                 .asRetriable()

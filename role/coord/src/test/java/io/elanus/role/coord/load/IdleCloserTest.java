@@ -134,6 +134,30 @@ class IdleCloserTest {
   }
 
   @Test
+  void reopeningWithoutTheStoreReportsTheCauseAndRecovers() {
+    idle();
+    fixture.queryNode.autoComplete = false;
+    CompletableFuture<ShardList> routes = route();
+    fixture.queryNode.fail(
+        List.copyOf(fixture.queryNode.pendingLoads).getFirst(), ErrorCode.IO_FAILED);
+    fixture.threads.advance(Duration.ofSeconds(1));
+
+    assertThat(routes.exceptionNow())
+        .isInstanceOfSatisfying(
+            DbException.class,
+            e -> {
+              assertThat(e.code()).isEqualTo(ErrorCode.COLLECTION_NOT_FULLY_LOADED);
+              assertThat(e.isRetriable()).isTrue();
+            });
+
+    fixture.queryNode.autoComplete = true;
+    fixture.queryNode.fail(
+        List.copyOf(fixture.queryNode.pendingLoads).getFirst(), ErrorCode.IO_FAILED);
+    fixture.threads.advance(Duration.ofSeconds(3));
+    assertThat(route().resultNow().shards()).hasSize(2);
+  }
+
+  @Test
   void reopeningFallsBackToMappingIfMemoryIsTaken() {
     idle();
     fixture.queryNode.autoComplete = false;
@@ -185,6 +209,18 @@ class IdleCloserTest {
     idle();
 
     assertThat(fixture.idsInView(SHARD_0)).containsExactly(1L, 2L);
+  }
+
+  @Test
+  void zeroTimeoutNeverCloses() {
+    fixture.loadConfig =
+        ConfigBinder.bind(
+            LoadConfig.class,
+            Settings.of(Map.of("elanus.idle.timeout", "0", "elanus.idle.maxOpenedAtStart", "0")));
+    fixture.restart();
+    idle();
+
+    assertThat(fixture.idsInView(SHARD_0)).containsExactly(1L);
   }
 
   @Test
