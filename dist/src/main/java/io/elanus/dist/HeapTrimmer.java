@@ -2,17 +2,20 @@ package io.elanus.dist;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
 import com.sun.management.ThreadMXBean;
+import io.elanus.server.node.NodeActivity;
 import java.lang.management.ManagementFactory;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /// Keeps the committed heap close to the live data. The JVM shrinks its heap only when it collects
 /// the old generation, so this class requests such a collection in three cases:
 ///
 /// - The heap has grown by a quarter and the server is quiet, so the JVM has no reason to collect.
-/// - Heavy work that allocated more than the size of the heap ended two periods ago. That work may
-///   have freed live data, as closing idle collections does.
+/// - A large heap has grown by a quarter, or hundreds of shards have been closed, and the server
+///   has *settled*: for two periods it has done no heavy work, and served hardly any reads, which
+///   the collection would delay.
 /// - The heap has grown by half under the serial collector, which would fill the old generation
 ///   with dead request buffers up to the maximum heap size.
 ///
@@ -34,7 +37,9 @@ final class HeapTrimmer {
   private static final long MIN_BUSY_GROWTH_BYTES = 32 << 20;
   private static final long MIN_SETTLED_BYTES = 128 << 20;
   private static final long MIN_HEAVY_BYTES = 48 << 20;
-  private static final int MIN_CHECKS_BETWEEN_SETTLING = 12 * CHECKS_PER_PERIOD;
+  private static final long MAX_SETTLED_READS = 10;
+  private static final long MIN_CLOSED_SHARDS = 500;
+  private static final int MIN_CHECKS_BETWEEN_SETTLING = 6 * CHECKS_PER_PERIOD;
 
   /// The heap to observe and shrink.
   interface Heap {
@@ -54,22 +59,30 @@ final class HeapTrimmer {
   }
 
   private final Heap heap;
+  private final Supplier<NodeActivity> activity;
 
   /// The smallest committed size since the last requested collection.
   private long floorBytes;
 
   private long allocatedBeforePeriod;
   private long checks;
-  private long heavyBytes;
+  private long readsBeforePeriod;
   private long settleAtCheck;
 
-  HeapTrimmer(Heap heap) {
+  /// The smallest committed size since the server last settled.
+  private long settledBytes;
+
+  /// The largest number of open shards since the server last settled.
+  private long peakShards;
+
+  HeapTrimmer(Heap heap, Supplier<NodeActivity> activity) {
     this.heap = heap;
+    this.activity = activity;
     this.floorBytes = heap.committedBytes();
   }
 
-  static HeapTrimmer forThisJvm() {
-    return new HeapTrimmer(new JvmHeap());
+  static HeapTrimmer forThisJvm(Supplier<NodeActivity> activity) {
+    return new HeapTrimmer(new JvmHeap(), activity);
   }
 
   /// Checks the heap periodically, and returns when `stopped` completes in any way.
@@ -89,12 +102,14 @@ final class HeapTrimmer {
   void check() {
     long committed = heap.committedBytes();
     floorBytes = Math.min(floorBytes, committed);
+    settledBytes = Math.min(settledBytes, committed);
     long growth = committed - floorBytes;
     long periodBytes = ++checks % CHECKS_PER_PERIOD == 0 ? endPeriod() : -1;
     boolean quiet = periodBytes >= 0 && periodBytes < QUIET_BYTES;
     if (periodBytes >= 0 && hasSettled(periodBytes, committed)) {
       heap.collectTightly();
       floorBytes = heap.committedBytes();
+      settledBytes = floorBytes;
     } else if (quiet
         ? growth >= Math.max(MIN_QUIET_GROWTH_BYTES, floorBytes / 4)
         : growth >= Math.max(MIN_BUSY_GROWTH_BYTES, floorBytes / 2)
@@ -104,17 +119,23 @@ final class HeapTrimmer {
     }
   }
 
-  /// Records a period, and returns true once after each stretch of heavy work has ended.
+  /// Records a period, and returns whether the server has settled with memory to return.
   private boolean hasSettled(long periodBytes, long committed) {
+    NodeActivity now = activity.get();
+    boolean isServing = now.reads() - readsBeforePeriod > MAX_SETTLED_READS;
+    readsBeforePeriod = now.reads();
+    peakShards = Math.max(peakShards, now.openShards());
     // The periodic tasks of thousands of collections alone keep a server from being quiet.
-    if (periodBytes >= Math.max(MIN_HEAVY_BYTES, committed / 8)) {
-      heavyBytes += periodBytes;
+    if (isServing || periodBytes >= Math.max(MIN_HEAVY_BYTES, committed / 8)) {
       settleAtCheck = Math.max(settleAtCheck, checks + 2 * CHECKS_PER_PERIOD);
     }
-    if (checks < settleAtCheck || committed < MIN_SETTLED_BYTES || heavyBytes < committed) {
+    boolean hasGarbage =
+        committed - settledBytes >= settledBytes / 4
+            || peakShards - now.openShards() >= MIN_CLOSED_SHARDS;
+    if (checks < settleAtCheck || committed < MIN_SETTLED_BYTES || !hasGarbage) {
       return false;
     }
-    heavyBytes = 0;
+    peakShards = now.openShards();
     settleAtCheck = checks + MIN_CHECKS_BETWEEN_SETTLING;
     return true;
   }

@@ -29,7 +29,7 @@ final class RoleCommand {
     node.failure().thenAccept(ShutdownSignal::halt);
     ShutdownSignal signal = ShutdownSignal.closing(() -> stop(node));
     System.out.println(readyLine(kind, node));
-    HeapTrimmer.forThisJvm().runUntil(signal.closed());
+    HeapTrimmer.forThisJvm(node::activity).runUntil(signal.closed());
     return 0;
   }
 

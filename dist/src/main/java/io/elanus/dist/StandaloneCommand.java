@@ -29,7 +29,7 @@ final class StandaloneCommand {
     node.failure().thenAccept(ShutdownSignal::halt);
     ShutdownSignal signal = ShutdownSignal.closing(node);
     System.out.println(readyLine(node));
-    HeapTrimmer.forThisJvm().runUntil(signal.closed());
+    HeapTrimmer.forThisJvm(node::activity).runUntil(signal.closed());
     return 0;
   }
 

@@ -2,6 +2,7 @@ package io.elanus.dist;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elanus.server.node.NodeActivity;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -11,7 +12,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// Tests when [HeapTrimmer] requests a collection.
 class HeapTrimmerTest {
   private final FakeHeap heap = new FakeHeap();
-  private final HeapTrimmer trimmer = new HeapTrimmer(heap);
+  private long reads;
+  private long openShards;
+  private final HeapTrimmer trimmer =
+      new HeapTrimmer(heap, () -> new NodeActivity(reads, openShards));
 
   private static final class FakeHeap implements HeapTrimmer.Heap {
     long committedMb = 32;
@@ -82,8 +86,10 @@ class HeapTrimmerTest {
   void collectsAfterWorkThatFreedLiveData() {
     heap.committedMb = 300;
     heap.liveMb = 300;
+    openShards = 5000;
     pass(/* periods= */ 1, /* allocatedMb= */ 1);
     heap.liveMb = 150;
+    openShards = 0;
     pass(/* periods= */ 4, /* allocatedMb= */ 100);
     pass(/* periods= */ 1, /* allocatedMb= */ 30);
     assertThat(heap.committedMb).isEqualTo(300);
@@ -91,6 +97,20 @@ class HeapTrimmerTest {
     assertThat(heap.committedMb).isEqualTo(150);
     pass(/* periods= */ 200, /* allocatedMb= */ 30);
     assertThat(heap.collections).isEqualTo(2);
+  }
+
+  @Test
+  void waitsForSearchesToEnd() {
+    heap.committedMb = 300;
+    heap.liveMb = 150;
+    pass(/* periods= */ 4, /* allocatedMb= */ 100);
+    for (int i = 0; i < 100; i++) {
+      reads += 50;
+      pass(/* periods= */ 1, /* allocatedMb= */ 30);
+    }
+    assertThat(heap.collections).isZero();
+    pass(/* periods= */ 2, /* allocatedMb= */ 30);
+    assertThat(heap.committedMb).isEqualTo(150);
   }
 
   @Test

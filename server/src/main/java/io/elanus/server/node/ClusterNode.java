@@ -385,6 +385,10 @@ public final class ClusterNode implements AutoCloseable {
     runtime.close();
   }
 
+  public NodeActivity activity() {
+    return NodeActivity.of(runtime.metrics());
+  }
+
   /// Lets the management port read and change the log level.
   public void serveLogLevel(LogLevel level) {
     runtime.logLevel = level;

@@ -257,6 +257,10 @@ public final class StandaloneNode implements AutoCloseable {
     return runtime.memory();
   }
 
+  public NodeActivity activity() {
+    return NodeActivity.of(runtime.metrics());
+  }
+
   /// Lets the management port read and change the log level.
   public void serveLogLevel(LogLevel level) {
     runtime.logLevel = level;

@@ -96,6 +96,7 @@ class IdleCollectionIT {
       assertThat(rows(rest, "Eventually")).isEqualTo("[20, 4, 5]");
       awaitClosed(node, rest);
       assertThat(rows(rest, "Bounded")).isEqualTo("[20, 4, 5]");
+      assertThat(node.activity().reads()).isPositive();
     }
   }
 }

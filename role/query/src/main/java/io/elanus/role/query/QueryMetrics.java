@@ -27,6 +27,7 @@ public final class QueryMetrics {
   private final Timer waitTime;
   private final Timer loadTime;
   private final Counter consumed;
+  private final Counter executions;
   private final Counter scannedCandidates;
   private final Counter rescoredRows;
   private final Counter diskReadBytes;
@@ -50,6 +51,7 @@ public final class QueryMetrics {
         Counter.builder(PREFIX + "consume_msg_count")
             .description("WAL messages applied by shard delegators")
             .register(registry);
+    this.executions = workCounter("executions", "Reads of segments by delegators and QueryNodes");
     this.scannedCandidates = workCounter("scanned_candidates", "Rows that vector indexes examined");
     this.rescoredRows = workCounter("rescored_rows", "Rows scored with their original vectors");
     this.diskReadBytes = workCounter("disk_read_bytes", "Bytes that reads fetched from disk");
@@ -119,6 +121,7 @@ public final class QueryMetrics {
 
   /// Records the work that this process did for a read, whether or not the read succeeded.
   public void recordWork(WorkCounts work) {
+    executions.increment();
     scannedCandidates.increment((double) work.scannedCandidates());
     rescoredRows.increment((double) work.rescoredRows());
     diskReadBytes.increment((double) work.diskReadBytes());
