@@ -214,7 +214,9 @@ def large(args, cluster, corpus):
     cluster.start_node()
     cluster.client.load_collection(LARGE)
     starts = []
-    for label in ("new node", "restarted node"):
+    # The cost of a first search depends much on its query. The last new node and its restart run all queries.
+    rounds = [("new node", number) for number in reversed(range(args.first_queries))] + [("restarted node", 0)]
+    for label, number in rounds:
         cluster.kill_node()
         if label == "new node":
             shutil.rmtree(cluster.node_files)
@@ -223,13 +225,14 @@ def large(args, cluster, corpus):
         before, launched = cluster.traffic(), time.perf_counter()
         cluster.start_node()
         ready, cpu_before = time.perf_counter(), cluster.cpu_seconds()
-        wait_for(lambda: cluster.responds(LARGE, queries[0]))
+        wait_for(lambda: cluster.responds(LARGE, queries[number]))
         now, (requests, mib) = time.perf_counter(), cluster.traffic() - before
         node_s, store_s = cluster.cpu_seconds() - cpu_before
-        report(f"{label}: first search", since_launch_s=now - launched, since_ready_s=now - ready, requests=requests,
+        report(f"{label}: first search", query=number, since_launch_s=now - launched, since_ready_s=now - ready, requests=requests,
                mib=mib, share_of_collection=mib / stored_mib, node_cpu_s=node_s, store_cpu_s=store_s)
-        measure_searches(cluster, f"{label}: next searches", queries[1:], truth[1:])
-    report("fetched again", pages=len(cluster.pages_read(*starts) & cluster.pages_read(starts[1], time.time())))
+        if number == 0:
+            measure_searches(cluster, f"{label}: next searches", queries[1:], truth[1:])
+    report("fetched again", pages=len(cluster.pages_read(*starts[-2:]) & cluster.pages_read(starts[-1], time.time())))
     measure_searches(cluster, "warm-up", np.tile(queries, (args.warm_rounds, 1)))
     for _ in range(3):
         measure_searches(cluster, "warm", np.tile(queries, (3, 1)))
@@ -342,6 +345,7 @@ def main():
             ("--delay-ms", 30, "time that the proxy adds to each request"),
             ("--tenants", 500, "small collections"),
             ("--settle-seconds", 70, "load: idle time to wait for; replaced files are deleted after 60"),
+            ("--first-queries", 5, "large: queries that are each the first search of a new node"),
             ("--warm-rounds", 30, "large: repetitions of the 100 queries before the warm searches"),
             ("--searches", 2000, "tenants: searches"),
             ("--checked", 300, "tenants: results that are compared with an exact search")):

@@ -95,9 +95,9 @@ final class RemoteReader {
   /// Starts fetching a small part whole if that costs less than `count` scattered requests.
   void prefetchIfCheaperThan(int count) {
     if (count >= MANY_ROWS
-        && sizeBytes <= Math.min(MAX_WHOLE_BYTES, memory.maxReadAheadBytes())
+        && sizeBytes <= Math.min(MAX_WHOLE_BYTES, 2 * memory.maxReadAheadBytes())
         && !isRequested(0, sizeBytes)) {
-      prefetchStart();
+      memory.prefetch(new long[] {base, base + sizeBytes});
     }
   }
 
