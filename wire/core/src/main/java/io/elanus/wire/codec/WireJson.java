@@ -65,6 +65,7 @@ public final class WireJson {
   /// Returns a mapper builder with this configuration, for codecs that register more types.
   public static JsonMapper.Builder builder() {
     SimpleModule values = new SimpleModule("elanus");
+    values.setValueInstantiators(new ConstructorInstantiator.ForRecords());
     registerAsNumber(values, DatabaseId.class, DatabaseId::value, DatabaseId::new);
     registerAsNumber(values, CollectionId.class, CollectionId::value, CollectionId::new);
     registerAsNumber(values, PartitionId.class, PartitionId::value, PartitionId::new);
