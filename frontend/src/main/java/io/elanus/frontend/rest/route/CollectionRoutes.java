@@ -49,7 +49,7 @@ final class CollectionRoutes {
             .required("collectionName")
             .handler(withCollectionNotFoundMessage(this::describe)),
         RestRoute.post("/collections/get_stats", Operation.GET_COLLECTION_STATISTICS)
-            .summary("Returns the number of flushed rows")
+            .summary("Returns the number of rows, including deleted ones until compaction")
             .required("collectionName")
             .actsOnRows()
             .handler(this::stats),

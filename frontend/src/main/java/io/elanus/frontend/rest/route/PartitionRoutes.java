@@ -37,7 +37,7 @@ final class PartitionRoutes {
             .required("collectionName", "partitionName")
             .handler(this::hasPartition),
         RestRoute.post("/partitions/get_stats", Operation.GET_PARTITION_STATISTICS)
-            .summary("Returns the number of flushed rows in a partition")
+            .summary("Returns the number of rows in a partition, including deleted ones")
             .required("collectionName", "partitionName")
             .actsOnRows()
             .handler(this::partitionStats),
