@@ -54,6 +54,9 @@ public final class ClusteredSearcher implements AutoCloseable {
   /// The lists in the first batch of requests to a remote store.
   private static final int MIN_FETCHED_LISTS = 64;
 
+  /// A request to a remote store costs about as much as the transfer of this many bytes.
+  private static final int REQUEST_COST_BYTES = 512 << 10;
+
   private static final ScratchPool<Scratch> SCRATCH =
       new ScratchPool<>(Scratch::new, Scratch::sizeBytes);
 
@@ -69,6 +72,7 @@ public final class ClusteredSearcher implements AutoCloseable {
   private final boolean acceptsFew;
   private final boolean isSelective;
   private final boolean isSmall;
+  private boolean hasFetchedAll;
 
   /// An index and its accepted rows, or null for all.
   public record Part(ClusteredIndex index, @Nullable RowSet filter) {}
@@ -177,13 +181,23 @@ public final class ClusteredSearcher implements AutoCloseable {
   }
 
   /// If the list that has just left the queue is remote, fetches it together with the next ones, at
-  /// least as many as have been probed.
+  /// least as many as have been probed. Once the probed lists have cost as much as all codes would
+  /// in large requests, fetches the rest.
   private void prefetchFrom(int part, int slot) {
     if (!scanners[part].needsFetch(slot)) {
       return;
     }
     LongHeap queue = scratch.lists;
     int probed = firstLists[scanners.length] - queue.size();
+    long codeBytes = parts.stream().mapToLong(p -> p.index().codes().unverified().byteSize()).sum();
+    // Only once, because a small cache may evict the lists before they are scanned.
+    if (!hasFetchedAll
+        && probed > MIN_FETCHED_LISTS
+        && (long) probed * REQUEST_COST_BYTES >= codeBytes) {
+      hasFetchedAll = true;
+      prefetchWith(scanners[part], slot, (_, _) -> true);
+      return;
+    }
     long[] next = new long[Math.min(queue.size(), Math.max(MIN_FETCHED_LISTS, probed))];
     BitSet wanted = new BitSet();
     wanted.set(firstLists[part] + slot);

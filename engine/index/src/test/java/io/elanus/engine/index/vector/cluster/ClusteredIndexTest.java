@@ -3,6 +3,7 @@ package io.elanus.engine.index.vector.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.column.Column;
+import io.elanus.base.memory.RemoteMemory;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.VectorIndexBuilder;
@@ -19,11 +20,16 @@ import io.elanus.engine.index.vector.TypedVectors;
 import io.elanus.engine.index.vector.VectorIndex;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileChannel.MapMode;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
@@ -34,6 +40,7 @@ import java.util.concurrent.Executors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -73,6 +80,86 @@ class ClusteredIndexTest {
     }
     assertThat(total).isPositive();
     return (double) found / total;
+  }
+
+  /// Counts the batches of requests for a local file.
+  private static final class RemoteFile extends RemoteMemory implements AutoCloseable {
+    private final BitSet requested = new BitSet();
+    int batches;
+
+    RemoteFile(MemorySegment bytes) {
+      super(bytes);
+      register();
+    }
+
+    @Override
+    protected boolean isLoaded(long from, long to, Use use) {
+      return isRequested(from, to);
+    }
+
+    @Override
+    protected boolean isRequested(long from, long to) {
+      return requested.nextClearBit((int) from) >= to;
+    }
+
+    @Override
+    protected long load(long[] ranges, Use use) {
+      return 0;
+    }
+
+    @Override
+    protected void prefetch(long[] ranges) {
+      batches++;
+      for (int i = 0; i < ranges.length; i += 2) {
+        requested.set((int) ranges[i], (int) ranges[i + 1]);
+      }
+    }
+
+    @Override
+    protected void invalidate(long from, long to) {
+      requested.clear((int) from, (int) to);
+    }
+
+    @Override
+    protected long evictions() {
+      return 0;
+    }
+
+    @Override
+    protected long maxReadAheadBytes() {
+      return 0;
+    }
+
+    @Override
+    protected boolean isReadWhole() {
+      return false;
+    }
+
+    @Override
+    public void close() {
+      unregister();
+    }
+  }
+
+  @Test
+  void searchOfManyRemoteListsFetchesTheRestAtOnce(@TempDir Path directory) throws IOException {
+    Path path = directory.resolve("index");
+    try (OutputStream out = Files.newOutputStream(path)) {
+      VectorIndexFormat.write(LARGE, out);
+    }
+    SearchParams allLists = SearchParams.ofEf(32_768);
+    try (FileChannel channel = FileChannel.open(path);
+        RemoteFile remote =
+            new RemoteFile(channel.map(MapMode.READ_ONLY, 0, channel.size(), Arena.ofAuto()))) {
+      VectorIndex opened =
+          VectorIndexFormat.openPaged("index", remote.bytes(), LARGE.vectors(), e -> e);
+      remote.invalidate(0, channel.size());
+      remote.batches = 0;
+
+      assertThat(search(opened, 0, 10, allLists, null))
+          .isEqualTo(search(LARGE, 0, 10, allLists, null));
+      assertThat(remote.batches).isEqualTo(2);
+    }
   }
 
   @Test
