@@ -318,8 +318,9 @@ def tenants(args, cluster, corpus):
         measure("zipf", args.searches)
         measure_outage(cluster, search, corpus.queries[0], max(set(range(len(names))) - searched, default=len(names) - 1))
         pending = [(*request, pool.submit(search, request)) for request in requests(args.checked)]
-        pending[len(pending) // 10][2].result()
-        corrupt(cluster.node_files, random)
+        for *_, hits in pending[len(pending) // 10::len(pending) // 3]:
+            hits.result()
+            corrupt(cluster.node_files, random)
         report("zipf during corruption",
                recall=float(np.mean([check(corpus, tenant, query, hits.result()) for tenant, query, hits in pending])))
         pending = [pool.submit(search, request) for request in requests(200)]

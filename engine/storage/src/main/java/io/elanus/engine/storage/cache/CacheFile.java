@@ -1,10 +1,7 @@
 package io.elanus.engine.storage.cache;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.READ;
-import static java.nio.file.StandardOpenOption.SPARSE;
-import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.elanus.base.memory.PageAdvice;
 import java.io.IOException;
@@ -16,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
@@ -46,10 +44,14 @@ final class CacheFile implements AutoCloseable {
   /// Every file system can store a multiple of this time.
   private static final long TIME_STEP_NANOS = 2_000_000_000;
 
+  /// The modification time of a file that its path no longer leads to.
+  private static final long DELETED = Long.MIN_VALUE;
+
   private static final ValueLayout.OfInt INT =
       ValueLayout.JAVA_INT.withOrder(ByteOrder.LITTLE_ENDIAN);
 
   private final Path path;
+  private final RandomAccessFile handle;
   private final FileChannel channel;
   private final Arena arena;
   private final MemorySegment table;
@@ -112,9 +114,10 @@ final class CacheFile implements AutoCloseable {
   record Summary(Header header, long allocatedBytes) {}
 
   @SuppressWarnings("MustBeClosedChecker") // The arena is closed with the file.
-  private CacheFile(Path path, FileChannel channel, Header header) throws IOException {
+  private CacheFile(Path path, RandomAccessFile handle, Header header) throws IOException {
     this.path = path;
-    this.channel = channel;
+    this.handle = handle;
+    this.channel = handle.getChannel();
     this.dataOffset = header.dataOffset();
     this.salt = header.encode().getInt(0);
     this.fileKey = Files.readAttributes(path, BasicFileAttributes.class).fileKey();
@@ -127,7 +130,8 @@ final class CacheFile implements AutoCloseable {
 
   /// Opens a file, and empties it unless it has this header.
   static CacheFile open(Path path, Header header) throws IOException {
-    FileChannel channel = FileChannel.open(path, CREATE, READ, WRITE, SPARSE);
+    RandomAccessFile handle = new RandomAccessFile(path.toFile(), "rw");
+    FileChannel channel = handle.getChannel();
     try {
       if (!header.equals(readHeader(channel))) {
         channel.truncate(0);
@@ -135,7 +139,7 @@ final class CacheFile implements AutoCloseable {
         write(
             channel, buffer(Math.toIntExact(header.dataOffset())).put(header.encode()).clear(), 0);
       }
-      return new CacheFile(path, channel, header); // Mapping extends the file with a hole.
+      return new CacheFile(path, handle, header); // Mapping extends the file with a hole.
     } catch (IOException | RuntimeException e) {
       channel.close();
       throw e;
@@ -210,8 +214,8 @@ final class CacheFile implements AutoCloseable {
     }
   }
 
-  /// Returns whether another program has written to the file since the last call, as far as its
-  /// modification time shows.
+  /// Returns whether another program may have written to the file since the last call: its
+  /// modification time has changed, or it has been deleted, which hides that time.
   synchronized boolean takeForeignChange() {
     detectForeignChange();
     boolean result = hasForeignChange;
@@ -234,7 +238,7 @@ final class CacheFile implements AutoCloseable {
   /// foreign write right after one of this instance might not change it otherwise.
   private void backdate() {
     long actual = readModifiedNanos();
-    if (actual == modifiedNanos) {
+    if (actual == modifiedNanos || actual == DELETED) {
       return;
     }
     modifiedNanos = (actual / TIME_STEP_NANOS - 1) * TIME_STEP_NANOS;
@@ -246,26 +250,33 @@ final class CacheFile implements AutoCloseable {
   }
 
   private void detectForeignChange() {
-    if (writers > 0 || readModifiedNanos() == modifiedNanos) {
+    long actual = writers > 0 ? modifiedNanos : readModifiedNanos();
+    if (actual == modifiedNanos) {
       return;
     }
     hasForeignChange = true;
-    // An access to the mapping beyond the end of a truncated file would fail.
-    try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
-      file.setLength(dataOffset + data.byteSize());
-      backdate();
+    try {
+      // An access to the mapping beyond the end of a truncated file would fail.
+      handle.setLength(dataOffset + data.byteSize());
+      if (actual == DELETED) {
+        modifiedNanos = DELETED;
+      } else {
+        backdate();
+      }
     } catch (IOException _) {
       // The next call tries again.
     }
   }
 
-  /// Nothing changes a file that has been deleted, even if another one has taken its name.
+  /// Returns [#DELETED] also if another file has taken the name.
   private long readModifiedNanos() {
     try {
       BasicFileAttributes file = Files.readAttributes(path, BasicFileAttributes.class);
       return Objects.equals(file.fileKey(), fileKey)
           ? file.lastModifiedTime().to(TimeUnit.NANOSECONDS)
-          : modifiedNanos;
+          : DELETED;
+    } catch (NoSuchFileException _) {
+      return DELETED;
     } catch (IOException _) {
       return modifiedNanos;
     }

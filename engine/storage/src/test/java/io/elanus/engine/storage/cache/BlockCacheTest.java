@@ -41,6 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -233,10 +234,11 @@ class BlockCacheTest {
     CacheSession old = session(cache, "v1");
     PagedMemory.of(old.mapLazily("s/1/a", SIZE, Arena.global(), closers::add)).load(0, 10);
     old.discard();
+    long faults = old.faults();
 
     cache.session("v1", Runnable::run).mapLazily("s/1/a", SIZE, Arena.global(), closers::add);
 
-    assertThat(old.faults()).isZero();
+    assertThat(old.faults()).isEqualTo(faults);
   }
 
   @Test
@@ -276,8 +278,9 @@ class BlockCacheTest {
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void repairsAFileThatIsDamagedWhileItIsOpen(boolean isTruncated) throws IOException {
+  @CsvSource({"false,false", "true,false", "false,true", "true,true"})
+  void repairsAFileThatIsDamagedWhileItIsOpen(boolean isTruncated, boolean isDeleted)
+      throws IOException {
     CacheSession session = session(open(0), "v1");
     PagedMemory memory =
         PagedMemory.of(session.mapLazily("s/1/a", SIZE, Arena.global(), closers::add));
@@ -287,12 +290,16 @@ class BlockCacheTest {
       file.write(new byte[2 * MIB]);
       file.setLength(isTruncated ? 0 : file.length());
     }
+    if (isDeleted) {
+      Files.delete(files().getFirst());
+    }
 
     assertThat(session.faults()).isOne();
     session.restore();
 
     assertHasContent(memory, 0, MIB);
     assertThat(readAll(memory)).isEqualTo(content);
+    assertThat(session.faults()).isOne();
   }
 
   @Test
