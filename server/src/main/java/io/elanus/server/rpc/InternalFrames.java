@@ -18,6 +18,8 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Encodes the requests and responses of internal RPC. Strings and blobs are length-prefixed, as
 /// written by [ByteWriter]. [InternalBody] defines the body, which the `read` methods leave encoded
@@ -40,6 +42,8 @@ import java.util.Map;
 ///
 /// Thread-safe: stateless.
 final class InternalFrames {
+  private static final Logger LOG = LoggerFactory.getLogger(InternalFrames.class);
+
   private static final int VERSION = 7;
   private static final int SUCCESS = 0;
   private static final int FAILURE = 1;
@@ -119,6 +123,10 @@ final class InternalFrames {
 
   static ByteBuffer writeFailure(Throwable fault) {
     DbException error = WireStatus.classify(fault);
+    if (error.isBug()) {
+      // The caller gets only the message.
+      LOG.atError().setCause(fault).log("internal call failed unexpectedly");
+    }
     int flags =
         (error.type() == ErrorType.INPUT ? FLAG_INPUT_ERROR : 0)
             | (error.isRetriable() ? FLAG_RETRIABLE : 0);
