@@ -317,11 +317,14 @@ def tenants(args, cluster, corpus):
         list(pool.map(cluster.client.load_collection, names))
         measure("zipf", args.searches)
         measure_outage(cluster, search, corpus.queries[0], max(set(range(len(names))) - searched, default=len(names) - 1))
-        pending = [(*request, pool.submit(search, request)) for request in requests(args.checked)]
+        checked = requests(args.checked)
+        expected = [hit_ids(hits) for hits in pool.map(search, checked)]
+        pending = [(*request, pool.submit(search, request)) for request in checked]
         for *_, hits in pending[len(pending) // 10::len(pending) // 3]:
             hits.result()
             corrupt(cluster.node_files, random)
         report("zipf during corruption",
+               changed_results=sum(hit_ids(hits.result()) != ids for (*_, hits), ids in zip(pending, expected)),
                recall=float(np.mean([check(corpus, tenant, query, hits.result()) for tenant, query, hits in pending])))
         pending = [pool.submit(search, request) for request in requests(200)]
         pending[100].result()
