@@ -2,6 +2,7 @@ package io.elanus.base.memory;
 
 import io.elanus.base.error.DbException;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.function.IntFunction;
@@ -13,6 +14,7 @@ import java.util.zip.CRC32C;
 /// Thread-safe and lock-free. Bits are only ever set, so a stale read merely repeats a
 /// verification.
 public final class BlockChecksums {
+  private static final int CHUNK_BYTES = 1024;
   private static final VarHandle WORDS = MethodHandles.arrayElementVarHandle(long[].class);
 
   private final MemorySegment bytes;
@@ -40,6 +42,21 @@ public final class BlockChecksums {
     this.expected = expected;
     this.mismatch = mismatch;
     this.verified = new long[Math.ceilDiv(blocks(), Long.SIZE)];
+  }
+
+  /// Adds `bytes` to a checksum. Mapped bytes are copied first: if their file has been truncated or
+  /// cannot be read, a copy throws an [InternalError], whereas the JVM's CRC routine crashes it.
+  public static void update(CRC32C crc, MemorySegment bytes) {
+    if (!bytes.isMapped()) {
+      crc.update(bytes.asByteBuffer());
+      return;
+    }
+    byte[] chunk = new byte[(int) Math.min(CHUNK_BYTES, bytes.byteSize())];
+    for (long done = 0; done < bytes.byteSize(); done += chunk.length) {
+      int length = (int) Math.min(chunk.length, bytes.byteSize() - done);
+      MemorySegment.copy(bytes, ValueLayout.JAVA_BYTE, done, chunk, 0, length);
+      crc.update(chunk, 0, length);
+    }
   }
 
   /// Returns the number of blocks.
@@ -96,7 +113,7 @@ public final class BlockChecksums {
       if ((verified[block >> 6] & (1L << block)) == 0) {
         long start = startOf(block);
         CRC32C crc = new CRC32C();
-        crc.update(bytes.asSlice(start, startOf(block + 1) - start).asByteBuffer());
+        update(crc, bytes.asSlice(start, startOf(block + 1) - start));
         if ((int) crc.getValue() != expected.applyAsInt(block)) {
           return block;
         }

@@ -248,7 +248,7 @@ public final class MappedFile {
     PagedMemory memory = PagedMemory.of(candidate);
     memory.load(0, candidate.byteSize());
     CRC32C crc = new CRC32C();
-    crc.update(memory.hold().asByteBuffer());
+    BlockChecksums.update(crc, memory.hold());
     return (int) crc.getValue() == entry.checksums()[0];
   }
 }

@@ -3,6 +3,7 @@ package io.elanus.engine.storage.cache;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardOpenOption.READ;
 
+import io.elanus.base.memory.BlockChecksums;
 import io.elanus.base.memory.PageAdvice;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -181,7 +182,7 @@ final class CacheFile implements AutoCloseable {
   int checksumOf(int page, MemorySegment bytes, long offset) {
     CRC32C crc = new CRC32C();
     crc.update(buffer(2 * Integer.BYTES).putInt(salt).putInt(page).array());
-    crc.update(bytes.asSlice(offset, PAGE_BYTES).asByteBuffer());
+    BlockChecksums.update(crc, bytes.asSlice(offset, PAGE_BYTES));
     return crc.getValue() == 0 ? 1 : (int) crc.getValue();
   }
 

@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector.spi;
 
+import io.elanus.base.memory.BlockChecksums;
 import io.elanus.base.schema.MetricType;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
@@ -78,7 +79,7 @@ final class IndexFileLayout {
     CRC32C crc = new CRC32C();
     for (long offset = 0; offset < bytes.byteSize(); offset += CHUNK_BYTES) {
       long length = Math.min(CHUNK_BYTES, bytes.byteSize() - offset);
-      crc.update(bytes.asSlice(offset, length).asByteBuffer());
+      BlockChecksums.update(crc, bytes.asSlice(offset, length));
     }
     return (int) crc.getValue();
   }
