@@ -18,8 +18,6 @@ import org.apache.commons.cli.Options;
 import org.apache.commons.cli.ParseException;
 
 /// Runs the commands that are clients of a server.
-///
-/// Thread-safe: stateless.
 public final class ClientCommands {
   private static final Map<String, Command> COMMANDS =
       Map.of(

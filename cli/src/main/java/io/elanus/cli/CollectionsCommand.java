@@ -14,8 +14,6 @@ import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /// `elanus collections`: lists the collections of a database.
-///
-/// Thread-safe: stateless.
 final class CollectionsCommand implements Command {
   @Override
   public String help() {

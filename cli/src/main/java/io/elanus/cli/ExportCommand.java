@@ -20,8 +20,6 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.JsonNodeFactory;
 
 /// `elanus export`: writes a snapshot of a collection to a Parquet file.
-///
-/// Thread-safe: stateless.
 final class ExportCommand implements Command {
   @Override
   public String help() {

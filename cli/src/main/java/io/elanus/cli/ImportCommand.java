@@ -28,8 +28,6 @@ import tools.jackson.databind.node.ObjectNode;
 ///
 /// The rows go to a staging collection, which is renamed once it is complete. The target therefore
 /// has all rows or does not exist, even if the command is killed.
-///
-/// Thread-safe: stateless.
 final class ImportCommand implements Command {
   private static final String DEFAULT_MODEL = "Xenova/all-MiniLM-L6-v2";
   private static final String STAGING_INFIX = "__importing_";

@@ -16,8 +16,6 @@ import tools.jackson.databind.node.ObjectNode;
 
 /// `elanus migrate`: copies the collections of a running Milvus. A collection that fails does not
 /// keep the others from being copied.
-///
-/// Thread-safe: stateless.
 final class MigrateCommand implements Command {
   @Override
   public String help() {

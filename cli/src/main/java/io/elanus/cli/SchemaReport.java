@@ -11,8 +11,6 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 
 /// Describes a schema for the user.
-///
-/// Thread-safe: stateless.
 final class SchemaReport {
   private SchemaReport() {}
 

@@ -21,8 +21,6 @@ import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /// `elanus search`: searches a collection by text or by vector.
-///
-/// Thread-safe: stateless.
 final class SearchCommand implements Command {
   private static final int MAX_LIMIT = 16_384;
 

@@ -6,8 +6,6 @@ import io.elanus.base.error.ErrorCode;
 import java.util.Set;
 
 /// Selects the object store and the WAL backend of a cluster.
-///
-/// Immutable.
 record ClusterStorageConfig(
     @Key(
             value = "common.storageType",

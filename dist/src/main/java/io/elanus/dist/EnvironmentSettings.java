@@ -17,8 +17,6 @@ import java.util.regex.Pattern;
 /// separated by them. Under a wildcard key they do stand for dots, and two of them for one
 /// underscore. An empty variable counts as unset, so that `NAME=$UNSET` cannot clear a password.
 ///
-/// Immutable.
-///
 /// @param values the settings by key
 /// @param unknown the names of the `ELANUS_` variables that mean nothing
 record EnvironmentSettings(Map<String, String> values, Set<String> unknown) {

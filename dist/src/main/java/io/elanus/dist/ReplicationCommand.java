@@ -15,8 +15,6 @@ import org.apache.commons.cli.Options;
 import org.apache.commons.cli.ParseException;
 
 /// Parses `elanus replication` and passes it to [ReplicationAdmin].
-///
-/// Thread-safe: stateless.
 final class ReplicationCommand {
   private static final String NAME = "replication";
   private static final String HELP =

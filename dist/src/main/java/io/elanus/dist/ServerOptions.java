@@ -17,8 +17,6 @@ import org.jspecify.annotations.Nullable;
 
 /// The parsed options of a server command.
 ///
-/// Immutable.
-///
 /// @param data the data directory; not used by a single role
 /// @param config a YAML configuration file, or null
 /// @param overrides settings from `--set` and from shorthand options such as `--port`

@@ -21,8 +21,6 @@ import org.slf4j.LoggerFactory;
 /// The settings from the configuration file, overridden by the environment, overridden by the
 /// command line.
 ///
-/// Immutable.
-///
 /// @param ignored the unknown keys of the file and the unknown `ELANUS_` variables
 record UserSettings(Settings settings, Set<String> ignored) {
   private static final Logger log = LoggerFactory.getLogger(UserSettings.class);

@@ -5,8 +5,6 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
 /// Computes SHA-256 digests with the JDK's provider.
-///
-/// Thread-safe: stateless.
 public final class Sha256 {
   private Sha256() {}
 

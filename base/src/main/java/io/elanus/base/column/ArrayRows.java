@@ -23,8 +23,6 @@ import java.util.List;
 /// `bytes[from, to)`.
 ///
 /// Elements are scalars, so the vector dimension passed to [DataType#widthBytes] is always 0.
-///
-/// Thread-safe: stateless.
 public final class ArrayRows {
   private static final VarHandle SHORT =
       MethodHandles.byteArrayViewVarHandle(short[].class, ByteOrder.LITTLE_ENDIAN);

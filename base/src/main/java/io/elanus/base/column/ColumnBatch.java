@@ -8,8 +8,6 @@ import org.jspecify.annotations.Nullable;
 
 /// A batch of rows in columnar form.
 ///
-/// Immutable.
-///
 /// @param rows the row count of every column
 /// @param columns one column per field, iterated in field id order
 public record ColumnBatch(int rows, Map<FieldId, Column> columns) {

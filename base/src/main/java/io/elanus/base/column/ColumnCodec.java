@@ -26,8 +26,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Decoded columns are views of the input array, which must not be modified afterwards. Truncated
 /// or inconsistent input fails with `DATA_INTEGRITY`.
-///
-/// Thread-safe: stateless.
 public final class ColumnCodec {
   private static final int HAS_OFFSETS = 1;
   private static final int HAS_VALIDITY = 2;

@@ -7,8 +7,6 @@ import java.nio.ByteOrder;
 import java.util.List;
 
 /// Slices and concatenates columns in bulk, without decoding values.
-///
-/// Thread-safe: stateless.
 public final class Columns {
   /// Approximate heap size of the objects that describe one column of a batch.
   public static final int OVERHEAD_BYTES = 200;

@@ -8,8 +8,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Statistics of a flushed segment that are available without opening its files.
 ///
-/// Immutable.
-///
 /// @param rows the row count, including rows deleted since the segment was written
 /// @param sizeBytes the size of the stored data
 /// @param minTs the lowest row timestamp

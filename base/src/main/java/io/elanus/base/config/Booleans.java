@@ -5,8 +5,6 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// Parses the boolean spellings that clients use in properties, parameters and headers.
-///
-/// Thread-safe: stateless.
 public final class Booleans {
   private Booleans() {}
 

@@ -18,8 +18,6 @@ import org.jspecify.annotations.Nullable;
 /// A component is an `int`, `long`, `double`, `boolean`, `String` or [Duration]; a duration without
 /// a suffix has the key's unit. A `Map<String, String>` component with the key `prefix.*` receives
 /// all settings under that prefix.
-///
-/// Thread-safe: stateless.
 public final class ConfigBinder {
   private ConfigBinder() {}
 
@@ -66,8 +64,6 @@ public final class ConfigBinder {
   }
 
   /// A declared setting, as listed on the settings reference page.
-  ///
-  /// Immutable.
   ///
   /// @param key the annotation of the record component
   /// @param type the Java type of the record component

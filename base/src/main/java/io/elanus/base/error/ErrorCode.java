@@ -5,8 +5,6 @@ package io.elanus.base.error;
 ///
 /// The texts are Milvus's, including their grammar. Clients match on numbers and texts, so neither
 /// may change, and a number is never reused.
-///
-/// Immutable.
 public enum ErrorCode {
   SERVICE_NOT_READY(1, "service not ready", true, ErrorType.SYSTEM),
   SERVICE_UNAVAILABLE(2, "service unavailable", true, ErrorType.SYSTEM),

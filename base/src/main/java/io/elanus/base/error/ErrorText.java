@@ -4,8 +4,6 @@ import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
 /// Makes text that may quote client input safe for error messages, logs and traces.
-///
-/// Thread-safe: stateless.
 public final class ErrorText {
   /// Maximum length of an error message, in characters.
   public static final int MAX_CHARS = 6000;

@@ -1,8 +1,6 @@
 package io.elanus.base.error;
 
 /// Creates the errors for stored data in an unsupported format.
-///
-/// Thread-safe: stateless.
 public final class FormatErrors {
   private FormatErrors() {}
 

@@ -4,8 +4,6 @@ import com.google.errorprone.annotations.FormatMethod;
 import java.util.Locale;
 
 /// Assertions that are always enabled. A failure indicates a bug, never invalid input.
-///
-/// Thread-safe: stateless.
 public final class Invariant {
   private Invariant() {}
 

@@ -1,8 +1,6 @@
 package io.elanus.base.id;
 
 /// Identifies one broadcast of a DDL message.
-///
-/// Immutable.
 public record BroadcastId(long value) implements Comparable<BroadcastId> {
   @Override
   public int compareTo(BroadcastId other) {

@@ -1,8 +1,6 @@
 package io.elanus.base.id;
 
 /// Identifies a collection. The id survives renames and is never reused.
-///
-/// Immutable.
 public record CollectionId(long value) implements Comparable<CollectionId> {
   @Override
   public int compareTo(CollectionId other) {

@@ -1,8 +1,6 @@
 package io.elanus.base.id;
 
 /// Identifies a database. The `default` database has id 1.
-///
-/// Immutable.
 public record DatabaseId(long value) implements Comparable<DatabaseId> {
   @Override
   public int compareTo(DatabaseId other) {

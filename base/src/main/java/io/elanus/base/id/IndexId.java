@@ -1,8 +1,6 @@
 package io.elanus.base.id;
 
 /// Identifies an index definition. Ids are never reused.
-///
-/// Immutable.
 public record IndexId(long value) implements Comparable<IndexId> {
   /// Returns the id of the implicit term index of a field. Allocated ids are positive.
   public static IndexId ofTerms(FieldId field) {

@@ -2,8 +2,6 @@ package io.elanus.base.id;
 
 /// The position of a record in the log of a PChannel, like a Kafka offset. Positions strictly
 /// increase, may have gaps, and are comparable only within one PChannel.
-///
-/// Immutable.
 public record MessageId(long value) implements Comparable<MessageId> {
   /// The position before the first record.
   public static final MessageId NONE = new MessageId(-1);

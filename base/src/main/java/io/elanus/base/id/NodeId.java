@@ -1,8 +1,6 @@
 package io.elanus.base.id;
 
 /// Identifies a server process. The id is unique for the lifetime of the cluster.
-///
-/// Immutable.
 public record NodeId(long value) implements Comparable<NodeId> {
   @Override
   public int compareTo(NodeId other) {

@@ -4,8 +4,6 @@ import java.util.Objects;
 
 /// The name of a physical channel: one log, which is owned by one StreamingNode per term (rule
 /// W-01).
-///
-/// Immutable.
 public record PChannel(String name) implements Comparable<PChannel> {
   public PChannel {
     Objects.requireNonNull(name);

@@ -1,8 +1,6 @@
 package io.elanus.base.id;
 
 /// Identifies a partition. Ids are never reused.
-///
-/// Immutable.
 public record PartitionId(long value) implements Comparable<PartitionId> {
   @Override
   public int compareTo(PartitionId other) {

@@ -1,8 +1,6 @@
 package io.elanus.base.id;
 
 /// Identifies a segment. Ids are never reused.
-///
-/// Immutable.
 public record SegmentId(long value) implements Comparable<SegmentId> {
   @Override
   public int compareTo(SegmentId other) {

@@ -6,8 +6,6 @@ import java.util.regex.Pattern;
 
 /// Marks the metadata store, the WAL and the object store as belonging together.
 ///
-/// Immutable.
-///
 /// @param id chosen at random when the stores are first used together
 /// @param generation increases with the changes of the metadata; roughly Unix milliseconds
 public record StoreIdentity(long id, long generation) {

@@ -9,8 +9,6 @@ import java.util.Objects;
 /// | `<pchannel>_<collectionId>v<shard>` | one shard of a collection |
 /// | `<pchannel>_vcchan` | the control channel |
 /// | `<pchannel>` | messages addressed to the whole PChannel |
-///
-/// Immutable.
 public record VChannel(String name) implements Comparable<VChannel> {
   public VChannel {
     Objects.requireNonNull(name);

@@ -4,8 +4,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 
 /// Utilities for futures.
-///
-/// Thread-safe: stateless.
 public final class Futures {
   private Futures() {}
 

@@ -11,8 +11,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Reads Linux's count of the bytes that a thread has requested from storage devices. Unlike the
 /// size of the data that the thread touched, it excludes the page cache and includes read-ahead.
-///
-/// Thread-safe: stateless.
 final class ThreadDiskReads {
   private static final int RUSAGE_THREAD = 1;
 

@@ -4,8 +4,6 @@ import java.util.Locale;
 
 /// The consumers of a [MemoryBudget]. Each is guaranteed a share of the heap or of the off-heap
 /// memory and can borrow from the unassigned remainder.
-///
-/// Immutable.
 public enum MemoryUse {
   /// Requests, their parsed form, their intermediate results and their responses.
   REQUESTS(true, 30),

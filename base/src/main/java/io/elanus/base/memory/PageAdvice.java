@@ -15,8 +15,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Passes access hints for mapped files to the operating system. Where `madvise` and `mincore` are
 /// missing, hints are ignored and every page counts as resident.
-///
-/// Thread-safe: stateless.
 public final class PageAdvice {
   private static final int MADV_RANDOM = 1;
   private static final int MADV_SEQUENTIAL = 2;

@@ -13,8 +13,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /// Maps temporary files. They are unlinked when opened, so a killed process leaves no data behind.
-///
-/// Thread-safe: stateless.
 final class SpillFiles {
   /// Disk space that spilling leaves to the WAL and the metadata store.
   private static final long MIN_FREE_BYTES = 256 << 20;

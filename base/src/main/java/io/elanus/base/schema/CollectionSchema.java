@@ -7,8 +7,6 @@ import org.jspecify.annotations.Nullable;
 
 /// One version of a collection's schema.
 ///
-/// Immutable.
-///
 /// @param name the collection name
 /// @param description free text supplied by the user
 /// @param dynamicFieldEnabled whether undeclared keys are stored in the JSON field `$meta`

@@ -2,8 +2,6 @@ package io.elanus.base.schema;
 
 /// The consistency levels of reads, with their protobuf numbers and names (rule C-02). The level
 /// determines the guarantee timestamp that a shard must reach before it serves the read.
-///
-/// Immutable.
 public enum ConsistencyLevel {
   STRONG(0, "Strong"),
   SESSION(1, "Session"),

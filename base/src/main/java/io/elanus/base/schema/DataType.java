@@ -10,8 +10,6 @@ import java.util.List;
 /// type without changes. The format converters (gRPC, JSON, CSV, NumPy) use exhaustive switches, so
 /// the compiler reports where a new type needs a conversion. Numbers and constant names are
 /// persisted and must not change.
-///
-/// Immutable.
 public enum DataType {
   BOOL(1, "Bool", PhysicalType.BOOLEAN, Capability.ORDERABLE, Capability.GROUPABLE),
   INT8(2, "Int8", PhysicalType.INT8, Capability.ORDERABLE, Capability.GROUPABLE),

@@ -9,8 +9,6 @@ import org.jspecify.annotations.Nullable;
 
 /// The definition of a field.
 ///
-/// Immutable.
-///
 /// @param id assigned by the coordinator and never reused within the collection
 /// @param name unique within the collection; `struct[member]` for a member of a struct
 /// @param description free text supplied by the user

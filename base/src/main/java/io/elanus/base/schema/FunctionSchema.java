@@ -7,8 +7,6 @@ import java.util.TreeMap;
 
 /// The definition of a function that computes fields of a row from its other fields.
 ///
-/// Immutable.
-///
 /// @param id assigned by the coordinator
 /// @param name unique within the collection
 /// @param description free text supplied by the user

@@ -3,8 +3,6 @@ package io.elanus.base.schema;
 import io.elanus.base.error.DbException;
 
 /// The kinds of functions, with their numbers and names in Milvus's `schema.proto`.
-///
-/// Immutable.
 public enum FunctionType {
   UNKNOWN(0, "Unknown"),
   /// Computes term frequencies for full-text search.

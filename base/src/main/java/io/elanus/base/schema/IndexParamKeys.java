@@ -4,8 +4,6 @@ import java.util.Map;
 
 /// The keys of the index parameters that several modules read. The parameters of a single index
 /// type, such as HNSW's `M`, are declared with that type.
-///
-/// Thread-safe: stateless.
 public final class IndexParamKeys {
   /// The name of the index type, for example `HNSW`.
   public static final String INDEX_TYPE = "index_type";

@@ -5,8 +5,6 @@ import java.util.Locale;
 
 /// The distance and similarity metrics of vector search. The `MAX_SIM` variants compare embedding
 /// lists by summing, over the query's vectors, the score of the best match in the row.
-///
-/// Immutable.
 public enum MetricType {
   /// Squared Euclidean distance, smaller is better.
   L2(false),

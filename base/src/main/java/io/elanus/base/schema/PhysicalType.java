@@ -1,8 +1,6 @@
 package io.elanus.base.schema;
 
 /// The representation of a [DataType]'s values in a column. Multi-byte values are little-endian.
-///
-/// Immutable.
 public enum PhysicalType {
   /// One byte that is 0 or 1.
   BOOLEAN,

@@ -11,8 +11,6 @@ import org.jspecify.annotations.Nullable;
 /// The keys of collection and database properties, with the parsers that several modules share.
 /// Unknown keys are stored and returned unchanged. A key that only one class interprets, such as a
 /// quota, is declared in that class.
-///
-/// Thread-safe: stateless.
 public final class PropertyKeys {
   /// The IANA time zone of timestamps without an offset. Also a search and query parameter.
   public static final String TIMEZONE = "timezone";

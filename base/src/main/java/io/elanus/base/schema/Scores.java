@@ -1,8 +1,6 @@
 package io.elanus.base.schema;
 
 /// Converts computed scores to the finite float32 values that clients receive.
-///
-/// Thread-safe: stateless.
 public final class Scores {
   private Scores() {}
 

@@ -6,8 +6,6 @@ import java.util.TreeMap;
 
 /// Deduplicates the strings of schemas. Replaying the log decodes every version of a schema once
 /// per shard, and the flusher keeps them until its next checkpoint.
-///
-/// Thread-safe: stateless.
 public final class SharedStrings {
   private static final int MIN_CHARS = 64;
 

@@ -8,8 +8,6 @@ import java.util.TreeMap;
 /// The definition of an array of structs. Each member is stored as an ARRAY or ARRAY_OF_VECTOR
 /// field named `struct[member]`. Within a row, all members have the same number of elements.
 ///
-/// Immutable.
-///
 /// @param id allocated from the collection's field ids
 /// @param name unique among the collection's fields and structs
 /// @param description free text supplied by the user

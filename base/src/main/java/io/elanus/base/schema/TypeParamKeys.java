@@ -1,8 +1,6 @@
 package io.elanus.base.schema;
 
 /// The keys of a field's type parameters. [FieldSchema] provides the parsed values.
-///
-/// Thread-safe: stateless.
 public final class TypeParamKeys {
   /// The dimension of a dense vector field.
   public static final String DIM = "dim";

@@ -1,8 +1,6 @@
 package io.elanus.base.schema;
 
 /// Resource limits and memory estimates for parsing geometries in well-known text (WKT).
-///
-/// Thread-safe: stateless.
 public final class WellKnownText {
   private static final int MAX_DEPTH = 100;
 

@@ -4,8 +4,6 @@ import java.time.Duration;
 
 /// The time by which an operation must complete. It is only meaningful within one process.
 ///
-/// Immutable.
-///
 /// @param atNanos a value of [Clock#nanoTime], or `Long.MAX_VALUE` for no deadline
 public record Deadline(long atNanos) {
   public static final Deadline NONE = new Deadline(Long.MAX_VALUE);

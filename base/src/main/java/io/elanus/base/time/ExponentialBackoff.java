@@ -6,8 +6,6 @@ import java.time.Duration;
 /// Computes retry delays that double up to a maximum. The caller counts the attempts and schedules
 /// them on [Timers], so retries also work under a simulated clock.
 ///
-/// Immutable.
-///
 /// @param initial the delay before the first retry
 /// @param max the upper bound of every delay
 public record ExponentialBackoff(Duration initial, Duration max) {

@@ -3,8 +3,6 @@ package io.elanus.base.time;
 /// A hybrid timestamp from the timestamp oracle. It defines the order of events and only
 /// approximates the time of day (rule T-04).
 ///
-/// Immutable.
-///
 /// @param value epoch milliseconds in the high 46 bits and a logical counter in the low 18 bits
 ///   (rule T-01), compared as an unsigned number
 public record HybridTs(long value) implements Comparable<HybridTs> {

@@ -1,8 +1,6 @@
 package io.elanus.base.time;
 
 /// The [Clock] of the operating system.
-///
-/// Thread-safe: stateless.
 public final class SystemClock implements Clock {
   public static final SystemClock INSTANCE = new SystemClock();
 

@@ -14,8 +14,6 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /// Converts between the ISO 8601 strings that clients use and stored epoch microseconds.
-///
-/// Thread-safe: stateless.
 public final class TimestampText {
   // Groups 1 to 6 are the year to the second, 7 is the fraction and 8 is the UTC offset. The
   // pattern has no nested repetition, so matching takes linear time.

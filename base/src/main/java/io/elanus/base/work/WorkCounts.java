@@ -6,8 +6,6 @@ import org.jspecify.annotations.Nullable;
 /// The work that a read has done, in terms that do not depend on the machine's speed. Rows are
 /// counted once per query vector.
 ///
-/// Immutable.
-///
 /// @param scannedCandidates the rows that an index reached through codes, a graph, lists or
 ///   postings
 /// @param rescoredRows the rows that were scored with their original vectors

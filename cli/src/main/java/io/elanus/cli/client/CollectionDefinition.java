@@ -35,8 +35,6 @@ import tools.jackson.databind.node.ObjectNode;
 /// Everything that is needed to create a collection again, except for its rows and aliases. It
 /// keeps the server's own messages, so that no option is lost.
 ///
-/// Immutable.
-///
 /// @param partitions the partitions that rows are assigned to; empty with a partition key
 public record CollectionDefinition(
     DescribeCollectionResponse description,

@@ -20,8 +20,6 @@ import org.jspecify.annotations.Nullable;
 
 /// The address of a server and the credentials for it.
 ///
-/// Immutable.
-///
 /// @param uri starts with `http://` or `https://`, and has a port
 /// @param token `user:password`, an API key of Milvus, or empty
 /// @param authorities a PEM file with the trusted CA certificates, or null for the JDK's

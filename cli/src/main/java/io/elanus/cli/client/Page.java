@@ -10,8 +10,6 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /// Rows that a query returned, as `columns`, among them the primary `keys`.
-///
-/// Immutable.
 public record Page(List<NamedColumn> columns, Column keys) {
   public int rows() {
     return keys.rows();

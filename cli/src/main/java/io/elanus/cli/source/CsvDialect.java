@@ -4,8 +4,6 @@ import org.jspecify.annotations.Nullable;
 
 /// The user's choices for CSV files. What is not chosen is detected.
 ///
-/// Immutable.
-///
 /// @param delimiter the separator of values, or null for the most frequent one in the header
 /// @param quoted whether values can be enclosed in double quotes; null assumes so, but rejects
 ///   tab-separated values that look as if a stray quote had joined several rows

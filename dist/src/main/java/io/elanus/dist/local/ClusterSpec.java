@@ -9,8 +9,6 @@ import java.util.TreeMap;
 
 /// The configuration of a local cluster.
 ///
-/// Immutable.
-///
 /// @param data the directory for the stores and the logs
 /// @param processes the number of processes, at least 1, by the command of each role
 /// @param settings the user's settings from all sources

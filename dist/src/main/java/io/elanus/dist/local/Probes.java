@@ -15,8 +15,6 @@ import tools.jackson.databind.json.JsonMapper;
 /// Asks the processes of a local cluster whether they can serve. Each call blocks for at most a few
 /// seconds.
 ///
-/// Immutable.
-///
 /// @param managementHost the address that the management ports listen on
 record Probes(InetAddress managementHost) {
   private static final int TIMEOUT_MS = 2000;

@@ -5,8 +5,6 @@ import java.util.Map;
 
 /// One process of a local cluster.
 ///
-/// Immutable.
-///
 /// @param name unique in the cluster, such as `etcd` or `proxy-1`; also names the log file
 /// @param environment the complete environment of the process
 /// @param port the port for clients, or -1

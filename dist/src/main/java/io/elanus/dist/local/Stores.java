@@ -11,8 +11,6 @@ import java.util.Map;
 
 /// The etcd and S3 servers of a local cluster, on loopback. They do not inherit the environment,
 /// because they would read variables such as `MINIO_ADDRESS` that are meant for their clients.
-///
-/// Thread-safe: stateless.
 final class Stores {
   /// MinIO comes last because it occasionally rejects a put while a sibling key is being deleted.
   private static final List<Program> S3_SERVERS = List.of(Program.VERSITYGW, Program.MINIO);

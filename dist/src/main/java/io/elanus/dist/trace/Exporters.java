@@ -14,8 +14,6 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /// Creates the span exporter that a [TraceConfig] selects.
-///
-/// Thread-safe: stateless.
 final class Exporters {
   private Exporters() {}
 

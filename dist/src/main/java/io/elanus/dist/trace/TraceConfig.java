@@ -6,8 +6,6 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.trace.Tracer;
 
 /// Tracing settings, with the same keys as in Milvus.
-///
-/// Immutable.
 public record TraceConfig(
     @Key(
             value = "trace.exporter",

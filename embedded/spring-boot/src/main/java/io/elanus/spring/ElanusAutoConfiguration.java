@@ -11,8 +11,6 @@ import org.springframework.context.annotation.Bean;
 
 /// Provides an [Elanus] bean that stops with the application context, unless the application
 /// defines its own or sets `elanus.enabled` to `false`.
-///
-/// Thread-safe: stateless.
 @AutoConfiguration
 @ConditionalOnProperty(name = "elanus.enabled", havingValue = "true", matchIfMissing = true)
 @EnableConfigurationProperties(ElanusProperties.class)

@@ -4,8 +4,6 @@ import io.elanus.base.config.Key;
 import java.time.Duration;
 
 /// Settings of the access log.
-///
-/// Immutable.
 public record AccessLogConfig(Output output, Formats formats) {
 
   /// The destination of the log and its rotation.

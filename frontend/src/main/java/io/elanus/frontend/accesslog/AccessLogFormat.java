@@ -8,8 +8,6 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /// A parsed line format, consisting of literal text and `$placeholders`.
-///
-/// Immutable.
 record AccessLogFormat(List<Part> parts) {
   private static final Pattern PLACEHOLDER = Pattern.compile("\\$([a-z_]+)");
 

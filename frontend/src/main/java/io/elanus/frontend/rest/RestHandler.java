@@ -49,8 +49,6 @@ import tools.jackson.databind.node.ObjectNode;
 /// operation. Only then it parses the body and renders the result or error. Bodies larger than
 /// [#INLINE_BYTES] are parsed off the event loop.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
 /// Thread-safe.
 public final class RestHandler implements HttpHandler.Admitting {
   private static final Logger log = LoggerFactory.getLogger(RestHandler.class);

@@ -10,8 +10,6 @@ import io.elanus.wire.service.ReplicationResponse.Verification;
 import java.util.Locale;
 
 /// Formats the responses of replication commands for a terminal.
-///
-/// Thread-safe: stateless.
 final class ReplicationReport {
   private ReplicationReport() {}
 

@@ -3,8 +3,6 @@ package io.elanus.server.capacity;
 /// Predicts the load on the active coordinator of a cluster with default settings (rule R-30).
 /// docs/internals/scalability.md derives the formulas and compares them with measurements.
 ///
-/// Immutable.
-///
 /// @param recoverySeconds the duration of a takeover as a function of the number of segments and
 ///   shards; see [#recoveryItems]
 public record CapacityModel(CpuCosts cpu, RecordSizes records, Line recoverySeconds) {

@@ -2,8 +2,6 @@ package io.elanus.server.capacity;
 
 /// The size of a cluster whose collections are all alike, indexed and loaded with one replica.
 ///
-/// Immutable.
-///
 /// @param nodes the processes of all roles, including the proxies
 /// @param channels the PChannels
 /// @param shards the shards per collection

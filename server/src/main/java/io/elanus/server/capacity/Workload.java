@@ -3,8 +3,6 @@ package io.elanus.server.capacity;
 /// The steady request rates of a whole cluster, per second. Requests are assumed to arrive
 /// independently and to be spread evenly over the proxies and PChannels.
 ///
-/// Immutable.
-///
 /// @param writes the insert, upsert and delete calls
 /// @param autoId whether the written collections generate their primary keys
 /// @param rowsPerSegment the rows in a newly flushed segment

@@ -11,8 +11,6 @@ import java.util.function.Function;
 
 /// Rejects calls once the session may have expired, for example after a long pause. By then the
 /// process may have missed deletes and cache invalidations (rule R-11).
-///
-/// Thread-safe: stateless.
 public final class SessionGuard {
   private SessionGuard() {}
 

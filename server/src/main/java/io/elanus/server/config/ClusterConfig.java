@@ -4,8 +4,6 @@ import io.elanus.base.config.Key;
 import java.time.Duration;
 
 /// Settings for internal RPC and cluster membership.
-///
-/// Immutable.
 public record ClusterConfig(
     @Key(
             value = "elanus.cluster.bind",

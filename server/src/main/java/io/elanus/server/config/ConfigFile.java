@@ -17,8 +17,6 @@ import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
 /// Reads a YAML file into flat settings. Both `a: {b: 1}` and `a.b: 1` set the key `a.b`.
-///
-/// Thread-safe: stateless.
 public final class ConfigFile {
   private ConfigFile() {}
 

@@ -12,8 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /// The size of the process's memory budget, and its division into heap and off-heap memory.
-///
-/// Immutable.
 public record MemoryConfig(
     @Key(
             value = MemoryBudget.SETTING,

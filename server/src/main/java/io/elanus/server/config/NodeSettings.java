@@ -32,8 +32,6 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// The configuration record of every component, bound from one set of settings.
-///
-/// Immutable.
 public record NodeSettings(Frontend frontend, Coord coord, Workers workers, MemoryConfig memory) {
 
   /// Settings of the process, its ports and the proxy.

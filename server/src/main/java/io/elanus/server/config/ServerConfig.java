@@ -3,8 +3,6 @@ package io.elanus.server.config;
 import io.elanus.base.config.Key;
 
 /// Process-level settings.
-///
-/// Immutable.
 public record ServerConfig(
     @Key(
             value = "common.http.managementPort",

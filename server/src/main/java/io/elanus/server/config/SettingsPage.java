@@ -10,8 +10,6 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /// Generates the settings reference from the configuration records.
-///
-/// Thread-safe: stateless.
 public final class SettingsPage {
   private static final String INTRODUCTION =
       """

@@ -7,8 +7,6 @@ import java.util.List;
 
 /// The Milvus settings that enable a security or isolation feature that Elanus lacks. Other unknown
 /// settings only cause a warning, but ignoring these would be unsafe, so they fail startup.
-///
-/// Thread-safe: stateless.
 final class UnsupportedSettings {
   /// A setting, its only accepted non-empty value, and the feature that any other value enables.
   private record Rule(String key, String allowedValue, String feature) {}

@@ -4,8 +4,6 @@ import io.elanus.server.config.StartupException;
 
 /// Detects an outdated protobuf or gRPC version on the application's class path at startup. It
 /// would otherwise cause a linkage error in the first request.
-///
-/// Thread-safe: stateless.
 final class ClassPathCheck {
   private ClassPathCheck() {}
 

@@ -26,8 +26,6 @@ import org.jspecify.annotations.Nullable;
 /// Judges by their contents whether stores without an identity belong together. They are either new
 /// or were written by an earlier version.
 ///
-/// Immutable.
-///
 /// @param mismatch why the stores do not belong together, or null
 /// @param hasUnknownCollections whether there are segments of collections that the metadata does
 ///   not know. An earlier version may have run on after losing its metadata, but a dropped

@@ -7,8 +7,6 @@ import java.util.Optional;
 
 /// The identity in the metadata store. Persisted as JSON.
 ///
-/// Immutable.
-///
 /// @param generation the highest generation that the other stores can have
 /// @param confirmed the last generation that reached both other stores, or 0 during adoption
 /// @param keepsOrphans whether the metadata may have lost objects, which must then not be deleted

@@ -6,8 +6,6 @@ import org.jspecify.annotations.Nullable;
 
 /// A snapshot of a process's state. It is serialized at `/api/v1/_cluster/info`, so the component
 /// names are part of that API. The lists are empty except on the active coordinator.
-///
-/// Immutable.
 public record NodeState(
     Server server,
     List<Collection> collections,

@@ -13,8 +13,6 @@ import org.jspecify.annotations.Nullable;
 /// A configured listen address. It is probed before storage is opened, so that a port conflict
 /// fails fast and creates no files.
 ///
-/// Immutable.
-///
 /// @param purpose the port's name in error messages, such as `client`
 /// @param host a host name or IP address
 /// @param port 0 selects a free port

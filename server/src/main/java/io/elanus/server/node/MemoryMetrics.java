@@ -10,8 +10,6 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 
 /// Publishes the state of the memory budget.
-///
-/// Thread-safe: stateless.
 final class MemoryMetrics {
   private MemoryMetrics() {}
 

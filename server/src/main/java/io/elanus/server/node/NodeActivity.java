@@ -7,8 +7,6 @@ import io.micrometer.core.instrument.Timer;
 
 /// A sample of what a process serves, for choosing the time of work that pauses it.
 ///
-/// Immutable.
-///
 /// @param reads roughly the number of searches and queries that it has taken part in so far
 /// @param openShards the number of its delegators
 public record NodeActivity(long reads, long openShards) {

@@ -10,8 +10,6 @@ import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 
 /// Publishes the resources that the operating system accounts to the process.
-///
-/// Thread-safe: stateless.
 final class ProcessMeters {
   private ProcessMeters() {}
 

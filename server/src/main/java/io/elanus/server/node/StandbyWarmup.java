@@ -23,8 +23,6 @@ import org.slf4j.LoggerFactory;
 
 /// Warms up a standby coordinator's JVM by running recovery and DDL against in-memory stores. Class
 /// loading and JIT compilation are otherwise a large part of the failover time.
-///
-/// Thread-safe: stateless.
 public final class StandbyWarmup {
   /// The prefix of the warm-up's thread names, by which its log messages are suppressed.
   public static final String THREAD_PREFIX = "standby-warmup";

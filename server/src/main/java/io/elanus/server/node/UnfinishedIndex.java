@@ -12,8 +12,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /// An index of `collection` whose `status` has rows to index or a failed build.
-///
-/// Immutable.
 record UnfinishedIndex(CollectionMeta collection, IndexStatus status) {
   private static final int FINISHED = 3;
   private static final int FAILED = 4;

@@ -25,8 +25,6 @@ import java.util.function.ToLongFunction;
 
 /// A type whose values travel in their own encoding after the JSON of an [InternalBody].
 ///
-/// Immutable.
-///
 /// @param maxEncodedBytes an upper bound on the bytes that `write` produces
 /// @param read decodes all remaining bytes of its reader. It allocates only for elements that those
 ///   bytes contain.

@@ -10,8 +10,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /// One internal RPC of service `S`, with request type `Q` and response type `R`.
-///
-/// Immutable.
 record Endpoint<S, Q, R>(
     MethodDescriptor<ByteBuffer, ByteBuffer> descriptor,
     Class<Q> request,

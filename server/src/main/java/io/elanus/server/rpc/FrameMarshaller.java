@@ -13,8 +13,6 @@ import java.nio.ByteBuffer;
 
 /// Copies frames to and from gRPC's buffers without an intermediate buffer. A frame is a heap
 /// buffer that starts at index 0 of its array and ends at its limit.
-///
-/// Thread-safe: stateless.
 final class FrameMarshaller implements MethodMessages.OpaqueMarshaller<ByteBuffer> {
   @Override
   public ByteBuffer errorResponse(DbException error) {

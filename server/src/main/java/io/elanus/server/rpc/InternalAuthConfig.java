@@ -4,8 +4,6 @@ import io.elanus.base.config.Key;
 import io.elanus.base.error.DbException;
 
 /// Settings for authenticating internal RPC.
-///
-/// Immutable.
 public record InternalAuthConfig(
     @Key(
             value = "elanus.cluster.secret",

@@ -39,8 +39,6 @@ import org.slf4j.LoggerFactory;
 /// success: u8 0, body
 /// failure: u8 1, varint error code, u8 flags (1 input error, 2 retriable), string message
 /// ```
-///
-/// Thread-safe: stateless.
 final class InternalFrames {
   private static final Logger LOG = LoggerFactory.getLogger(InternalFrames.class);
 

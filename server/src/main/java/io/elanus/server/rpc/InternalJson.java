@@ -13,8 +13,6 @@ import tools.jackson.databind.jsontype.NamedType;
 
 /// The JSON mapping of the records of internal RPC. Extends [WireJson] with sealed types, which are
 /// tagged with the subtype's simple name in `kind`.
-///
-/// Thread-safe: stateless.
 final class InternalJson {
   private InternalJson() {}
 

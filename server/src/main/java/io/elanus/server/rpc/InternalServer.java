@@ -28,8 +28,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Serves internal services over gRPC. Each call has its own memory reservation, and is cancelled
 /// when its caller cancels it, disconnects or times out.
-///
-/// Thread-safe: stateless.
 public final class InternalServer {
   /// The peak memory for encoding a result, as a multiple of its size: the frame, and its copy in
   /// gRPC's buffers.

@@ -8,8 +8,6 @@ import java.io.IOException;
 
 /// TLS settings for connections to other clusters whose URI starts with `https://`. The files are
 /// read for each new client.
-///
-/// Immutable.
 public record ReplicationTlsConfig(
     @Key(
             value = "elanus.replication.tls.caPemPath",

@@ -36,8 +36,6 @@ import org.jspecify.annotations.Nullable;
 /// A binary form of the four records of a search without grouping or boosting. Their JSON took an
 /// eighth of a cluster's CPU time per search. Members follow in declaration order, as described in
 /// `docs/internals/format/internal-rpc.md`.
-///
-/// Thread-safe: stateless.
 final class SearchCodec {
   // No JSON text starts with one of these bytes.
   private static final int SEARCH = 1;

@@ -7,8 +7,6 @@ import io.netty.handler.codec.http.TooLongHttpHeaderException;
 
 /// Limits the number of a request's headers. Netty limits only their bytes, and a header of three
 /// bytes takes over a hundred on the heap.
-///
-/// Thread-safe: stateless.
 final class BoundedHeaders implements HttpHeadersFactory {
   static final int MAX_HEADERS = 128;
 

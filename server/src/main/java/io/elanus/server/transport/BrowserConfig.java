@@ -4,8 +4,6 @@ import io.elanus.base.config.Key;
 import io.elanus.wire.http.OriginList;
 
 /// The origins and host names that the HTTP ports accept.
-///
-/// Immutable.
 public record BrowserConfig(
     @Key(
             value = "elanus.http.allowedOrigins",

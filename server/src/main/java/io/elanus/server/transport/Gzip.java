@@ -8,8 +8,6 @@ import java.util.zip.GZIPInputStream;
 import org.jspecify.annotations.Nullable;
 
 /// Inflates compressed gRPC messages. Failures are thrown as gRPC statuses.
-///
-/// Thread-safe: stateless.
 final class Gzip {
   private Gzip() {}
 

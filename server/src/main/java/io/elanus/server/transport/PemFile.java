@@ -27,8 +27,6 @@ import org.jspecify.annotations.Nullable;
 
 /// The contents of a PEM file (RFC 7468) with certificates or a private key. Errors name the file
 /// and the setting that refers to it.
-///
-/// Immutable.
 record PemFile(String setting, String path, String text) {
   private static final Set<String> KEY_ALGORITHMS = Set.of("RSA", "EC", "EdDSA");
   private static final Pattern KEY_BLOCK =

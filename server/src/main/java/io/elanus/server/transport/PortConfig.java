@@ -4,8 +4,6 @@ import io.elanus.base.config.Key;
 import java.time.Duration;
 
 /// Settings of the client port.
-///
-/// Immutable.
 public record PortConfig(
     @Key(
             value = "proxy.bind",

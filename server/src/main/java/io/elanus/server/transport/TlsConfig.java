@@ -3,8 +3,6 @@ package io.elanus.server.transport;
 import io.elanus.base.config.Key;
 
 /// TLS settings of the client port.
-///
-/// Immutable.
 public record TlsConfig(
     @Key(
             value = "common.security.tlsMode",

@@ -8,8 +8,6 @@ import org.jspecify.annotations.Nullable;
 
 /// A reference model of one database's catalog, independent of the code under test. Names and
 /// aliases map to collection identities, which survive renames.
-///
-/// Immutable.
 record CatalogModel(
     Map<String, Integer> names, Map<String, Integer> aliases, Map<Integer, String> properties) {
   /// The collection property that clients change. `properties` maps a collection's identity to its

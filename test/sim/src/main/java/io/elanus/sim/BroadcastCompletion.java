@@ -9,8 +9,6 @@ import java.util.concurrent.CompletableFuture;
 
 /// Checks that every broadcast whose append was sent completes (rule B-11). Clients rarely notice
 /// an abandoned one, because their retry starts another.
-///
-/// Thread-safe: stateless.
 final class BroadcastCompletion {
   static final String TASK_PREFIX = "broadcast/task/";
 

@@ -5,8 +5,6 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 
 /// Creates dynamic proxies that intercept all calls to an interface.
-///
-/// Thread-safe: stateless.
 final class Interceptors {
   private Interceptors() {}
 

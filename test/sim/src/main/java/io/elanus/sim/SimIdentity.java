@@ -8,8 +8,6 @@ import java.util.function.Function;
 
 /// The part that a deployment plays in a replication topology.
 ///
-/// Immutable.
-///
 /// @param settings its settings, including the cluster id
 /// @param peers returns the connector through which one of its processes reaches other deployments
 record SimIdentity(Map<String, String> settings, Function<SimMachine, ReplicationConnector> peers) {

@@ -2,8 +2,6 @@ package io.elanus.testkit;
 
 /// Chooses the size of a test. Ordinary runs use small sizes and fixed seeds; `.ci/run --long`
 /// passes `-Delanus.long=true` for the full sizes, together with a new `-Delanus.seed`.
-///
-/// Thread-safe: stateless.
 public final class Scale {
   private Scale() {}
 

@@ -7,8 +7,6 @@ import java.util.function.Consumer;
 /// Runs reproducible randomized tests. A failure reports its seed, which `-Delanus.seed=<seed>`
 /// replays. `-Delanus.rounds=<n>` overrides the number of rounds. In a [long run][Scale], all
 /// rounds run, and `elanus.seed` is the seed from which theirs are derived.
-///
-/// Thread-safe: stateless.
 public final class Seeds {
   private Seeds() {}
 

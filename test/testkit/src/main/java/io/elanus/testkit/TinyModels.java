@@ -10,8 +10,6 @@ import java.util.Objects;
 ///
 /// - `embedder` maps these tokens to (3, 0), (0, 4) and (1, 1), and others to (0, 0).
 /// - `reranker` multiplies the counts of `a` in the query and in the document.
-///
-/// Thread-safe: stateless.
 public final class TinyModels {
   private TinyModels() {}
 

@@ -9,8 +9,6 @@ import java.util.Arrays;
 import java.util.List;
 
 /// Connection settings for the etcd metadata store.
-///
-/// Immutable.
 public record EtcdConfig(
     @Key(
             value = "etcd.endpoints",

@@ -8,8 +8,6 @@ import io.grpc.Status;
 
 /// Translates etcd failures into metadata store errors. They are classified by gRPC status, because
 /// jetcd wraps some gRPC exceptions and propagates others unchanged.
-///
-/// Thread-safe: stateless.
 final class EtcdErrors {
   private EtcdErrors() {}
 

@@ -11,8 +11,6 @@ import javax.net.ssl.SSLException;
 
 /// Builds the TLS context for etcd from the `etcd.ssl.*` settings. Each server's certificate must
 /// be valid for its host in `etcd.endpoints`.
-///
-/// Thread-safe: stateless.
 final class EtcdTls {
   private EtcdTls() {}
 

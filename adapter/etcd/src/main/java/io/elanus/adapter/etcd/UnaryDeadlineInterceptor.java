@@ -10,8 +10,6 @@ import java.util.concurrent.TimeUnit;
 
 /// Sets a deadline on unary gRPC calls. Streams, such as watches and keepalives, are left
 /// unbounded.
-///
-/// Immutable.
 record UnaryDeadlineInterceptor(Duration limit) implements ClientInterceptor {
   @Override
   public <Q, R> ClientCall<Q, R> interceptCall(

@@ -4,8 +4,6 @@ import io.elanus.base.config.Key;
 import java.time.Duration;
 
 /// Connection and topic settings for the Kafka WAL.
-///
-/// Immutable.
 public record KafkaConfig(
     @Key(
             value = "kafka.brokerList",

@@ -14,8 +14,6 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.config.SslConfigs;
 
 /// Translates Milvus's SASL and TLS settings to those of the Kafka clients.
-///
-/// Thread-safe: stateless.
 final class KafkaSecurity {
   private KafkaSecurity() {}
 

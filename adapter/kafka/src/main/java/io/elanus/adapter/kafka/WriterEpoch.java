@@ -12,8 +12,6 @@ import org.apache.kafka.common.header.Headers;
 /// The coordinator assigns terms, whereas the log counts epochs: opening it twice in one term
 /// starts two epochs. Neither is Kafka's producer epoch or leader epoch.
 ///
-/// Immutable.
-///
 /// @param number incremented each time the log is opened, starting at 1
 /// @param term the ownership term of the writer
 /// @param offset the Kafka offset of the marker

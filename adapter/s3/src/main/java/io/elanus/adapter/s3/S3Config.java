@@ -5,8 +5,6 @@ import java.net.URI;
 import java.time.Duration;
 
 /// Connection settings for S3 or an S3-compatible object store.
-///
-/// Immutable.
 public record S3Config(
     @Key(
             value = "minio.address",

@@ -16,10 +16,6 @@ import tools.jackson.databind.node.ObjectNode;
 /// follow Milvus. Only TEI (Text Embeddings Inference) takes its address from the function; other
 /// addresses come from the server's settings.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
-/// Immutable.
-///
 /// @param headers the authentication headers, which must not be logged
 /// @param batchSize the maximum number of texts per call
 record EmbeddingProvider(

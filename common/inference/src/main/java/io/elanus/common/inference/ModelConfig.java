@@ -13,10 +13,6 @@ import java.util.Map;
 /// The settings for local models and remote providers. Provider keys follow Milvus's configuration:
 /// each provider has `enable`, `url` and `credential`, which names an entry under `credential.*`.
 /// Azure also has `resource_name`.
-///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
-/// Immutable.
 public record ModelConfig(
     @Key(
             value = "credential.*",

@@ -31,8 +31,6 @@ import tools.jackson.databind.json.JsonMapper;
 /// retried with exponential backoff starting at one second. Headers contain API keys and never
 /// appear in logs or errors.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
 /// Thread-safe.
 final class ModelHttpClient implements AutoCloseable {
   static final JsonMapper JSON = JsonMapper.builder().build();

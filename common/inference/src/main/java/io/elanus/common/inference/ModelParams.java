@@ -13,8 +13,6 @@ import org.jspecify.annotations.Nullable;
 /// The case-insensitive parameters of an embedding or rerank function, combined with the settings
 /// of its provider. Accessors throw PARAMETER_INVALID for a malformed value.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
 /// Immutable.
 class ModelParams {
   private final Map<String, String> values = new TreeMap<>();

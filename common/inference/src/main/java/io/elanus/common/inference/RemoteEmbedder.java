@@ -10,8 +10,6 @@ import tools.jackson.databind.JsonNode;
 
 /// Embeds texts through a remote provider. Batches are sent sequentially to avoid bursts.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
 /// Thread-safe.
 record RemoteEmbedder(ModelHttpClient http, EmbeddingProvider provider) implements Embedder {
   /// Maximum number of provider calls per client request.

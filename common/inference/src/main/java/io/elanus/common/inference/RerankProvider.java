@@ -9,8 +9,6 @@ import tools.jackson.databind.node.ObjectNode;
 
 /// The HTTP protocol of a remote rerank provider, configured for one search.
 ///
-/// Immutable.
-///
 /// @param headers the authentication headers, which must not be logged
 /// @param batchSize the maximum number of documents per call
 record RerankProvider(

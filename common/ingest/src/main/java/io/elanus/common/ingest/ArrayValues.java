@@ -10,8 +10,6 @@ import java.util.Locale;
 
 /// Coerces and validates the values of ARRAY and ARRAY_OF_VECTOR fields. Invalid values fail with
 /// `PARAMETER_INVALID` and Milvus's wording.
-///
-/// Thread-safe: stateless.
 final class ArrayValues {
   private ArrayValues() {}
 

@@ -12,8 +12,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Validates the values of a column against its field. Violations fail with `PARAMETER_INVALID` and
 /// Milvus's messages. [RowAssembler] checks row counts and nullability.
-///
-/// Thread-safe: stateless.
 public final class ColumnValidator {
   private static final int MAX_JSON_BYTES = 65536;
 

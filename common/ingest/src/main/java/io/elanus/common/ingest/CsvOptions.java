@@ -6,8 +6,6 @@ import java.util.Map;
 
 /// The CSV dialect of an import job.
 ///
-/// Immutable.
-///
 /// @param separator the delimiter between values
 /// @param nullText the string that represents null in a nullable field
 public record CsvOptions(char separator, String nullText) {

@@ -7,8 +7,6 @@ import java.util.Locale;
 
 /// The formats of import files, detected by file extension. The unit of an import is one file, or a
 /// group of NumPy files with one column each.
-///
-/// Immutable.
 public enum ImportFileFormat {
   JSON("JSON", ".json"),
   JSON_LINES("JSON", ".jsonl", ".ndjson"),

@@ -3,8 +3,6 @@ package io.elanus.common.ingest;
 /// Estimates the heap size of a JSON tree before it is parsed. Input such as `{},{},...` expands
 /// fifty-fold. Structural characters inside strings are counted too, so the estimate errs on the
 /// high side.
-///
-/// Thread-safe: stateless.
 public final class JsonHeapEstimator {
   private static final int VALUE_BYTES = 24;
   private static final int MEMBER_BYTES = 8;

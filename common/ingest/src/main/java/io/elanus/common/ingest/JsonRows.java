@@ -30,8 +30,6 @@ import tools.jackson.databind.util.RawValue;
 /// JSON rows from a REST request or an import file, converted to columns. Keys that are not schema
 /// fields go to the dynamic field. Errors that Milvus also reports keep its wording.
 ///
-/// Immutable.
-///
 /// @param columns one column per field that occurs in the input; [RowAssembler] decides whether the
 ///   others may be missing
 /// @param rows the row count of every column

@@ -13,8 +13,6 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /// Validates and parses client-supplied JSON: field values, dynamic fields and parameter objects.
-///
-/// Thread-safe: stateless.
 public final class JsonText {
   /// Stored JSON must be UTF-8; charset detection would also accept UTF-16 and byte order marks.
   private static final JsonFactory FACTORY =

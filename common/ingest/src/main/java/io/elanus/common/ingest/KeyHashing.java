@@ -14,8 +14,6 @@ import java.util.zip.CRC32;
 /// | --- | --- |
 /// | INT64 | MurmurHash3 (x86, 32 bits, seed 0) of the 8 little-endian bytes, sign bit cleared |
 /// | VARCHAR | CRC-32 (IEEE) of the first 100 UTF-8 bytes |
-///
-/// Thread-safe: stateless.
 public final class KeyHashing {
   private static final int STRING_PREFIX_BYTES = 100;
   private static final Hasher32 MURMUR3 = Hashing.murmur3_32();

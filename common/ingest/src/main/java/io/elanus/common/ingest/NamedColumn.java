@@ -7,8 +7,6 @@ import org.jspecify.annotations.Nullable;
 
 /// A column of a client request or response, identified by field name.
 ///
-/// Immutable.
-///
 /// @param name the field name; in a request, the dynamic field's name is empty or `$meta`
 /// @param dynamic whether this is the JSON column of the dynamic field
 /// @param type the type reported to the client. It differs from the column's type for

@@ -9,8 +9,6 @@ import java.util.Arrays;
 import java.util.stream.IntStream;
 
 /// Normalizes the ways in which clients encode nulls in a column.
-///
-/// Thread-safe: stateless.
 final class NullNormalizer {
   private static final byte[] JSON_NULL = "null".getBytes(StandardCharsets.UTF_8);
 

@@ -8,8 +8,6 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 
 /// The alternative forms that the REST API accepts for a value. Import files are read strictly.
-///
-/// Thread-safe: stateless.
 public final class RestValues {
   private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
 

@@ -32,8 +32,6 @@ import org.locationtech.jts.io.WKTWriter;
 /// | GEOMETRY | well-known text (WKT) | well-known binary (WKB) |
 ///
 /// Malformed input fails with `PARAMETER_INVALID`.
-///
-/// Thread-safe: stateless.
 public final class StringEncodedTypes {
   private static final int MAX_DIMENSIONS = 3;
 

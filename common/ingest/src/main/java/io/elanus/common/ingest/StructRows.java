@@ -12,8 +12,6 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Utilities for arrays of structs, which are stored as one column per member (see [StructSchema]).
-///
-/// Thread-safe: stateless.
 public final class StructRows {
   private StructRows() {}
 

@@ -20,8 +20,6 @@ import tools.jackson.databind.JsonNode;
 /// | FLOAT16_VECTOR, BFLOAT16_VECTOR | components, or bytes as above |
 /// | INT8_VECTOR | components, or bytes as base64 |
 /// | SPARSE_FLOAT_VECTOR | `{"indices":[3,7],"values":[0.5,1]}` or `{"3":0.5,"7":1}`, in any order |
-///
-/// Thread-safe: stateless.
 public final class VectorJson {
   /// The exclusive upper bound of a sparse vector's indices.
   private static final long MAX_INDEX = 0xFFFFFFFFL;

@@ -10,8 +10,6 @@ import java.nio.ByteOrder;
 
 /// Validates and converts the vectors of writes, imports and searches. Invalid vectors fail with
 /// `PARAMETER_INVALID` and Milvus's wording.
-///
-/// Thread-safe: stateless.
 public final class VectorValues {
   private static final ValueLayout.OfShort SHORT =
       ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);

@@ -21,8 +21,6 @@ import java.util.Map;
 
 /// Implements AUTOINDEX, which takes no build parameters and delegates to the family that suits the
 /// data type and metric.
-///
-/// Thread-safe: stateless.
 final class AutoIndexFamily implements IndexFamily {
   static final IndexFamily INSTANCE = new AutoIndexFamily();
 

@@ -160,8 +160,6 @@ public final class ChunkScanner {
 
   /// Consecutive rows of a segment.
   ///
-  /// Immutable.
-  ///
   /// @param vectors the vectors, in native memory
   /// @param norms their inverse norms; null if the data type does not support COSINE
   /// @param firstRow the segment row number of the first row; a multiple of 64

@@ -10,8 +10,6 @@ import io.elanus.engine.index.vector.sparse.SparseFamily;
 import io.elanus.engine.index.vector.spi.IndexFamily;
 
 /// The registry that maps each [IndexType] to its [IndexFamily].
-///
-/// Thread-safe: stateless.
 public final class IndexFamilies {
   private IndexFamilies() {}
 

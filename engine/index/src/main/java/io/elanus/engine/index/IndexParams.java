@@ -25,8 +25,6 @@ import org.jspecify.annotations.Nullable;
 /// each [IndexFamily]. Unknown keys are ignored.
 ///
 /// The parameters are listed in docs/reference/indexes.md.
-///
-/// Thread-safe: stateless.
 public final class IndexParams {
 
   private IndexParams() {}

@@ -12,8 +12,6 @@ import io.elanus.engine.index.vector.sparse.SparseIndex;
 
 /// Builds vector indexes. Dense columns must not contain nulls. A native or mapped column is read
 /// in place and must outlive the index; a heap column is copied to native memory where needed.
-///
-/// Thread-safe: stateless.
 public final class VectorIndexBuilder {
   private VectorIndexBuilder() {}
 

@@ -20,8 +20,6 @@ import java.util.stream.Stream;
 ///
 /// The container is shared, and each family's [IndexCodec] defines its sections. The format is
 /// specified in docs/internals/format/index-files.md.
-///
-/// Thread-safe: stateless.
 public final class VectorIndexFormat {
   private VectorIndexFormat() {}
 

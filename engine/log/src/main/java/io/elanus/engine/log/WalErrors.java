@@ -7,8 +7,6 @@ import io.elanus.base.id.PChannel;
 
 /// Creates the exceptions of the WAL interfaces, so that all backends use the same codes and
 /// messages.
-///
-/// Thread-safe: stateless.
 public final class WalErrors {
   private WalErrors() {}
 

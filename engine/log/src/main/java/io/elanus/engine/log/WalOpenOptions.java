@@ -4,8 +4,6 @@ import io.elanus.base.id.MessageId;
 
 /// Options for [WalBackend#open].
 ///
-/// Immutable.
-///
 /// @param highWater the caller's *high-water mark*: the last position that it knows to be durable,
 ///   typically from a checkpoint, or [MessageId#NONE]. A log that ends before it is reported as
 ///   corrupt.

@@ -7,8 +7,6 @@ import java.util.Arrays;
 /// A record returned by a [WalReader]. Its payload is `length` bytes of `buffer`, starting at
 /// `offset`. The buffer may be shared with other records; it is never reused and must not be
 /// modified.
-///
-/// Immutable.
 public record WalRecord(MessageId id, byte[] buffer, int offset, int length) {
   /// Returns a copy of the payload.
   public byte[] payload() {

@@ -24,8 +24,6 @@ import tools.jackson.databind.node.StringNode;
 /// `onnx/model.onnx`, `tokenizer.json`, and optionally the sentence-transformers configuration.
 /// Without the latter, embeddings are mean-pooled and normalized, which suits most models.
 ///
-/// Immutable.
-///
 /// @param maxTokens the length at which input is truncated
 /// @param weightBytes the size of the ONNX file and of its external data
 record ModelDirectory(

@@ -7,8 +7,6 @@ package io.elanus.engine.model;
 /// therefore have an allowance of their own, which fills the token limit of the former. Beyond it,
 /// they are reduced to what separates words, so that the latter still see the words that follow.
 ///
-/// Immutable.
-///
 /// @param keepsEnd whether the tokenizer truncates on the left
 record TextTruncator(int maxTokens, boolean keepsEnd) {
   /// An average token has four or five characters.

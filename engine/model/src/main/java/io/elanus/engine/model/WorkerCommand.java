@@ -30,8 +30,6 @@ import java.util.zip.ZipOutputStream;
 ///
 /// The class path is derived from the classes that the worker needs, because `java.class.path` does
 /// not list them in an application server or an executable Spring Boot jar.
-///
-/// Thread-safe: stateless.
 final class WorkerCommand {
   private static final List<String> JVM_OPTIONS =
       List.of(

@@ -5,8 +5,6 @@ import java.util.Arrays;
 
 /// Breaks score ties by primary key, including ties at the limit. This makes the result of an exact
 /// search independent of how the rows are distributed over segments.
-///
-/// Thread-safe: stateless.
 public final class HitTieBreaker {
   private HitTieBreaker() {}
 

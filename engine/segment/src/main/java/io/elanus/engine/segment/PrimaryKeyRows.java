@@ -7,8 +7,6 @@ import java.util.Arrays;
 import java.util.function.UnaryOperator;
 
 /// Primary key operations on lists of rows, shared by growing and sealed segments.
-///
-/// Thread-safe: stateless.
 public final class PrimaryKeyRows {
   private static final int BLOCK_ROWS = 4096;
 

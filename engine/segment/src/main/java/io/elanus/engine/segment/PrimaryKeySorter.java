@@ -5,8 +5,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /// Sorts batches of primary keys on the heap. Whole segments are sorted off-heap by `RowSorter`.
-///
-/// Thread-safe: stateless.
 public final class PrimaryKeySorter {
   private PrimaryKeySorter() {}
 

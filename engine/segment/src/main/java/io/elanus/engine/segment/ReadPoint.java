@@ -5,8 +5,6 @@ import io.elanus.base.time.HybridTs;
 /// The MVCC snapshot of a read. It sees the rows with a timestamp in `(expired, readTs]` that are
 /// not deleted at `readTs`.
 ///
-/// Immutable.
-///
 /// @param expired the TTL cutoff, or zero if rows do not expire
 public record ReadPoint(HybridTs readTs, HybridTs expired) {
   /// Returns a snapshot in which rows do not expire.

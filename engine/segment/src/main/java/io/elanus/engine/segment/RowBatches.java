@@ -11,8 +11,6 @@ import java.util.function.ObjIntConsumer;
 
 /// Copies fields of scattered rows to the heap in batches of bounded size, for code that needs them
 /// as columns only briefly.
-///
-/// Thread-safe: stateless.
 final class RowBatches {
   private static final int BATCH_BYTES = 1 << 20;
   private static final int BATCH_ROWS = 4096;

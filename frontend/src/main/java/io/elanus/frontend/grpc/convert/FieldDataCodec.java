@@ -5,8 +5,6 @@ import io.elanus.wire.proto.schema.FieldData;
 import java.util.List;
 
 /// Converts between columns and protobuf `FieldData`, for clients of the gRPC API.
-///
-/// Thread-safe: stateless.
 public final class FieldDataCodec {
   private FieldDataCodec() {}
 

@@ -24,8 +24,6 @@ import org.jspecify.annotations.Nullable;
 /// usually arrives compact, with only its non-null values and `valid_data`; scalars are expanded to
 /// one slot per row, as [Column] requires.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
 /// Thread-safe.
 final class FieldDataReader {
   private static final VarHandle INT =

@@ -11,8 +11,6 @@ import io.elanus.wire.proto.common.MilvusCluster;
 import io.elanus.wire.proto.common.ReplicateConfiguration;
 
 /// Converts the replication topology to and from its protobuf form.
-///
-/// Thread-safe: stateless.
 public final class ReplicateConfigConverter {
   private ReplicateConfigConverter() {}
 

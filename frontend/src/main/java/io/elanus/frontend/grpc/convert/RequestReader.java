@@ -32,8 +32,6 @@ import java.util.Map;
 /// Converts protobuf write, search and query requests to those of the proxy API. Malformed input
 /// and unsupported options throw PARAMETER_INVALID.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
 /// Thread-safe.
 public final class RequestReader {
   // The numbers of `valid_data` in ScalarField and VectorField, which were added after Milvus 2.6.

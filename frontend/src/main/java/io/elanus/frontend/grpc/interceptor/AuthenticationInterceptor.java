@@ -30,8 +30,6 @@ import org.jspecify.annotations.Nullable;
 /// disabled. Must run after [CallContextInterceptor], and before [CallerInterceptor], which opens
 /// the [CallGate].
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
 /// Thread-safe.
 public final class AuthenticationInterceptor implements ServerInterceptor {
   private static final Context.Key<String> USER = Context.key("elanus-user");

@@ -9,8 +9,6 @@ import java.util.Set;
 ///
 /// Before version 0.5, that is the name of the former Go SDK, which applications use as well. Those
 /// connections are denied only the list of segments.
-///
-/// Thread-safe: stateless.
 final class BackupToolDetector {
   private static final Set<String> OWN_SDK_TYPES =
       Set.of("BackupToolCustomSDK", "Backup Tool Custom SDK");

@@ -50,8 +50,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Handles the RPCs that create, alter, describe and list collections.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
 /// Thread-safe.
 @SuppressWarnings("deprecation") // Old clients still read the deprecated fields.
 final class CollectionCalls {

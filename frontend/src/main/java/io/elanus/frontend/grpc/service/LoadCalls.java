@@ -32,8 +32,6 @@ import java.util.List;
 
 /// Handles the RPCs that load collections and report their load state and replicas.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
 /// Thread-safe.
 final class LoadCalls {
   private final ProxyApi proxy;

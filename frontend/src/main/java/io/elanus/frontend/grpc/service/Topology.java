@@ -15,8 +15,6 @@ import tools.jackson.databind.node.ObjectNode;
 
 /// Derives the responses of CheckHealth and GetMetrics from the reports of all processes (rule
 ///
-///
-/// Immutable.
 record Topology(ProxyInfo local, List<NodeReport> nodes) {
   private static final String COORDINATOR = "coordinator";
   private static final String PROXY = "proxy";

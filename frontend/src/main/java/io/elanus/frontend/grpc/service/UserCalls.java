@@ -21,8 +21,6 @@ import java.util.Base64;
 /// Handles the credential RPCs. Passwords arrive Base64-encoded, and each RPC has its own legacy
 /// error code.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
 /// Thread-safe.
 @SuppressWarnings("deprecation") // Old SDKs read only the legacy error code.
 final class UserCalls {

@@ -16,10 +16,6 @@ import tools.jackson.databind.node.ObjectNode;
 /// The collection that `/collections/create` sets up if no schema is given: a primary key, a vector
 /// field with AUTOINDEX and, by default, the dynamic field.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
-/// Immutable.
-///
 /// @param index the index parameters of the vector field
 public record QuickSetup(CollectionSchema schema, Map<String, String> index) {
   private static final String VECTOR_TYPES =

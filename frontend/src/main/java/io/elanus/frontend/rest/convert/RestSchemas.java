@@ -30,8 +30,6 @@ import tools.jackson.databind.node.ObjectNode;
 /// Converts collection schemas between JSON and the domain model. The read methods check only
 /// required members and their types; the proxy validates the resulting schema.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
 /// Thread-safe.
 public final class RestSchemas {
   private RestSchemas() {}

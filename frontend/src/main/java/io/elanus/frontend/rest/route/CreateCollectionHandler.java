@@ -29,8 +29,6 @@ import tools.jackson.databind.node.ObjectNode;
 /// are indexes, creates them and loads the collection. As in Milvus, the steps are not atomic: the
 /// collection remains if an index fails.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
 /// Thread-safe.
 final class CreateCollectionHandler implements RouteHandler {
   /// Members of `params` that become collection properties of the same name.

@@ -8,8 +8,6 @@ import java.util.stream.Stream;
 /// The declaration of a REST v2 route, from which dispatch, authorization and the OpenAPI document
 /// are derived.
 ///
-/// Immutable.
-///
 /// @param path relative to `/v2/vectordb`
 /// @param operation determines the required privilege; usually that of the equivalent gRPC method
 /// @param summary a one-line description for the API reference

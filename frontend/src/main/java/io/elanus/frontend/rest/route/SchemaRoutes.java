@@ -22,8 +22,6 @@ import tools.jackson.databind.node.ObjectNode;
 
 /// The `/collections` routes that add, alter and drop fields and functions.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
 /// Thread-safe.
 final class SchemaRoutes {
   private final ProxyApi proxy;

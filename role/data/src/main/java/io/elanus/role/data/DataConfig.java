@@ -4,8 +4,6 @@ import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Key;
 
 /// Settings of a DataNode.
-///
-/// Immutable.
 public record DataConfig(
     @Key(
             value = "dataNode.index.buildThreads",

@@ -4,8 +4,6 @@ import io.elanus.base.config.Key;
 import java.time.Duration;
 
 /// Settings of delegators and QueryNodes.
-///
-/// Immutable.
 public record QueryConfig(
     @Key(
             value = "queryNode.maxTimestampLag",

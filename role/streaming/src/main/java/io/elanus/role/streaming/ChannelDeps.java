@@ -11,8 +11,6 @@ import io.elanus.role.streaming.shard.SegmentAssigner;
 import io.elanus.role.streaming.tail.TailMetrics;
 
 /// The node-wide dependencies that all [OwnedChannel]s share.
-///
-/// Immutable.
 record ChannelDeps(
     StreamingDeps deps,
     SequencerDeps.Services sequencerServices,

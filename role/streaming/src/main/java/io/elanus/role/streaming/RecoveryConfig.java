@@ -4,8 +4,6 @@ import io.elanus.base.config.Key;
 import java.time.Duration;
 
 /// Settings for the recovery checkpoints of a PChannel.
-///
-/// Immutable.
 public record RecoveryConfig(
     @Key(
             value = "streaming.walRecovery.persistInterval",

@@ -9,8 +9,6 @@ import io.elanus.role.streaming.tail.TailConfig;
 import java.util.List;
 
 /// The settings of a [StreamingNode], grouped by component.
-///
-/// Immutable.
 public record StreamingConfig(
     SequencerConfig sequencer,
     SealConfig seal,

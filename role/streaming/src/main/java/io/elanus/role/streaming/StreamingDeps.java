@@ -14,8 +14,6 @@ import io.elanus.wire.service.WalRetention;
 import io.micrometer.core.instrument.MeterRegistry;
 
 /// The dependencies of a [StreamingNode]. The node does not close them.
-///
-/// Immutable.
 public record StreamingDeps(
     Storage storage, Coordinator coordinator, Process process, StreamingConfig config) {
   /// The storage backends.

@@ -14,8 +14,6 @@ import java.util.regex.Pattern;
 
 /// A memory-mapped, row-major float32 matrix in NumPy's `.npy` format.
 ///
-/// Immutable.
-///
 /// @param file the mapping of the whole file
 /// @param data the slice of `file` that follows the header
 record NpyFile(int rows, int dim, MemorySegment file, MemorySegment data) {

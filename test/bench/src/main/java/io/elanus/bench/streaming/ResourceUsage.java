@@ -5,8 +5,6 @@ import java.lang.management.ManagementFactory;
 
 /// A snapshot of the CPU time and heap allocation of all Java threads, excluding JIT compiler and
 /// GC threads. Both are less sensitive to other load than elapsed time.
-///
-/// Immutable.
 record ResourceUsage(long cpuNanos, long allocatedBytes) {
   static ResourceUsage now() {
     ThreadMXBean threads = ManagementFactory.getPlatformMXBean(ThreadMXBean.class);

@@ -13,8 +13,6 @@ import java.util.regex.Pattern;
 
 /// A corpus with one document per WordNet synset: its words followed by its gloss. The queries are
 /// quoted usage examples, which are removed from their documents.
-///
-/// Immutable.
 record WordNetCorpus(List<String> documents, List<String> queries) {
   private static final Pattern EXAMPLE = Pattern.compile("\"([^\"]+)\"");
 

@@ -9,8 +9,6 @@ import java.nio.file.Path;
 
 /// The etcd, Kafka and S3 servers of a test cluster. Startup fails if etcd or the S3 server is not
 /// installed.
-///
-/// Immutable.
 public record ExternalServices(EtcdServer etcd, KafkaBroker kafka, S3Server s3)
     implements AutoCloseable {
 

@@ -10,8 +10,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Where a Milvus request message declares a privilege in its `privilege_ext_obj` option, the entry
 /// includes it, which `OperationTest` verifies. A gRPC method without an entry maps to [#UNKNOWN].
-///
-/// Immutable.
 public enum Operation {
   // Reads and writes.
   DELETE("Delete", "Delete", RateClass.DML_DELETE),

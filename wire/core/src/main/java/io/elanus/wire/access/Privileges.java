@@ -11,8 +11,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Milvus's privileges and built-in privilege groups. Names are those that clients use: the
 /// constants of [ObjectPrivilege] without the `Privilege` or `PrivilegeGroup` prefix.
-///
-/// Thread-safe: stateless.
 public final class Privileges {
   /// The object type of privileges on collections.
   public static final String COLLECTION = "Collection";

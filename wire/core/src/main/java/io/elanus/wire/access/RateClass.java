@@ -1,8 +1,6 @@
 package io.elanus.wire.access;
 
 /// A class of operations that share a rate limit, corresponding to Milvus's `RateType`.
-///
-/// Immutable.
 public enum RateClass {
   DDL_COLLECTION("DDLCollection", Kind.DDL, "database.force.deny.collectionDDL", ""),
   DDL_PARTITION("DDLPartition", Kind.DDL, "database.force.deny.partitionDDL", ""),

@@ -6,8 +6,6 @@ import org.jspecify.annotations.Nullable;
 
 /// The decision on a request whose body has not been read yet.
 ///
-/// Immutable.
-///
 /// @param user the user whose share of the memory the request takes; empty if clients are not
 ///   authenticated and the address identifies them; null for the port's small allowance for
 ///   anonymous requests

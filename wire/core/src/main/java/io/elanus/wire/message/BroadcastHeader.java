@@ -6,8 +6,6 @@ import java.util.List;
 
 /// The header that every copy of a broadcast message carries (rule B-04).
 ///
-/// Immutable.
-///
 /// @param id shared by all copies; used to deduplicate appends
 /// @param targets the channels that receive a copy
 /// @param keys the resource locks that the broadcast holds

@@ -7,8 +7,6 @@ import java.util.TreeSet;
 
 /// The channels that receive the copies of a message (rule B-05). Every broadcast includes the
 /// control channel (CChannel).
-///
-/// Immutable.
 public enum BroadcastTargets {
   /// A single channel; the message is not broadcast.
   ONE("one channel"),

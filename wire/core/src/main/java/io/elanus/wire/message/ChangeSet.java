@@ -5,8 +5,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Upserts and deletions of named catalog objects of one kind.
 ///
-/// Immutable.
-///
 /// @param <T> the kind of object
 /// @param put the complete new state of each created or changed object
 /// @param dropped the names of the deleted objects

@@ -10,8 +10,6 @@ import java.util.TreeSet;
 /// shared cluster key, unless it holds the exclusive one.
 ///
 /// The empty names in the constants are placeholders that [#of] fills in.
-///
-/// Immutable.
 public enum LockPattern {
   /// Changes to one collection.
   COLLECTION(ResourceKey.sharedDatabase(""), ResourceKey.exclusiveCollection("", "")),

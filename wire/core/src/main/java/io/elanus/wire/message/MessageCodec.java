@@ -44,8 +44,6 @@ import org.jspecify.annotations.Nullable;
 /// | BeginTxn, CommitTxn, CreateSegment, Flush | the record components as varints |
 /// | TimeTick, RollbackTxn | empty |
 /// | all others | JSON blob |
-///
-/// Thread-safe: stateless.
 public final class MessageCodec {
   private static final int LAYOUT_PLAIN = 1;
   private static final int LAYOUT_REPLICATED = 2;

@@ -15,8 +15,6 @@ import org.jspecify.annotations.Nullable;
 /// The *sequencer* is the single writer of a PChannel, which orders its appends and assigns their
 /// time ticks.
 ///
-/// Immutable.
-///
 /// @param vchannel the channel that the message is appended to
 /// @param timeTick the message's timestamp; zero until the sequencer assigns it
 /// @param lastConfirmed a log position from which a reader misses no message with a later time

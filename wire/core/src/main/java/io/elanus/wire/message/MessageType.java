@@ -24,8 +24,6 @@ import java.util.Map;
 /// `FAST`, and its permitted [LockPattern]s. Numbers are never reused.
 ///
 /// A new broadcast needs an entry here, a body in [Message] and an ack callback in the coordinator.
-///
-/// Immutable.
 public enum MessageType {
   TIME_TICK(1, 1, Message.TimeTick.class, NONE),
   INSERT(2, 1, Message.Insert.class, SHARED),

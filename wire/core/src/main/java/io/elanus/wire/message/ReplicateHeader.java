@@ -7,8 +7,6 @@ import java.util.Objects;
 
 /// The origin of a message that was replicated from another cluster.
 ///
-/// Immutable.
-///
 /// @param clusterId the source cluster
 /// @param vchannel the channel in the source cluster
 /// @param messageId the position in the source log

@@ -3,8 +3,6 @@ package io.elanus.wire.message;
 /// A read-write lock on a named resource, held by a broadcast (rule B-10). Keys sort by domain and
 /// then by name.
 ///
-/// Immutable.
-///
 /// @param domain the kind of resource
 /// @param key the resource's name; empty for the cluster and privilege domains
 /// @param shared true for a shared lock, false for an exclusive lock

@@ -3,8 +3,6 @@ package io.elanus.wire.message;
 /// Identifies a client's write so that retried appends take effect once (rule W-12), like Kafka's
 /// producer id and sequence number. All messages of a transaction carry the same header.
 ///
-/// Immutable.
-///
 /// @param writer identifies the proxy process
 /// @param sequence the writer's counter for this write
 /// @param settled the writer's low watermark on this PChannel: writes with a lower sequence are

@@ -6,8 +6,6 @@ import io.elanus.base.time.HybridTs;
 
 /// An alternative name of a collection.
 ///
-/// Immutable.
-///
 /// @param databaseId the database of both the alias and the collection
 /// @param alias unique among the database's aliases and collection names
 /// @param collectionId the collection that the alias resolves to

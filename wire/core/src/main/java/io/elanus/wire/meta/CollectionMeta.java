@@ -18,8 +18,6 @@ import org.jspecify.annotations.Nullable;
 
 /// The catalog record of a collection.
 ///
-/// Immutable.
-///
 /// @param owner the collection's id and database
 /// @param schema the current schema, which includes the collection name
 /// @param vchannels one channel per shard, in shard order

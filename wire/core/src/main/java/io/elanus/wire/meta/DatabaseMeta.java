@@ -8,8 +8,6 @@ import java.util.TreeMap;
 
 /// The catalog record of a database.
 ///
-/// Immutable.
-///
 /// @param id assigned by the coordinator
 /// @param name unique within the cluster
 /// @param properties the client's unparsed properties, such as quotas and the time zone

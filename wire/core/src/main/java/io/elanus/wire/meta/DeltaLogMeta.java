@@ -10,8 +10,6 @@ import org.jspecify.annotations.Nullable;
 /// A delta log: an immutable file of deleted primary keys and their timestamps, comparable to a
 /// level-zero segment in Milvus.
 ///
-/// Immutable.
-///
 /// @param id identifies the delta log
 /// @param collectionId the owning collection
 /// @param vchannel the shard whose segments the deletes apply to

@@ -4,8 +4,6 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 
 /// A file that analyzers use, such as a dictionary or a stop word list.
 ///
-/// Immutable.
-///
 /// @param id assigned by the coordinator
 /// @param name unique within the cluster
 /// @param path the object store key that the client registered

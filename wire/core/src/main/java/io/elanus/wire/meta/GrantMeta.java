@@ -2,8 +2,6 @@ package io.elanus.wire.meta;
 
 /// A privilege that a role holds on an object.
 ///
-/// Immutable.
-///
 /// @param role the grantee
 /// @param scope the objects that the grant applies to
 /// @param privilege the client-facing name of a privilege or privilege group, or [#ANY]

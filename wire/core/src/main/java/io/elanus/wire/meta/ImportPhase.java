@@ -6,8 +6,6 @@ package io.elanus.wire.meta;
 /// auto-commit, UNCOMMITTED → COMMITTING follow IMPORTING. Before COMMITTING or INDEX_BUILDING, any
 /// error leads to FAILED with no rows imported. Afterwards, a job fails only if its collection is
 /// dropped.
-///
-/// Immutable.
 public enum ImportPhase {
   /// The job is accepted, but no file has been opened.
   PENDING("Pending"),

@@ -5,8 +5,6 @@ import java.util.List;
 
 /// The progress of an import job.
 ///
-/// Immutable.
-///
 /// @param jobId the id returned when the job was started
 /// @param target the collection that receives the rows
 /// @param phase the current phase

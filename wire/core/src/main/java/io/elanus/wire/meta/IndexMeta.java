@@ -10,8 +10,6 @@ import java.util.TreeMap;
 
 /// The definition of an index. [SegmentIndexMeta] describes the index files of each segment.
 ///
-/// Immutable.
-///
 /// @param id assigned by the coordinator
 /// @param collectionId the owning collection
 /// @param fieldId the indexed field

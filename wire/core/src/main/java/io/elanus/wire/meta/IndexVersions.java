@@ -9,8 +9,6 @@ import java.util.Locale;
 /// lower version is *retired*: it stays readable until the coordinator has rebuilt it.
 ///
 /// Raise a version only if the new structure is worth rebuilding every existing index of its type.
-///
-/// Thread-safe: stateless.
 public final class IndexVersions {
   /// Below this dimension, AUTOINDEX is an HNSW graph.
   private static final int MIN_CLUSTERED_DIM = 32;

@@ -10,8 +10,6 @@ import org.jspecify.annotations.Nullable;
 
 /// The desired load configuration of a collection.
 ///
-/// Immutable.
-///
 /// @param collectionId the collection to load
 /// @param wholeCollection whether partitions that are created later are loaded too
 /// @param partitions the partitions to load

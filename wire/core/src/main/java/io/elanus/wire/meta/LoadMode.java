@@ -6,8 +6,6 @@ import org.jspecify.annotations.Nullable;
 
 /// The mmap and warm-up preferences for one field or index.
 ///
-/// Immutable.
-///
 /// @param isMapped true to memory-map the file, false to copy it into memory, null if unspecified
 /// @param warmup the time at which the data is read from disk; null if unspecified
 public record LoadMode(@Nullable Boolean isMapped, @Nullable WarmupPolicy warmup) {

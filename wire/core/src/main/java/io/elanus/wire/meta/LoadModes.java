@@ -19,8 +19,6 @@ import org.jspecify.annotations.Nullable;
 /// an index inherits the collection's warm-up policy but not its mmap setting. DISKANN indexes are
 /// designed for disk access and are always mapped.
 ///
-/// Immutable.
-///
 /// @param fields the modes keyed by field id, without unspecified entries
 /// @param indexes the modes keyed by index id, without unspecified entries
 public record LoadModes(Map<Long, LoadMode> fields, Map<Long, LoadMode> indexes) {

@@ -5,8 +5,6 @@ import io.elanus.base.time.HybridTs;
 
 /// The catalog record of a partition.
 ///
-/// Immutable.
-///
 /// @param id assigned by the coordinator
 /// @param name unique within the collection
 /// @param createdTs the time tick of the creating broadcast

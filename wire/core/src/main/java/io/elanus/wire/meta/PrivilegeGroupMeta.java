@@ -4,8 +4,6 @@ import java.util.List;
 
 /// A named set of privileges that is granted like a single privilege.
 ///
-/// Immutable.
-///
 /// @param name the name used in grants
 /// @param privileges the names of privileges or of other groups
 public record PrivilegeGroupMeta(String name, List<String> privileges) {

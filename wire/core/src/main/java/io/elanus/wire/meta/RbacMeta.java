@@ -11,8 +11,6 @@ import org.jspecify.annotations.Nullable;
 
 /// A snapshot of all authentication and RBAC metadata.
 ///
-/// Immutable.
-///
 /// @param users keyed by user name
 /// @param roles keyed by role name
 /// @param grants keyed by [GrantMeta#key]

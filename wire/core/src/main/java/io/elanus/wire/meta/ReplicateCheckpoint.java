@@ -6,8 +6,6 @@ import java.util.Objects;
 
 /// The progress of one PChannel of a secondary in the log of its source.
 ///
-/// Immutable.
-///
 /// @param clusterId the source cluster
 /// @param pchannel the name of the source's PChannel
 /// @param epoch the epoch of the link, or 0 while the channel awaits an initial copy

@@ -9,8 +9,6 @@ import org.jspecify.annotations.Nullable;
 /// The topology of cross-cluster WAL replication. A cluster is primary unless it is the target of a
 /// link.
 ///
-/// Immutable.
-///
 /// @param clusters the participating clusters
 /// @param links the directed replication edges between them
 public record ReplicateConfig(List<Cluster> clusters, List<Link> links) {

@@ -12,8 +12,6 @@ import org.jspecify.annotations.Nullable;
 /// timestamp of the primary, and starts with an initial copy or a switchover. Messages of another
 /// epoch are rejected, so clusters that merely have the expected names cannot be mixed up.
 ///
-/// Immutable.
-///
 /// @param config the topology
 /// @param source the cluster that this one follows, or null on a primary
 /// @param epoch the epoch in which it follows `source`, or 0 if it has no complete copy

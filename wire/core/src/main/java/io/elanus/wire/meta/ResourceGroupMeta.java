@@ -9,8 +9,6 @@ import java.util.TreeMap;
 /// A named set of QueryNodes. Its members are derived from the configurations of all groups, the
 /// live nodes and their previous assignment.
 ///
-/// Immutable.
-///
 /// @param name unique within the cluster
 /// @param config the desired size and the placement constraints
 /// @param createdTs the time tick of the creating broadcast

@@ -2,8 +2,6 @@ package io.elanus.wire.meta;
 
 /// An RBAC role. Its privileges are stored separately as [GrantMeta]s.
 ///
-/// Immutable.
-///
 /// @param name unique within the cluster
 /// @param description free text supplied by the user
 public record RoleMeta(String name, String description) {

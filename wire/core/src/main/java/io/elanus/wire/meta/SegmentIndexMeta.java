@@ -5,8 +5,6 @@ import io.elanus.base.id.IndexId;
 
 /// The completed index of one segment.
 ///
-/// Immutable.
-///
 /// @param indexId the definition from which it was built
 /// @param fieldId the indexed field
 /// @param path the object store key; empty if no file is needed, as for a small segment that is

@@ -11,8 +11,6 @@ import java.util.List;
 
 /// The metadata of a segment.
 ///
-/// Immutable.
-///
 /// @param id unique within the cluster
 /// @param location the collection, partition and shard of its rows
 /// @param state the lifecycle state

@@ -2,8 +2,6 @@ package io.elanus.wire.meta;
 
 /// The lifecycle of a segment: GROWING → SEALED → FLUSHED → DROPPED. Compaction output starts as
 /// FLUSHED. The numbers are those of Milvus's `common.proto`.
-///
-/// Immutable.
 public enum SegmentState {
   /// Accepts inserts. Its rows are in the WAL and in the shard delegator.
   GROWING(2),

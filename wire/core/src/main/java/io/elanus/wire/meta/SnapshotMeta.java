@@ -8,8 +8,6 @@ import java.util.function.UnaryOperator;
 /// A point-in-time snapshot of a collection. The files that it references are not garbage-collected
 /// while it exists.
 ///
-/// Immutable.
-///
 /// @param id assigned by the coordinator
 /// @param name unique within the collection
 /// @param description free text supplied by the user

@@ -9,8 +9,6 @@ import java.util.Map;
 
 /// Validates the mutually exclusive time-to-live properties [PropertyKeys#TTL_SECONDS] and
 /// [PropertyKeys#TTL_FIELD]. The error messages keep Milvus's wording.
-///
-/// Thread-safe: stateless.
 public final class TtlValidator {
   /// 100 years.
   private static final long MAX_SECONDS = 3_155_760_000L;

@@ -4,8 +4,6 @@ import java.util.List;
 
 /// A user account.
 ///
-/// Immutable.
-///
 /// @param name unique within the cluster
 /// @param passwordHash the bcrypt hash of the password
 /// @param description free text supplied by the client

@@ -5,8 +5,6 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /// The values of the `warmup` properties, which control when a loaded segment is read from disk.
-///
-/// Immutable.
 public enum WarmupPolicy {
   /// Read before the segment serves requests.
   SYNC,

@@ -1,8 +1,6 @@
 package io.elanus.wire.service;
 
 /// The empty response of a call that has no result.
-///
-/// Immutable.
 public record Done() {
   public static final Done INSTANCE = new Done();
 }

@@ -5,8 +5,6 @@ import io.elanus.base.error.DbException;
 
 /// The maximum size of a read's output fields, which is checked before they are allocated.
 ///
-/// Immutable.
-///
 /// @param operation `query` or `search`, for the error message
 /// @param bytes the limit, capped at 2 GB
 public record OutputLimit(@JsonProperty("read") String operation, long bytes) {

@@ -36,8 +36,6 @@ import tools.jackson.databind.jsontype.NamedType;
 ///          entry:  i64 first, i64 last, varint message count
 ///                  message: i32 length, padding to a multiple of 8, [MessageCodec] bytes
 /// ```
-///
-/// Thread-safe: stateless.
 public final class ReplicationCodec {
   /// The version of the protocol. Clusters with different versions reject each other.
   public static final int VERSION = 1;

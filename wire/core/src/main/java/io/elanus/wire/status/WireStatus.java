@@ -15,8 +15,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A status has two codes: `code`, the number of an [ErrorCode], and the deprecated `error_code`,
 /// called the *legacy code* here. Its protobuf enum is also named `ErrorCode`.
-///
-/// Thread-safe: stateless.
 @SuppressWarnings("deprecation") // Older SDKs read only the deprecated error_code field.
 public final class WireStatus {
   /// The `extra_info` key that marks an input error.

@@ -15,8 +15,6 @@ import org.jspecify.annotations.Nullable;
 
 /// The key of a grouping search: one or more scalar fields, or a path in a JSON field.
 ///
-/// Immutable.
-///
 /// @param path the path within a JSON field; empty for the field itself
 /// @param jsonType the required type of the JSON value, or null to group by raw JSON text
 /// @param strict whether a missing or mistyped JSON value is an error; otherwise it counts as null

@@ -4,8 +4,6 @@ import java.util.List;
 
 /// An inverted index over a sealed column, with the metadata needed to interpret its keys.
 ///
-/// Immutable.
-///
 /// @param path the indexed path of a JSON column; empty for the column itself
 /// @param detail for `VALUES`, 1 if keys are array elements and otherwise 0; for `GRAMS`, the gram
 ///   length; for `JSON`, the flags of the indexed types; for `CELLS`, the finest grid level

@@ -8,8 +8,6 @@ import java.util.List;
 /// A reference to a field, a JSON path or an array element. The dynamic key `k` is the field
 /// `$meta` with path `[k]`.
 ///
-/// Immutable.
-///
 /// @param path object keys and decimal array indexes; empty for the field itself
 public record FieldRef(FieldSchema field, List<String> path) {
   public FieldRef {

@@ -5,8 +5,6 @@ import org.jspecify.annotations.Nullable;
 
 /// A filter decomposed into a list of primary keys and a residual predicate.
 ///
-/// Immutable.
-///
 /// @param residual the predicate that the rows must also satisfy, or null if there is none
 public record PrimaryKeyLookup(PrimaryKeys keys, @Nullable Expr residual) {
   /// Returns whether the keys alone are equivalent to the filter.

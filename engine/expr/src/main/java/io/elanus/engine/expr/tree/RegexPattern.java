@@ -5,8 +5,6 @@ import io.elanus.engine.text.regex.Regex;
 
 /// An unanchored regular expression in RE2 syntax in which `.` also matches a newline. Matching
 /// takes time linear in the value.
-///
-/// Immutable.
 public record RegexPattern(Regex regex) implements TextPattern {
 
   /// Compiles a pattern.

@@ -2,6 +2,4 @@ package io.elanus.engine.expr.tree;
 
 /// A signed calendar interval. It is applied in UTC in the order months, days, seconds. A day
 /// beyond the end of the resulting month overflows into the next one.
-///
-/// Immutable.
 public record TimeShift(long months, long days, long seconds) {}

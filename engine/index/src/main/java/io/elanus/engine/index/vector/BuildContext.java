@@ -9,8 +9,6 @@ import java.util.concurrent.Executor;
 /// With a parallelism of 1, the same seed and rows produce the same index. With more threads, an
 /// HNSW graph depends on the insertion order, whereas IVF lists remain deterministic.
 ///
-/// Immutable.
-///
 /// @param executor runs the helper tasks; the build proceeds without those that it rejects or
 ///   delays
 /// @param parallelism the maximum number of threads, including the calling thread

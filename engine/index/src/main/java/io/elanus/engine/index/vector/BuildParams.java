@@ -6,8 +6,6 @@ import org.jspecify.annotations.Nullable;
 /// Validated build parameters with defaults applied. Each index family reads only its own
 /// components.
 ///
-/// Immutable.
-///
 /// @param m HNSW: the maximum number of neighbors per node; twice as many at level 0
 /// @param efConstruction HNSW: the size of the candidate list during the build
 /// @param nlist IVF: the requested number of inverted lists

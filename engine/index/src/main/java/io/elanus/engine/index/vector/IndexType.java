@@ -4,8 +4,6 @@ import org.jspecify.annotations.Nullable;
 
 /// The vector index types, named as in Milvus's `index_type` parameter. The registry
 /// `IndexFamilies` maps each type to its implementation.
-///
-/// Immutable.
 public enum IndexType {
   /// Exact search that scores every row.
   FLAT,

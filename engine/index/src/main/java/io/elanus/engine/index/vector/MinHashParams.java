@@ -2,8 +2,6 @@ package io.elanus.engine.index.vector;
 
 /// Parameters for comparing MinHash signatures.
 ///
-/// Immutable.
-///
 /// @param bandCount the number of LSH bands, each a run of consecutive elements
 /// @param elementBytes the width of one hash value in the signature
 /// @param scoreByJaccard whether a hit's score is the fraction of equal elements; otherwise every

@@ -9,8 +9,6 @@ import io.elanus.base.schema.MetricType;
 /// | smaller is better | `rangeFilter <= score < radius` |
 /// | larger is better | `radius < score <= rangeFilter` |
 ///
-/// Immutable.
-///
 /// @param ef HNSW and SCANN: the size of the candidate list. AUTOINDEX: a measure of the effort. 0
 ///   selects the default.
 /// @param nprobe IVF: the number of lists to probe, or 0 for the default

@@ -7,8 +7,6 @@ package io.elanus.engine.index.vector;
 /// caller has already multiplied the query weights by the IDF. See Robertson and Zaragoza, "The
 /// Probabilistic Relevance Framework: BM25 and Beyond" (2009).
 ///
-/// Immutable.
-///
 /// @param dropRatio the fraction of the query's smallest weights to ignore, in `[0, 1)`
 /// @param k1 BM25: term frequency saturation
 /// @param b BM25: document length normalization

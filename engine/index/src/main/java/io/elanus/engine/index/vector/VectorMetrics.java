@@ -6,8 +6,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Defines which metrics apply to which vector types, independently of the index type. The error
 /// messages use Milvus's wording.
-///
-/// Thread-safe: stateless.
 public final class VectorMetrics {
   private VectorMetrics() {}
 

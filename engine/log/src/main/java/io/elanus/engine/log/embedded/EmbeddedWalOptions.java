@@ -2,8 +2,6 @@ package io.elanus.engine.log.embedded;
 
 /// Size limits and durability mode of an [EmbeddedWal].
 ///
-/// Immutable.
-///
 /// @param segmentBytes the size at which a segment is rolled; truncation deletes whole segments
 /// @param groupBytes the maximum bytes per fsync, unless a single append is larger
 /// @param maxQueuedBytes the maximum bytes queued per log; further appends are rejected

@@ -5,8 +5,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /// Positional reads that continue after a short read.
-///
-/// Thread-safe: stateless.
 final class FileReads {
   /// Bounds the direct buffer that the JDK allocates, and caches per thread, to read into a heap
   /// buffer.

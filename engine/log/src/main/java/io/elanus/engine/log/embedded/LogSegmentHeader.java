@@ -26,8 +26,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Bytes 0..15 and the trailing checksum are the same in every version, so a newer format can be
 /// distinguished from corruption.
-///
-/// Immutable.
 record LogSegmentHeader(
     long base, long previousBase, long previousBytes, int salt, String pchannel) {
   static final int VERSION = 1;

@@ -17,8 +17,6 @@ import java.util.zip.CRC32C;
 ///
 /// A group is written only after the previous group is durable, so a valid record proves that every
 /// sequence below `sequence - g` was durable.
-///
-/// Thread-safe: stateless.
 final class RecordFrame {
   static final int HEADER_BYTES = 24;
 

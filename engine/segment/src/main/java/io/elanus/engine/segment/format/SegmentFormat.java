@@ -31,8 +31,6 @@ import io.elanus.base.id.FieldId;
 /// so a mapped file can be used without copying. The file ends with a table of the CRC32C of its
 /// blocks. The manifest holds the offsets of the sections and of that table, and the table's
 /// CRC32C.
-///
-/// Thread-safe: stateless.
 public final class SegmentFormat {
   static final int MAGIC = 0x43534C45; // "ELSC"
   static final int VERSION = 1;

@@ -7,8 +7,6 @@ import java.lang.foreign.MemorySegment;
 
 /// Reads a segment's objects and converts storage failures to SEGMENT_LOAD_FAILED errors that name
 /// the object.
-///
-/// Thread-safe: stateless.
 public final class SegmentObjects {
   private SegmentObjects() {}
 

@@ -3,8 +3,6 @@ package io.elanus.engine.segment.format;
 import java.util.List;
 
 /// An object of a sealed segment and the files that it consists of, in order and without gaps.
-///
-/// Immutable.
 public record StoredObject(String key, List<StoredFile> files) {
   public StoredObject {
     files = List.copyOf(files);

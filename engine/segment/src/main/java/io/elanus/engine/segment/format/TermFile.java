@@ -31,8 +31,6 @@ import java.util.concurrent.atomic.AtomicLong;
 /// | 1 | the offset of each term's postings within the block, and their end, as int32 |
 /// | 2 | the term hashes as int64, ascending |
 /// | 3 | the number of terms and the size of the postings in bytes, as int32 |
-///
-/// Thread-safe: stateless.
 public final class TermFile {
   private static final int STARTS = 1;
   private static final int TERMS = 2;

@@ -12,8 +12,6 @@ import java.util.List;
 
 /// Supplies the values of a field for rows that were written before the field was added: its
 /// default value, `{}` for the dynamic field, or null.
-///
-/// Thread-safe: stateless.
 public final class DefaultColumns {
   private static final byte[] EMPTY_JSON = "{}".getBytes(StandardCharsets.UTF_8);
 

@@ -16,8 +16,6 @@ import java.util.Map;
 /// Searches a segment for the best hits with distinct primary keys. Inserts do not enforce unique
 /// keys, and the merge keeps one hit per key, so copies among the best `k` would shorten the
 /// result.
-///
-/// Thread-safe: stateless.
 public final class DistinctSearch {
   static final int GROWTH_FACTOR = 4;
 

@@ -19,8 +19,6 @@ import org.jspecify.annotations.Nullable;
 /// Implements the boost ranker, which adjusts the scores of a segment's hits that match filters. It
 /// reorders hits but never adds or removes any.
 ///
-/// Immutable.
-///
 /// @param sumWithScore whether the combined boost is added to the score rather than multiplied
 /// @param sumWithOthers whether several boosts of one row are added rather than multiplied
 public record ScoreBooster(List<Boost> boosts, boolean sumWithScore, boolean sumWithOthers) {

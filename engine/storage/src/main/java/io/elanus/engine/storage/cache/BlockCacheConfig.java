@@ -4,8 +4,6 @@ import io.elanus.base.config.Key;
 import java.time.Duration;
 
 /// Settings of the [BlockCache].
-///
-/// Immutable.
 public record BlockCacheConfig(
     @Key(
             value = "elanus.cache.path",

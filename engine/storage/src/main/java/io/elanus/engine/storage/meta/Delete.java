@@ -1,8 +1,6 @@
 package io.elanus.engine.storage.meta;
 
 /// A [Txn] operation that deletes all keys in `range`, if there are any.
-///
-/// Immutable.
 public record Delete(KeyRange range) {
   /// Returns an operation that deletes a single key.
   public static Delete key(String key) {

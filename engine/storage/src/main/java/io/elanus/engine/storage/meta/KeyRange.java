@@ -6,8 +6,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Appending `\0` to a key gives its immediate successor in that order.
 ///
-/// Immutable.
-///
 /// @param from the inclusive lower bound
 /// @param to the exclusive upper bound, or null if unbounded
 public record KeyRange(String from, @Nullable String to) {

@@ -4,8 +4,6 @@ import java.util.Arrays;
 
 /// An entry of the [MetaStore].
 ///
-/// Immutable.
-///
 /// @param value the stored bytes, which must not be modified
 /// @param createRevision the store revision at which the key was created
 /// @param modRevision the store revision at which the key was last modified

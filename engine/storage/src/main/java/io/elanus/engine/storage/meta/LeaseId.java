@@ -1,8 +1,6 @@
 package io.elanus.engine.storage.meta;
 
 /// Identifies a lease granted by [MetaStore#grantLease]. Keys without a lease carry [#NONE].
-///
-/// Immutable.
 public record LeaseId(long value) implements Comparable<LeaseId> {
   public static final LeaseId NONE = new LeaseId(0);
 

@@ -5,8 +5,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Orders and validates metadata keys. Keys sort by their UTF-8 bytes, which differs from
 /// [String#compareTo] for supplementary characters.
-///
-/// Thread-safe: stateless.
 public final class MetaStoreKeys {
   /// Maximum key length in UTF-16 code units; a sanity limit that exposes faulty callers early.
   static final int MAX_CHARS = 4096;

@@ -2,8 +2,6 @@ package io.elanus.engine.storage.meta;
 
 /// A [Txn] operation that creates or replaces an entry.
 ///
-/// Immutable.
-///
 /// @param value the bytes to store; not copied, so the caller must not modify them afterwards
 /// @param lease the lease to attach the key to, or [LeaseId#NONE]
 public record Put(String key, byte[] value, LeaseId lease) {

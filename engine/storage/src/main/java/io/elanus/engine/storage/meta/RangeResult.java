@@ -4,8 +4,6 @@ import java.util.List;
 
 /// The result of a range read.
 ///
-/// Immutable.
-///
 /// @param entries the entries in key order
 /// @param revision the store revision at which they were read
 /// @param more whether the range has further entries beyond the limit

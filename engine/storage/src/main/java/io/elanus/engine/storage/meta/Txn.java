@@ -10,8 +10,6 @@ import java.util.List;
 /// As in etcd, a key cannot be put twice, or both put and deleted; the constructor throws
 /// PARAMETER_INVALID. To work on etcd with its default limits, a transaction must not exceed 127
 /// puts and deletes, 63 conditions or 1.5 MB.
-///
-/// Immutable.
 public record Txn(List<Compare> compares, List<Put> puts, List<Delete> deletes) {
   public Txn {
     compares = List.copyOf(compares);

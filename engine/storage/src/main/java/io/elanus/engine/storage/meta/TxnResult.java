@@ -2,8 +2,6 @@ package io.elanus.engine.storage.meta;
 
 /// The outcome of a [Txn].
 ///
-/// Immutable.
-///
 /// @param succeeded whether all conditions held
 /// @param revision the store revision after the transaction, which is the revision of its changes
 ///   if it made any

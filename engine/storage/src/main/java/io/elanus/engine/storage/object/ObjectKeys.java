@@ -11,8 +11,6 @@ import java.util.List;
 /// has 1 to 255 bytes, is neither `.` nor `..`, and contains no control character or backslash. The
 /// first component must not be `.tmp`. A key must not denote both an object and a directory of
 /// other objects.
-///
-/// Thread-safe: stateless.
 public final class ObjectKeys {
   static final String TEMP_DIRECTORY = ".tmp";
   private static final int MAX_BYTES = 1024;

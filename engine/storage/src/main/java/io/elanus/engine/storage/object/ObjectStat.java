@@ -1,6 +1,4 @@
 package io.elanus.engine.storage.object;
 
 /// The key and size of an object, as returned by [ObjectStore#list].
-///
-/// Immutable.
 public record ObjectStat(String key, long sizeBytes) {}

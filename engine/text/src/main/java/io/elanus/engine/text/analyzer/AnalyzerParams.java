@@ -18,8 +18,6 @@ import tools.jackson.core.json.JsonFactory;
 /// A parsed JSON object that preserves member order. Values are [AnalyzerParams], lists, strings,
 /// [Long], [Double], [Boolean] or null. Parsing and the typed accessors throw `PARAMETER_INVALID`
 /// on a mismatch.
-///
-/// Immutable.
 record AnalyzerParams(Map<String, @Nullable Object> values) {
   private static final JsonFactory JSON = new JsonFactory();
 

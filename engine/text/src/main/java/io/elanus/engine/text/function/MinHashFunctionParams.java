@@ -8,8 +8,6 @@ import java.util.Map;
 
 /// The parameters of a MinHash function.
 ///
-/// Immutable.
-///
 /// @param numHashes the number of 32-bit components in a signature
 /// @param shingleSize the number of consecutive terms or bytes in a shingle
 /// @param isByteLevel whether shingles consist of UTF-8 bytes (`token_level=char`) instead of terms

@@ -10,8 +10,6 @@ import java.util.Set;
 
 /// Extracts fragments around the matching terms of a text and wraps each match in tags. Successive
 /// matches within a fragment cycle through the tag lists, which must not be empty.
-///
-/// Immutable.
 public record Highlighter(List<String> preTags, List<String> postTags, FragmentOptions options) {
   /// Fragment boundaries, in code points.
   ///

@@ -9,8 +9,6 @@ import java.util.Arrays;
 /// A regular expression in RE2 syntax whose compiled size is bounded and whose matching can be
 /// cancelled through the current [WorkScope].
 ///
-/// Immutable.
-///
 /// @param sizeBytes the estimated heap of the compiled program and of one matcher
 public record Regex(Pattern pattern, long sizeBytes) {
   /// Matching a longer value can take long enough to need cancellation.

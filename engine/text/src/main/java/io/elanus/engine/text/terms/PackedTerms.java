@@ -13,8 +13,6 @@ import org.jspecify.annotations.Nullable;
 /// The term dictionary and postings of one block of rows, in their stored form. All numbers are
 /// little-endian.
 ///
-/// Immutable.
-///
 /// @param terms the int64 term hashes in ascending order
 /// @param starts int32 offsets; the postings of term `i` are the bytes from `starts[i]` to
 ///   `starts[i + 1]`

@@ -2,8 +2,6 @@ package io.elanus.engine.text.token;
 
 /// An occurrence of a term in a text.
 ///
-/// Immutable.
-///
 /// @param start the start offset in the original text, in UTF-16 code units
 /// @param end the exclusive end offset
 /// @param position the position used by phrase queries. It counts code points for the `jieba` and

@@ -18,8 +18,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Every method returns the new owner of each channel that should get one. The result depends only
 /// on the arguments.
-///
-/// Thread-safe: stateless.
 final class BalancePolicy {
   /// The smallest mean throughput, so that a trickle of writes has no significant weight.
   private static final double MIN_MEAN_BYTES_PER_SECOND = 16 << 10;

@@ -5,8 +5,6 @@ import io.elanus.base.id.PChannel;
 
 /// The owner and term of a PChannel. It is stored as JSON under [#PREFIX] plus the channel name
 /// before the node is instructed to open the channel.
-///
-/// Immutable.
 public record ChannelAssignment(PChannel pchannel, NodeId node, long term) {
   public static final String PREFIX = "balance/channel/";
 }

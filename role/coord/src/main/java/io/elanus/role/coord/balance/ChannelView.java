@@ -7,8 +7,6 @@ import org.jspecify.annotations.Nullable;
 
 /// The status of a PChannel, as shown on the management port.
 ///
-/// Immutable.
-///
 /// @param node the owner, or null while the channel is being assigned
 /// @param term the latest assignment term
 /// @param lastTick the owner's latest time tick, or null if it did not respond in time

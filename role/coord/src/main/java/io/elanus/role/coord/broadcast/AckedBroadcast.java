@@ -12,8 +12,6 @@ import java.util.List;
 /// A [Copy] is the broadcast's message on one target VChannel. One target is always the control
 /// channel, the VChannel that orders all DDL.
 ///
-/// Immutable.
-///
 /// @param copies one per target, in target order
 public record AckedBroadcast(BroadcastId id, Message.Broadcast message, List<Copy> copies) {
   /// The WAL position and time tick of the message on one VChannel.

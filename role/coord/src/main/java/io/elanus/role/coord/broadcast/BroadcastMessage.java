@@ -12,8 +12,6 @@ import java.util.TreeMap;
 
 /// A message and the VChannels to which it is broadcast.
 ///
-/// Immutable.
-///
 /// @param targets must include the control channel (rule B-05)
 /// @param ackSyncUp whether the callback waits until every target's consumer has processed the
 ///   message, rather than only until it is appended

@@ -10,8 +10,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A *copy* is the broadcast's message on one of its target VChannels.
 ///
-/// Immutable.
-///
 /// @param copies the WAL position of each copy, in target order
 /// @param duplicated the original message if the request was deduplicated, otherwise null
 public record BroadcastResult(

@@ -8,8 +8,6 @@ import java.util.List;
 
 /// Chooses the target channels of a message from its [io.elanus.wire.message.MessageType].
 ///
-/// Immutable.
-///
 /// @param pchannels all PChannels of the cluster; the first carries the control channel
 public record BroadcastRouter(List<PChannel> pchannels) {
   public BroadcastRouter {

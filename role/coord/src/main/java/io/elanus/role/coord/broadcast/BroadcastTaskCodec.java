@@ -37,8 +37,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Recovery reads every tombstone, so tombstones are kept small: the message that a retry needs is
 /// stored under `broadcast/message/<id, 20 digits>`. Version 1 stored it as the content.
-///
-/// Thread-safe: stateless.
 final class BroadcastTaskCodec {
   static final String PREFIX = "broadcast/task/";
   static final String WATERMARKS_KEY = "broadcast/watermarks";

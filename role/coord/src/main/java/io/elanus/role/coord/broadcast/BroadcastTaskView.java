@@ -11,8 +11,6 @@ import java.util.List;
 ///
 /// A *copy* is the broadcast's message on one of its target VChannels.
 ///
-/// Immutable.
-///
 /// @param request the lock owner's name in [LockView]; empty for a replicated task
 /// @param age time since this coordinator created or recovered the task
 public record BroadcastTaskView(

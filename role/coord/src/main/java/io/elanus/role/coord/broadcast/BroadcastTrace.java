@@ -8,8 +8,6 @@ import java.util.List;
 
 /// The course of a running or recently finished broadcast.
 ///
-/// Immutable.
-///
 /// @param request the id of the request; empty for a replicated task
 /// @param keys the resource keys, which a local task holds from the end of its first phase
 /// @param startNanos the monotonic time at which it began to wait for its locks

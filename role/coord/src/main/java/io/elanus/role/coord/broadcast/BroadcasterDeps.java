@@ -11,8 +11,6 @@ import java.util.function.Supplier;
 
 /// The dependencies of the [Broadcaster].
 ///
-/// Immutable.
-///
 /// @param rng source of retry jitter
 /// @param role supplies the cluster's current replication role
 public record BroadcasterDeps(

@@ -4,8 +4,6 @@ import java.util.List;
 
 /// A locked resource key, as shown on the management port.
 ///
-/// Immutable.
-///
 /// @param key `<domain>:<name>`
 /// @param heldBy request ids of the holders
 /// @param waitedForBy request ids of the waiters, in queue order

@@ -6,8 +6,6 @@ import java.util.List;
 
 /// A request that is blocked on a resource key, as shown on the management port.
 ///
-/// Immutable.
-///
 /// @param request the request id
 /// @param holds the keys acquired so far
 /// @param age time spent waiting

@@ -6,8 +6,6 @@ import java.util.Collection;
 import java.util.List;
 
 /// Operations on the resource key set of a broadcast.
-///
-/// Thread-safe: stateless.
 final class ResourceKeys {
   private ResourceKeys() {}
 

@@ -7,8 +7,6 @@ import java.util.List;
 
 /// Registers the ack callbacks that write the [Catalog], one class per kind of entity. Each
 /// callback derives its change from the message and the current catalog, so it is idempotent.
-///
-/// Thread-safe: stateless.
 public final class CatalogCallbacks {
   private CatalogCallbacks() {}
 

@@ -5,8 +5,6 @@ import io.elanus.base.error.ErrorCode;
 import java.util.Collection;
 
 /// Creates catalog errors with Milvus's codes and message formats, on which clients match.
-///
-/// Thread-safe: stateless.
 public final class CatalogErrors {
   private CatalogErrors() {}
 

@@ -22,8 +22,6 @@ import io.elanus.base.id.IndexId;
 /// | `catalog/replication` | ReplicateConfig |
 /// | `catalog/resource-group/<name>` | ResourceGroupMeta |
 /// | `catalog/file-resource/<name>` | FileResourceMeta |
-///
-/// Thread-safe: stateless.
 public final class CatalogKeys {
   static final String ROOT = "catalog/";
   static final String DATABASES = ROOT + "database/";

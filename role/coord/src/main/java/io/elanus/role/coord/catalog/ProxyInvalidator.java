@@ -28,8 +28,6 @@ import org.slf4j.LoggerFactory;
 /// coordinator but may still serve clients. A proxy whose session has expired is skipped because it
 /// rejects requests. A proxy that does not confirm within [#EVICTION_TIMEOUT] is evicted from the
 /// cluster, which bounds the delay.
-///
-/// Thread-safe: stateless.
 public final class ProxyInvalidator {
   private static final Logger log = LoggerFactory.getLogger(ProxyInvalidator.class);
   private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(3);

@@ -13,8 +13,6 @@ import org.jspecify.annotations.Nullable;
 /// The replica count and resource groups that the properties of a collection, or else of its
 /// database, ask for. They are the defaults of a load, and altering them changes a current load.
 ///
-/// Immutable.
-///
 /// @param replicas 0 if the property is absent or malformed
 /// @param groups empty, one group for all replicas, or one per replica
 public record ReplicaProperties(int replicas, List<String> groups) {

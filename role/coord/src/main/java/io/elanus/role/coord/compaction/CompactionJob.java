@@ -11,8 +11,6 @@ import org.jspecify.annotations.Nullable;
 
 /// The persisted record of a manual compaction.
 ///
-/// Immutable.
-///
 /// @param steps one step per [CompactionPlan]
 /// @param sortedBy the key of a clustering compaction, otherwise null
 /// @param regular whether it is neither a clustering compaction nor a force merge

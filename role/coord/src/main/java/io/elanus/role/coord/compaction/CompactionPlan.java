@@ -10,8 +10,6 @@ import org.jspecify.annotations.Nullable;
 
 /// The segments of one shard and partition that a compaction rewrites.
 ///
-/// Immutable.
-///
 /// @param readTs the timestamp up to which deletes and expiry are applied
 /// @param sortedBy the key of a clustering compaction, which may have several outputs, or null to
 ///   merge the inputs into one segment

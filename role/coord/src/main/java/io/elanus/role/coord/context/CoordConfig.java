@@ -6,8 +6,6 @@ import io.elanus.base.config.Settings;
 import java.time.Duration;
 
 /// The coordinator's settings. The keys follow Milvus's names.
-///
-/// Immutable.
 public record CoordConfig(
     Channels channels,
     Limits limits,

@@ -3,7 +3,5 @@ package io.elanus.role.coord.context;
 import io.elanus.wire.service.TsoService;
 
 /// The dependencies shared by all [SubCoordinator]s.
-///
-/// Immutable.
 public record CoordinatorContext(
     CoordinatorDeps deps, FencedStore store, CatalogView catalog, TsoService tso) {}

@@ -17,8 +17,6 @@ import io.micrometer.core.instrument.MeterRegistry;
 
 /// The dependencies that the host process supplies to the coordinator.
 ///
-/// Immutable.
-///
 /// @param wal routes each append to the owner of its PChannel
 /// @param peers connects to the secondary clusters
 public record CoordinatorDeps(

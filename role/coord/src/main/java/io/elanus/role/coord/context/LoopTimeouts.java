@@ -14,8 +14,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Helpers for timeouts and timers on an event loop.
-///
-/// Thread-safe: stateless.
 public final class LoopTimeouts {
   private static final Logger log = LoggerFactory.getLogger(LoopTimeouts.class);
 

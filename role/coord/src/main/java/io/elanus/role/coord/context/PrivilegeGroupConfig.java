@@ -10,8 +10,6 @@ import java.util.List;
 
 /// Overrides for the members of the built-in privilege groups. A group whose setting is empty keeps
 /// its default members.
-///
-/// Immutable.
 public record PrivilegeGroupConfig(
     @Key(
             value = "common.security.rbac.overrideBuiltInPrivilegeGroups.enabled",

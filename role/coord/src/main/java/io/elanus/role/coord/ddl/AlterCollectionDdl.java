@@ -35,8 +35,6 @@ import java.util.concurrent.CompletableFuture;
 /// [DdlRunner] validates each request under its locks by calling back into this class, and
 /// broadcasts the resulting [DdlPlan].
 ///
-/// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
-///
 /// Thread-safe: validation runs on the broadcaster's event loop.
 final class AlterCollectionDdl {
   private static final int MAX_FIELDS = 64;

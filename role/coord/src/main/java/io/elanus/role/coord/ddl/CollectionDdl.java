@@ -43,8 +43,6 @@ import org.jspecify.annotations.Nullable;
 /// [DdlRunner] validates each request under its locks by calling back into this class, and
 /// broadcasts the resulting [DdlPlan].
 ///
-/// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
-///
 /// Thread-safe: validation and reservations are confined to the broadcaster's event loop.
 final class CollectionDdl {
   /// The default number of partitions of a collection with a partition key.

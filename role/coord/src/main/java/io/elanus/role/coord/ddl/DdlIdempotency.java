@@ -30,8 +30,6 @@ import org.jspecify.annotations.Nullable;
 /// Keys and digests are stored in tombstones, so changing the declaration of an existing operation
 /// breaks retries across an upgrade.
 ///
-/// Immutable.
-///
 /// @param types the message types that the operation may broadcast; a retry is looked up under each
 /// @param scope maps the catalog and the client's key to the scoped key
 /// @param canonicalRequest the request without the values that may differ between retries, or null

@@ -15,10 +15,6 @@ import java.util.Locale;
 import java.util.Map;
 
 /// Validates database, collection and index properties against the state of the catalog.
-///
-/// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
-///
-/// Thread-safe: stateless.
 final class DdlPropertyRules {
   static final String DESCRIPTION = "collection.description";
   static final String CONSISTENCY = "consistency_level";

@@ -38,8 +38,6 @@ import java.util.concurrent.Executor;
 /// Both operations lock the cluster exclusively. A removal therefore waits for all pending schema
 /// changes, including recovered ones, and needs no reference counts.
 ///
-/// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
-///
 /// Thread-safe: validation runs on the broadcaster's event loop.
 final class FileResourceDdl {
   /// Maximum file size. The whole file is held in memory when it is copied and when it is used.

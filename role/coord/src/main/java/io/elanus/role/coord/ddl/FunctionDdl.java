@@ -24,8 +24,6 @@ import org.jspecify.annotations.Nullable;
 /// unchanged; the proxy has verified that they remain valid. Other functions can only be added
 /// together with their output field, which is also computed for existing rows.
 ///
-/// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
-///
 /// Thread-safe: validation runs on the broadcaster's event loop.
 final class FunctionDdl {
   private final Catalog catalog;

@@ -26,8 +26,6 @@ import java.util.concurrent.atomic.AtomicLong;
 /// Requests are passed to [DdlIdempotency] with empty database and collection names, so that a
 /// retry still matches after a rename.
 ///
-/// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
-///
 /// Thread-safe: validation runs on the broadcaster's event loop.
 final class ImportDdl {
   private final Catalog catalog;

@@ -33,8 +33,6 @@ import org.jspecify.annotations.Nullable;
 /// Requests are passed to [DdlIdempotency] with empty database and collection names, so that a
 /// retry still matches after a rename.
 ///
-/// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
-///
 /// Thread-safe: validation runs on the broadcaster's event loop.
 final class IndexDdl {
   /// A JSON field can have any number of paths, and each index adds to every segment's record.

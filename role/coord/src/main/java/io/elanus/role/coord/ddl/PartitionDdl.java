@@ -21,8 +21,6 @@ import java.util.concurrent.CompletableFuture;
 /// [DdlRunner] validates each request under its locks by calling back into this class, and
 /// broadcasts the resulting [DdlPlan].
 ///
-/// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
-///
 /// Thread-safe: validation runs on the broadcaster's event loop.
 final class PartitionDdl {
   private final Catalog catalog;

@@ -25,8 +25,6 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// A group's `requests` and `limits` are its minimum and maximum number of QueryNodes.
 ///
-/// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
-///
 /// Thread-safe: validation runs on the broadcaster's event loop.
 final class ResourceGroupDdl {
   private final Catalog catalog;

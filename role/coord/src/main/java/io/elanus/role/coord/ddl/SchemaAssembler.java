@@ -18,10 +18,6 @@ import org.jspecify.annotations.Nullable;
 /// Turns a requested schema into a catalog schema. Field ids are assigned from 100: first to
 /// ordinary fields, then to structs and their members, and last to the dynamic field. Repeats those
 /// of the proxy's checks on which the catalog's integrity depends.
-///
-/// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
-///
-/// Thread-safe: stateless.
 final class SchemaAssembler {
   static final Set<String> SYSTEM_NAMES = Set.of("RowID", "Timestamp", "$meta", "$namespace_id");
 

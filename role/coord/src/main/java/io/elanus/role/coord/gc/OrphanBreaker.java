@@ -7,8 +7,6 @@ import java.util.Map;
 
 /// The circuit breaker of the orphan scan. Interrupted tasks leave few orphans, whereas lost
 /// metadata orphans most of the store. Indexes are not counted, because they can be rebuilt.
-///
-/// Thread-safe: stateless.
 final class OrphanBreaker {
   /// The paths that one interrupted flush leaves. A new store may contain no others.
   private static final int FEW_PATHS = 2;

@@ -6,8 +6,6 @@ import io.elanus.role.coord.context.CoordConfig;
 import java.time.Duration;
 
 /// Settings of import jobs.
-///
-/// Immutable.
 public record ImportConfig(
     @Key(
             value = "dataCoord.import.maxImportFileNumPerReq",

@@ -13,8 +13,6 @@ import io.elanus.wire.service.TsoService;
 import java.util.concurrent.CompletableFuture;
 
 /// The dependencies that all import jobs share.
-///
-/// Immutable.
 record ImportDeps(
     DataLoop loop,
     ImportJobStore store,

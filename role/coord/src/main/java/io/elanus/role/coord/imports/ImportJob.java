@@ -20,8 +20,6 @@ import org.jspecify.annotations.Nullable;
 
 /// The persisted record of an import or restore job.
 ///
-/// Immutable.
-///
 /// @param ts the timestamp of all imported rows; zero until it is assigned
 /// @param registered the number of its segments that have been added to the collection
 /// @param reason the cause of the failure, or an empty string

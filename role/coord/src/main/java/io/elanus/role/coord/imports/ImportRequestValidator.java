@@ -14,8 +14,6 @@ import java.util.stream.Collectors;
 
 /// Validates the file list and the options of an import request, without reading the files.
 ///
-/// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
-///
 /// Thread-safe.
 public final class ImportRequestValidator {
   private static final Pattern DURATION_PART =

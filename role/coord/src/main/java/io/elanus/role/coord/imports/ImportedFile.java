@@ -5,8 +5,6 @@ import java.util.List;
 
 /// The persisted result for one file, created by its validation.
 ///
-/// Immutable.
-///
 /// @param index the position of the file in the request
 /// @param written whether its rows have been written to `segments`
 record ImportedFile(

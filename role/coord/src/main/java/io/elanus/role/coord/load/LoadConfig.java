@@ -6,8 +6,6 @@ import io.elanus.base.time.ExponentialBackoff;
 import java.time.Duration;
 
 /// Settings of collection loading in the coordinator.
-///
-/// Immutable.
 public record LoadConfig(
     @Key(
             value = "queryCoord.segmentTaskTimeout",

@@ -19,8 +19,6 @@ import java.util.TreeSet;
 /// A query view as the coordinator plans it: the data that one shard's delegator serves.
 /// [#toQueryView] converts it to the form that is sent.
 ///
-/// Immutable.
-///
 /// @param segments the nodes that hold each sealed segment
 /// @param replaced compacted or dropped segments whose growing copies must be discarded
 /// @param partitions the partitions that are served completely

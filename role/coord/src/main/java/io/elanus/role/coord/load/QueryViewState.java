@@ -14,8 +14,6 @@ import org.jspecify.annotations.Nullable;
 /// could lose a row, because the delegator may have dropped growing segments for it. It counts as
 /// not installed wherever the opposite could lose a delete.
 ///
-/// Immutable.
-///
 /// @param acked the last acknowledged view
 /// @param unacked the merge of all views sent since, or null if there are none
 record QueryViewState(PlannedView acked, @Nullable PlannedView unacked) {

@@ -18,10 +18,6 @@ import org.jspecify.annotations.Nullable;
 /// PARAMETER_INVALID.
 ///
 /// A privilege's *level* is the scope to which it applies: cluster, database or collection.
-///
-/// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
-///
-/// Thread-safe: stateless.
 public final class PrivilegeGroupRules {
   private PrivilegeGroupRules() {}
 

@@ -17,8 +17,6 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /// Validates a RestoreRBAC request, which is accepted or rejected as a whole.
-///
-/// Immutable.
 public record RbacRestoreRules(UserRules users, RoleRules roles) {
   /// Returns the change that adds the backup's entities, or null if it is empty.
   ///

@@ -19,10 +19,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Validates role and grant requests and computes their changes.
 ///
-/// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
-///
-/// Immutable.
-///
 /// @param builtInRoles roles defined by the settings; changing one fails with
 ///   PRIVILEGE_NOT_PERMITTED
 public record RoleRules(int maxRoles, Set<String> builtInRoles) {

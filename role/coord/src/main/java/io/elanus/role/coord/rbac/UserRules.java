@@ -12,8 +12,6 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /// Validates user and role membership requests and computes their changes.
-///
-/// Immutable.
 public record UserRules(int maxUsers) {
   /// Returns the change that creates a user. Throws PARAMETER_INVALID if the user exists, or
   /// QUOTA_EXCEEDED at the user limit.

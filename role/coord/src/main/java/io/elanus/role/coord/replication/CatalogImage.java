@@ -26,8 +26,6 @@ import tools.jackson.databind.json.JsonMapper;
 /// The catalog at one moment, as the broadcasts that would create it. Each is keyed by a name such
 /// as `collection default.docs`, and the maps iterate in a valid order of creation.
 ///
-/// Immutable.
-///
 /// @param topology the replication topology
 /// @param definitions everything that rows depend on
 /// @param access users, roles, grants and privilege groups

@@ -22,8 +22,6 @@ import java.util.List;
 
 /// Rewrites messages for another cluster, whose i-th PChannel follows the i-th PChannel of `from`.
 /// The ids of databases, collections, partitions and indexes are the same in both clusters.
-///
-/// Immutable.
 record ChannelMapping(List<PChannel> from, List<PChannel> to) {
   PChannel map(PChannel pchannel) {
     int index = from.indexOf(pchannel);

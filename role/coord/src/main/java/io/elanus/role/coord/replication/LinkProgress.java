@@ -9,8 +9,6 @@ import org.jspecify.annotations.Nullable;
 /// The persisted progress of a link. It may trail the secondary's checkpoints, and determines how
 /// much of the log is retained.
 ///
-/// Immutable.
-///
 /// @param linkId the [Target#id] that it belongs to
 /// @param epoch the link's epoch, or 0 until an initial copy has been transferred
 /// @param channels one per PChannel, or empty if `epoch` is 0

@@ -5,8 +5,6 @@ import io.elanus.base.config.Key;
 import java.time.Duration;
 
 /// Settings of the replication links of a primary.
-///
-/// Immutable.
 public record ReplicationConfig(
     @Key(
             value = "elanus.replication.maxRetainedSize",

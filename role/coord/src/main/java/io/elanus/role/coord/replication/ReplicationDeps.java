@@ -25,8 +25,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /// The components of the coordinator that replication uses.
-///
-/// Immutable.
 public record ReplicationDeps(
     CoordinatorContext context,
     Catalog catalog,

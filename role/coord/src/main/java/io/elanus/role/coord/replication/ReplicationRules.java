@@ -15,8 +15,6 @@ import org.jspecify.annotations.Nullable;
 /// Validates a replication topology, which must be a star: one primary that replicates to all other
 /// clusters. Violations throw PARAMETER_INVALID or PARAMETER_MISSING.
 ///
-/// Immutable.
-///
 /// @param pchannels the PChannels of the local cluster
 record ReplicationRules(String localClusterId, List<PChannel> pchannels) {
   private static final int MAX_CLUSTERS = 32;

@@ -15,8 +15,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Decides from a cluster's description whether this one may replicate to it. Each method returns
 /// the reason why not, or null.
-///
-/// Thread-safe: stateless.
 final class TargetChecks {
   private TargetChecks() {}
 

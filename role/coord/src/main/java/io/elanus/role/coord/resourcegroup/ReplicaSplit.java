@@ -12,8 +12,6 @@ import java.util.TreeSet;
 /// A division of one resource group's nodes among a number of replicas. All collections with that
 /// many replicas in the group share it, so its size does not depend on the collections.
 ///
-/// Immutable.
-///
 /// @param group the resource group
 /// @param replicas the nodes of each replica; disjoint, and differing in size by one at most
 record ReplicaSplit(String group, List<List<NodeId>> replicas) {

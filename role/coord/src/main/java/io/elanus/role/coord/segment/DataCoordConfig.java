@@ -4,8 +4,6 @@ import io.elanus.base.config.Key;
 import java.time.Duration;
 
 /// Settings of index building, compaction and garbage collection.
-///
-/// Immutable.
 public record DataCoordConfig(Indexing indexing, Compaction compaction, GarbageCollection gc) {
   public static final DataCoordConfig DEFAULT =
       new DataCoordConfig(Indexing.DEFAULT, Compaction.DEFAULT, GarbageCollection.DEFAULT);

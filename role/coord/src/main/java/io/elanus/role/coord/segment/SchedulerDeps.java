@@ -7,8 +7,6 @@ import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.ServiceRegistry;
 
 /// The dependencies that index builds, compaction and garbage collection share.
-///
-/// Immutable.
 public record SchedulerDeps(
     DataLoop loop,
     CatalogView catalog,

@@ -6,8 +6,6 @@ import java.util.List;
 /// The deletes that are known to affect one segment. Together with the shard's delta logs after
 /// `matchedTs`, its `logs` contain every delete of a row in the segment's files.
 ///
-/// Immutable.
-///
 /// @param matchedTs the tick up to which the shard's deletes were matched against the segment's
 ///   keys, or zero
 /// @param logs the ids of the segment's own delta logs. Until its first match, a compaction output

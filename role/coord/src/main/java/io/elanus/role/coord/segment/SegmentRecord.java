@@ -17,8 +17,6 @@ import org.jspecify.annotations.Nullable;
 /// | replaced | FLUSHED | set | a view may still read it |
 /// | dropped | DROPPED | any | kept while a WAL replay can encounter its rows |
 ///
-/// Immutable.
-///
 /// @param replacedBy the compaction outputs that together hold its rows, or [#NO_ROWS]
 /// @param attempts the segment's tasks that have begun but not succeeded
 /// @param deletes null if the segment has only its shard's delta logs; see [#knownDeletes]

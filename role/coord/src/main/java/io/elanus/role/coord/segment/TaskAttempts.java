@@ -12,8 +12,6 @@ import org.jspecify.annotations.Nullable;
 /// may not be at fault. After [#MAX_FAILURES] failures it is therefore quarantined: it gets two
 /// more attempts, after long delays, before it is abandoned.
 ///
-/// Immutable.
-///
 /// @param task the id of the index that is built, [#COMPACTION] or [#MATCH]
 /// @param failures the attempts that count against the task; outages do not
 /// @param reason the cause of the last failure or rejection

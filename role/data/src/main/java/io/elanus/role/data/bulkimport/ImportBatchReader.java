@@ -30,8 +30,6 @@ import tools.jackson.databind.JsonNode;
 /// Reads a [FileUnit] as column batches, validated by the same rules as an insert. Errors have the
 /// code IMPORT_FAILED and include the 1-based row number.
 ///
-/// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
-///
 /// Not thread-safe.
 final class ImportBatchReader implements AutoCloseable {
 

@@ -9,8 +9,6 @@ import tools.jackson.databind.node.JsonNodeFactory;
 
 /// Reads a NumPy array file as the values of one field.
 ///
-/// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
-///
 /// Not thread-safe.
 final class NpyColumn {
   private static final JsonNodeFactory NODES = JsonNodeFactory.instance;

@@ -17,8 +17,6 @@ import java.util.regex.Pattern;
 /// | 8..9, or 8..11 since version 2 | length of the rest, little-endian |
 /// | rest | a Python literal: `{'descr': '<f4', 'fortran_order': False, 'shape': (3, 2), }` |
 ///
-/// Immutable.
-///
 /// @param kind the element kind: `b` boolean, `i` or `u` integer, `f` float, `U` or `S` string
 /// @param itemBytes the size of one element
 /// @param columnMajor whether the elements are in Fortran order

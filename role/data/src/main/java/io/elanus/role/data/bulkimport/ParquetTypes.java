@@ -10,8 +10,6 @@ import java.util.UUID;
 /// Decides which columns of a Parquet file a field accepts. Ranges and the elements of lists are
 /// checked value by value.
 ///
-/// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
-///
 /// Thread-safe.
 final class ParquetTypes {
   private ParquetTypes() {}

@@ -17,8 +17,6 @@ import org.jspecify.annotations.Nullable;
 /// Identifies the rows that are invisible at and after `readTs`, because they were deleted or have
 /// expired by the collection's TTL or its TTL field.
 ///
-/// Immutable.
-///
 /// @param ttlMs the lifetime of a row; applies only if it is positive
 /// @param expiryField holds each row's expiry time in epoch microseconds; null if there is no TTL
 ///   field

@@ -19,8 +19,6 @@ import tools.jackson.databind.node.JsonNodeFactory;
 
 /// The type of a leaf column, and the lossless conversion of its values to JSON.
 ///
-/// Immutable.
-///
 /// @param widthBytes the size of a plain value; 0 for booleans and variable-length values
 /// @param scale the decimal places of a decimal, or of the seconds of a time or timestamp
 public record LeafType(Physical physical, int widthBytes, Logical logical, int scale) {

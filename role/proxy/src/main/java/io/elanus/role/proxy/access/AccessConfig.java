@@ -4,8 +4,6 @@ import io.elanus.base.config.Key;
 import java.util.Arrays;
 
 /// The settings for authentication and RBAC. Keys follow Milvus's configuration.
-///
-/// Immutable.
 public record AccessConfig(
     @Key(
             value = "common.security.authorizationEnabled",

@@ -26,8 +26,6 @@ import java.util.function.Supplier;
 /// Authenticates clients against the coordinator's user records and hashes new passwords. Plaintext
 /// passwords never leave the proxy.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
 /// Thread-safe.
 public final class AccessManager implements Authenticator, AutoCloseable {
   private final AccessConfig config;

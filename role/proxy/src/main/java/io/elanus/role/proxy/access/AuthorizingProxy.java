@@ -46,8 +46,6 @@ import java.util.concurrent.CompletableFuture;
 /// The [ProxyApi] decorator through which the gRPC and REST frontends call when authorization is
 /// enabled. Each method either authorizes its objects for the caller's [Operation] before
 /// delegating, or filters the result. A denied request consumes no quota.
-///
-/// Thread-safe: stateless.
 final class AuthorizingProxy implements ProxyApi {
   private final ProxyApi delegate;
   private final Authorizer authorizer;

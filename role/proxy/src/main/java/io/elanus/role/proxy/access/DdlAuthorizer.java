@@ -14,8 +14,6 @@ import java.util.concurrent.CompletableFuture;
 
 /// Authorizes the objects of a DDL and runs it. The coordinator verifies under its locks that the
 /// names still resolve to the authorized ids; if one moved, the DDL is authorized again.
-///
-/// Thread-safe: stateless.
 record DdlAuthorizer(Authorizer authorizer, ProxyApi proxy) {
   private static final int MAX_ATTEMPTS = 8;
   private static final String CREATE_COLLECTION = "CreateCollection";

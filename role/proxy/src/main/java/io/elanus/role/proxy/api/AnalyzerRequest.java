@@ -5,8 +5,6 @@ import java.util.List;
 /// A request to tokenize strings, either with explicit analyzer parameters or with the analyzer of
 /// a field.
 ///
-/// Immutable.
-///
 /// @param params the analyzer definition as JSON; must be empty if `collection` is set
 /// @param collection the collection that contains `field`; empty to use `params`
 /// @param analyzerNames selects among the analyzers of a multi-analyzer field: one name for all

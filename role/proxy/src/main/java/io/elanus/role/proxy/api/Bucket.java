@@ -9,8 +9,6 @@ import org.jspecify.annotations.Nullable;
 /// [BucketRequest]. Values are `Long`, `Float`, `Double`, `Boolean`, `String` or, for JSON,
 /// `byte[]`.
 ///
-/// Immutable.
-///
 /// @param key one value per grouping field
 /// @param count the number of retrieved hits in the bucket, not of matching rows
 /// @param metrics the metric values by alias; a metric whose value is null is omitted

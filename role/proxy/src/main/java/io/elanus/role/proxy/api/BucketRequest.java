@@ -7,8 +7,6 @@ import org.jspecify.annotations.Nullable;
 /// One level of a search aggregation, which returns buckets of hits instead of a ranked list. The
 /// values are as the client sent them and not yet validated.
 ///
-/// Immutable.
-///
 /// @param fields the names of the grouping fields
 /// @param size the maximum number of buckets to return; 0 means 1
 /// @param searchSize the number of candidate buckets to retrieve; 0 to use `size`

@@ -4,8 +4,6 @@ import java.util.List;
 
 /// A collection and optionally some of its partitions, by name.
 ///
-/// Immutable.
-///
 /// @param collection a collection name or alias
 /// @param partitions partition names; empty for the whole collection
 public record CollectionTarget(String database, String collection, List<String> partitions) {}

@@ -4,8 +4,6 @@ import io.elanus.base.schema.ConsistencyLevel;
 
 /// The consistency parameters of a read, as sent by the client (rules C-02 and C-03).
 ///
-/// Immutable.
-///
 /// @param useDefault whether the collection's level applies instead of `level`
 /// @param guaranteeTimestamp a hybrid timestamp, or 0 for none. Legacy clients send the markers 1
 ///   (Eventually) and 2 (Bounded).

@@ -3,8 +3,6 @@ package io.elanus.role.proxy.api;
 import org.jspecify.annotations.Nullable;
 
 /// A user name and a plaintext password.
-///
-/// Immutable.
 public record Credentials(String user, String password) {
   /// Parses a `user:password` token. Returns null if there is no colon; such a token is an API key,
   /// which Elanus does not support.

@@ -7,8 +7,6 @@ import org.jspecify.annotations.Nullable;
 /// The operation and the target of a DDL request. Metrics, quotas and authorization are derived
 /// from it, so this is the only class of the proxy that has to list every type of [DdlRequest].
 ///
-/// Immutable.
-///
 /// @param database the database that contains the target; empty if there is none
 /// @param collection the name or alias of the existing collection that the request acts on. If it
 ///   is null, the request requires a cluster-wide privilege unless `DdlAuthorizer` has a rule for

@@ -5,8 +5,6 @@ import java.util.Map;
 
 /// The `function_score` of a search: boosts and at most one reranker, not yet validated.
 ///
-/// Immutable.
-///
 /// @param params `boost_mode` and `function_mode`, which define how boosts are combined
 public record FunctionScore(List<Function> functions, Map<String, String> params) {
   /// The value for a search without scoring functions.

@@ -6,8 +6,6 @@ import java.util.Map;
 
 /// A hybrid search: several searches of one collection whose hits are fused into one ranking.
 ///
-/// Immutable.
-///
 /// @param target the collection, the output fields, and the partitions of every sub-search that
 ///   names none
 /// @param searches the sub-searches, each with its own filter and partitions

@@ -1,8 +1,6 @@
 package io.elanus.role.proxy.api;
 
 /// A user's authorization level for the management port's endpoints that require authentication.
-///
-/// Immutable.
 public enum ManagementAccess {
   NONE,
 

@@ -5,8 +5,6 @@ import org.jspecify.annotations.Nullable;
 
 /// The source of a login attempt, as seen by the transport. Clients cannot choose it.
 ///
-/// Immutable.
-///
 /// @param address the client's IP address in the form of `InetAddress.getHostAddress()`
 /// @param connection distinguishes the connections of one address; null if there is none
 public record Peer(String address, @Nullable String connection) {

@@ -6,8 +6,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Marks a [DbException] as an authorization failure by being its cause. Milvus has no error code
 /// for this: gRPC reports the status PERMISSION_DENIED, and REST reports HTTP 403 with code 65535.
-///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
 public final class PermissionDenied extends RuntimeException {
   private static final long serialVersionUID = 1;
 

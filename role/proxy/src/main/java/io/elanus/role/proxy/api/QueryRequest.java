@@ -4,8 +4,6 @@ import java.util.Map;
 
 /// A query that retrieves rows by filter.
 ///
-/// Immutable.
-///
 /// @param params the unvalidated `query_params`, such as `limit`, `offset` and `iterator`
 public record QueryRequest(
     ReadTarget target, Map<String, String> params, Consistency consistency) {}

@@ -7,8 +7,6 @@ import java.util.List;
 
 /// The result of a query, in columnar form.
 ///
-/// Immutable.
-///
 /// @param columns columns of equal length; for `count(*)`, one INT64 column with one row
 /// @param outputNames the requested output fields, with `*` expanded
 /// @param primaryField the name of the primary key field

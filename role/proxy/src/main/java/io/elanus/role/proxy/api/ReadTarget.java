@@ -5,8 +5,6 @@ import java.util.Map;
 
 /// The rows and fields that a search or query reads.
 ///
-/// Immutable.
-///
 /// @param collection a collection name or alias
 /// @param partitions partition names; empty for all loaded partitions
 /// @param filter a boolean expression; empty to match every row

@@ -8,8 +8,6 @@ import org.jspecify.annotations.Nullable;
 
 /// A vector or full-text search.
 ///
-/// Immutable.
-///
 /// @param params the unvalidated `search_params`, such as `anns_field`, `topk`, `offset`,
 ///   `metric_type` and the JSON object `params`
 /// @param keys primary keys whose stored vectors replace `queries`, or null

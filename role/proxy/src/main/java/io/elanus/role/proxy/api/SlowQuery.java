@@ -2,8 +2,6 @@ package io.elanus.role.proxy.api;
 
 /// A search or query that took longer than `proxy.slowQuerySpanInSeconds`.
 ///
-/// Immutable.
-///
 /// @param timeMs when it ended, in Unix milliseconds
 /// @param request the request id
 /// @param operation the name of the RPC

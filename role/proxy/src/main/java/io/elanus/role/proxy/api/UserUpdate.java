@@ -4,8 +4,6 @@ import org.jspecify.annotations.Nullable;
 
 /// A change of a user's password or description.
 ///
-/// Immutable.
-///
 /// @param current the user name and the current password
 /// @param newPassword null to keep the password
 /// @param description null to keep the description

@@ -5,8 +5,6 @@ import io.elanus.base.time.HybridTs;
 
 /// The result of a write.
 ///
-/// Immutable.
-///
 /// @param keys the primary keys of the written rows in request order; empty for a delete
 /// @param timestamp the largest time tick over the written VChannels. Clients use it as the
 ///   guarantee timestamp of Session reads (rule T-03).

@@ -11,8 +11,6 @@ import io.elanus.role.proxy.validation.ReadLimits;
 import java.time.Duration;
 
 /// The settings of the proxy. Keys follow Milvus's configuration.
-///
-/// Immutable.
 public record ProxyConfig(
     Schema schema,
     Requests requests,

@@ -11,8 +11,6 @@ import io.elanus.wire.service.TsoService;
 
 /// The services of other roles that a proxy calls.
 ///
-/// Immutable.
-///
 /// @param streaming routes each call to the StreamingNode that owns the channel
 /// @param delegators the shard delegators, by QueryNode
 public record ProxyServices(

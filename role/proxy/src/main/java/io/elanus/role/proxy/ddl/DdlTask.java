@@ -31,8 +31,6 @@ import java.util.concurrent.CompletableFuture;
 /// Validates DDL requests, fills in their defaults and forwards them to the coordinator. Checks
 /// that must be atomic with the change are made by the coordinator under its locks.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
 /// Thread-safe.
 public final class DdlTask {
   /// The length is limited because the key is stored with the broadcast and copied to every

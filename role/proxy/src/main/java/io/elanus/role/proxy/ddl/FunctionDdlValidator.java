@@ -18,8 +18,6 @@ import java.util.function.BiFunction;
 /// Validates requests that add, alter or drop a function against the collection's schema, and
 /// probes the model of a new or altered embedding function.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
 /// Thread-safe.
 final class FunctionDdlValidator {
   private final ProxyDeps deps;

@@ -15,10 +15,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 
 /// Validates and normalizes requests that change users, roles and grants.
-///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
-/// Thread-safe: stateless.
 final class RbacValidator {
   private final ProxyDeps deps;
   private final AccessConfig config;

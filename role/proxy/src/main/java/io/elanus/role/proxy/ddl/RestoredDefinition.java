@@ -16,8 +16,6 @@ import java.util.TreeMap;
 /// store can supply one.
 ///
 /// The request omits what only later changes can produce, so that every genuine export passes.
-///
-/// Thread-safe: stateless.
 final class RestoredDefinition {
   private RestoredDefinition() {}
 

@@ -17,8 +17,6 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /// Serves the metadata requests that have to resolve collection and partition names to ids first.
-///
-/// Thread-safe: stateless.
 record CollectionLookup(ProxyDeps deps) {
   /// Classifies a not-found error for a name as the client's fault instead of the server's.
   <T> CompletableFuture<T> markUnknownNamesAsInput(CompletableFuture<T> response) {

@@ -12,10 +12,6 @@ import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 
 /// Lists the grants of a role, optionally restricted to a database or an object.
-///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
-/// Thread-safe: stateless.
 record GrantLookup(ProxyDeps deps) {
   /// Returns the grants of `role` within `scope`. An empty database means the default one, and an
   /// empty object type means all objects. An alias is resolved, because grants use the collection's

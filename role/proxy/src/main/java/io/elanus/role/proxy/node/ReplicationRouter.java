@@ -25,8 +25,6 @@ import java.util.concurrent.CompletableFuture;
 
 /// Routes replication requests: those that read or write the log go to the owner of their PChannel,
 /// and all others to the coordinator.
-///
-/// Thread-safe: stateless.
 final class ReplicationRouter {
   private static final long DUMP_WAIT_MS = 1_000;
   private static final int DUMP_BYTES = 1 << 20;

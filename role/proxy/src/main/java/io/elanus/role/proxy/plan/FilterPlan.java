@@ -5,8 +5,6 @@ import io.elanus.engine.expr.tree.ExprAnalysis;
 
 /// A parsed and type-checked filter.
 ///
-/// Immutable.
-///
 /// @param text the expression sent to the shards, with templates substituted; empty to match every
 ///   row
 public record FilterPlan(Expr expr, String text) {

@@ -11,8 +11,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Converts the arguments of `{name}` placeholders for the parser, and substitutes them into the
 /// expression that is sent to the shards.
-///
-/// Thread-safe: stateless.
 final class FilterTemplates {
   private FilterTemplates() {}
 

@@ -4,8 +4,6 @@ import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.schema.FieldSchema;
 
 /// Builds filter expressions that select rows by primary key.
-///
-/// Thread-safe: stateless.
 public final class KeyFilter {
   private KeyFilter() {}
 

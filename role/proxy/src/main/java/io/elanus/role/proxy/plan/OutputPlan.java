@@ -14,10 +14,6 @@ import java.util.TreeSet;
 
 /// The output fields of a request, resolved against the schema.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
-/// Immutable.
-///
 /// @param fields the fields to fetch, in schema order and without the primary key
 /// @param names the distinct output names, with `*` expanded
 /// @param dynamicKeys the keys to return from `$meta`; empty for the whole object

@@ -11,8 +11,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Extracts the partition key values that a filter can match, for partition pruning. It recognizes
 /// `==`, `in` and disjunctions of them, alone or as an operand of `and`.
-///
-/// Thread-safe: stateless.
 public final class PartitionKeyValues {
   private PartitionKeyValues() {}
 

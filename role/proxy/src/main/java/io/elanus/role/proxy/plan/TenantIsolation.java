@@ -10,8 +10,6 @@ import java.util.List;
 
 /// Enforces `partitionkey.isolation`: the filter of a search must select a single tenant with `key
 /// == value`, alone or as an operand of `and`.
-///
-/// Thread-safe: stateless.
 public final class TenantIsolation {
   private static final String UNSUPPORTED_PREFIX = "partition key isolation does not support ";
 

@@ -17,10 +17,6 @@ import org.jspecify.annotations.Nullable;
 
 /// The validated grouping, aggregation and ordering of a query: `group_by_fields`, the aggregates
 /// among its output fields, and `order_by_fields`.
-///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
-/// Immutable.
 record AggregationPlan(List<FieldSchema> groupBy, List<Aggregate> aggregates, List<OrderBy> order) {
   // Whitespace around the field is stripped later; matching it here would cause catastrophic
   // backtracking.

@@ -25,8 +25,6 @@ import org.jspecify.annotations.Nullable;
 /// struct array, so the offset and limit count elements. Shards return whole rows, each with at
 /// least one match, and the elements are found here.
 ///
-/// Immutable.
-///
 /// @param cursor the last element of an iterator's previous page, or null
 record ElementPage(ElementFilter filter, QueryTask.Page page, @Nullable Cursor cursor) {
   private static final String LAST_KEY = "query_iter_last_pk";

@@ -8,8 +8,6 @@ import java.util.List;
 import java.util.Map;
 
 /// The settings for quotas and rate limits. Keys follow Milvus's configuration.
-///
-/// Immutable.
 public record QuotaConfig(
     Switches switches, Protection protection, DiskQuotas diskQuotas, RateTable rates) {
   /// All records that declare quota settings.

@@ -6,8 +6,6 @@ import java.util.function.IntSupplier;
 
 /// The proxies with which this one shares the rate limits.
 ///
-/// Immutable.
-///
 /// @param center the coordinator's token buckets; never called while there is only one proxy
 /// @param proxies supplies the number of live proxies without blocking
 public record QuotaPeers(QuotaService center, IntSupplier proxies) {

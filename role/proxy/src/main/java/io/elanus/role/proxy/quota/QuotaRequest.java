@@ -12,8 +12,6 @@ import java.util.Objects;
 /// The cost of one request and the scopes that it is charged to. The factory methods require an
 /// operation that has a rate class.
 ///
-/// Immutable.
-///
 /// @param collection empty if no collection is charged
 /// @param partitions the explicitly named partitions, which are charged too
 /// @param cost bytes for a write, query vectors for a search, the length of the file paths for an

@@ -8,8 +8,6 @@ import org.jspecify.annotations.Nullable;
 
 /// The database and collection of a request, whose properties can restrict it.
 ///
-/// Immutable.
-///
 /// @param databaseQuotas see [PropertyKeys#databaseQuotas]
 /// @param collection null if the request charges none, or if it does not exist
 record QuotaScope(Map<String, String> databaseQuotas, @Nullable CollectionMeta collection) {

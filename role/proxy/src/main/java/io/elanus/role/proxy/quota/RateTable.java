@@ -9,8 +9,6 @@ import java.util.Map;
 import java.util.Objects;
 
 /// The configured rate limits of each [RateClass].
-///
-/// Immutable.
 public record RateTable(Map<RateClass, Rates> rates) {
   /// The allowed cost per second at each level; infinite if there is no limit.
   record Rates(double cluster, double database, double collection, double partition) {}

@@ -11,8 +11,6 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// The size of persisted segments and the memory usage ratio at one point in time.
-///
-/// Immutable.
 record UsageSnapshot(Sizes sizes, double memoryUsage) {
   static final UsageSnapshot NONE = new UsageSnapshot(Sizes.of(List.of()), /* memoryUsage= */ 0);
 

@@ -22,8 +22,6 @@ import java.util.stream.IntStream;
 /// Implements RunAnalyzer. The first use of a tokenizer may load a dictionary, so tokenization
 /// never runs on the calling thread.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
 /// Thread-safe.
 public final class AnalyzerTask {
   /// Estimated heap per input character, for both inline dictionaries and the tokens of typical

@@ -8,8 +8,6 @@ import java.util.Map;
 
 /// One element of `order_by_fields`.
 ///
-/// Immutable.
-///
 /// @param name a field, a JSON path or an aggregate, not yet resolved against the schema
 public record OrderBy(String name, boolean descending, boolean nullsFirst) {
   /// Parses `order_by_fields`, a comma-separated list of `field[:direction[:nulls]]`. By default,

@@ -10,8 +10,6 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// Builds the columns of a search or query response.
-///
-/// Thread-safe: stateless.
 public final class OutputColumns {
   private OutputColumns() {}
 

@@ -6,8 +6,6 @@ import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.schema.FieldSchema;
 
 /// Converts primary keys to a column.
-///
-/// Thread-safe: stateless.
 public final class PrimaryKeyColumns {
   private PrimaryKeyColumns() {}
 

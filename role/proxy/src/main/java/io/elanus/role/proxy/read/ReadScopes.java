@@ -19,10 +19,6 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /// Resolves the partitions that a search or query reads, and verifies its target collection.
-///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
-/// Thread-safe: stateless.
 public final class ReadScopes {
   private ReadScopes() {}
 

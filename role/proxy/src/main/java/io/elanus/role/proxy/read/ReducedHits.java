@@ -8,8 +8,6 @@ import java.util.stream.IntStream;
 
 /// The hits of one search, merged over all shards.
 ///
-/// Immutable.
-///
 /// @param metric the metric of the searched index, which defines the order of the scores
 /// @param readTs the latest read timestamp of any shard
 public record ReducedHits(

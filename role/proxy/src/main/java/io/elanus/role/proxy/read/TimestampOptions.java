@@ -24,10 +24,6 @@ import java.util.regex.Pattern;
 
 /// The options of a request for parsing and formatting TIMESTAMPTZ values.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
-/// Immutable.
-///
 /// @param zone the zone of literals without an offset, and of output values
 /// @param timeFields the date-time components to return instead of a string; empty for a string
 public record TimestampOptions(ZoneId zone, List<ChronoField> timeFields) {

@@ -6,8 +6,6 @@ import io.elanus.base.schema.FieldSchema;
 
 /// Multiplies scores by a factor that decays with the distance of a numeric field from an origin.
 /// The scores of a hit are first converted to larger-is-better and combined by `mode`.
-///
-/// Immutable.
 public record DecayScorer(
     FieldSchema field, Curve curve, Shape shape, boolean normalized, Fusion.ScoreMode mode)
     implements Fusion.Scorer {

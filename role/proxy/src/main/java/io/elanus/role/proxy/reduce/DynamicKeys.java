@@ -18,8 +18,6 @@ import tools.jackson.databind.node.ObjectNode;
 
 /// Projects and merges the JSON objects of the dynamic field. A value that is not an object throws
 /// DATA_INTEGRITY.
-///
-/// Thread-safe: stateless.
 public final class DynamicKeys {
   private static final byte[] EMPTY = "{}".getBytes(StandardCharsets.UTF_8);
 

@@ -18,8 +18,6 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// Fuses the hits of one or more searches into a single ranking.
-///
-/// Thread-safe: stateless.
 public final class Fusion {
   /// Estimated heap for an [Entry], its boxed key and its slots in the per-query collections.
   private static final long ENTRY_BYTES = 160;

@@ -16,8 +16,6 @@ import java.util.Set;
 
 /// Merges the shard responses of a grouping search. Groups are ordered by their best hit, and the
 /// hits of a group are contiguous, best first.
-///
-/// Thread-safe: stateless.
 public final class GroupReduce {
   private GroupReduce() {}
 

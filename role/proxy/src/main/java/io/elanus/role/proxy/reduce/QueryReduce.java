@@ -9,8 +9,6 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// Merges the query responses of shards by primary key and removes duplicate keys (rule R-12).
-///
-/// Thread-safe: stateless.
 public final class QueryReduce {
   private QueryReduce() {}
 

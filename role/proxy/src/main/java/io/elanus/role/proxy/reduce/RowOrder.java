@@ -14,8 +14,6 @@ import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /// Sorts rows by column values.
-///
-/// Thread-safe: stateless.
 public final class RowOrder {
   private static final long BOXED_ROW_BYTES = 24;
 

@@ -15,8 +15,6 @@ import java.util.Set;
 
 /// Merges the search responses of shards into the global top hits (rule R-12). Hits are ordered by
 /// score, then by ascending primary key, and deduplicated within each query.
-///
-/// Thread-safe: stateless.
 public final class SearchReduce {
   /// Estimated heap for a boxed key and its hash set entry.
   static final long SET_ENTRY_BYTES = 72;

@@ -20,10 +20,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Parses the boost functions of `function_score`. Unlike rerankers, boosts are applied by the
 /// QueryNodes while they search segments.
-///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
-/// Thread-safe: stateless.
 public final class BoostParser {
   static final String NAME = "boost";
 

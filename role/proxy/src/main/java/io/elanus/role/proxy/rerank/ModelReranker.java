@@ -19,8 +19,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Replaces the scores of hits with the relevance scores of a reranking model, ahead of fusion.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
 /// Thread-safe.
 public final class ModelReranker {
   /// Estimated heap per hit for its entries in the document and score maps.

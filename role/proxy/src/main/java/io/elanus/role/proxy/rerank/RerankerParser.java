@@ -22,10 +22,6 @@ import tools.jackson.databind.JsonNode;
 
 /// Parses the reranker of a search, from either `function_score` or the legacy `strategy` of a
 /// hybrid search. Invalid parameters throw PARAMETER_INVALID or PARAMETER_MISSING.
-///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
-/// Thread-safe: stateless.
 public final class RerankerParser {
   private static final double DEFAULT_RRF_K = 60;
 

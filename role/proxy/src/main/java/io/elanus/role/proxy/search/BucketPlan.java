@@ -24,8 +24,6 @@ import org.jspecify.annotations.Nullable;
 /// A search aggregation ([BucketRequest]) returns nested buckets of hits instead of a ranked list.
 /// It runs as one grouping search, with a group per combination of the levels' keys.
 ///
-/// Immutable.
-///
 /// @param levels the aggregation levels, outermost first
 /// @param grouping groups the hits by the fields of all levels together
 /// @param groups the number of such groups to retrieve per query

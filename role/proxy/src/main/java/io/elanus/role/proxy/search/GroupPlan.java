@@ -19,10 +19,6 @@ import org.jspecify.annotations.Nullable;
 /// The validated group-by options of a search. Groups are always filled as far as possible, so
 /// `strict_group_size` has no effect.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
-/// Immutable.
-///
 /// @param size the maximum number of hits per group
 record GroupPlan(GroupKey key, int size) {
   /// Returns the plan, or null if the search is not grouped. `group_by_field` takes precedence over

@@ -32,8 +32,6 @@ import tools.jackson.databind.JsonNode;
 /// The validated highlighter of a search: the fields to highlight and the terms to mark for each
 /// query.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
 /// Immutable.
 final class HighlightPlan {
   static final HighlightPlan NONE =

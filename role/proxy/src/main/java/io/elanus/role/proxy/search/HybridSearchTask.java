@@ -41,8 +41,6 @@ import org.jspecify.annotations.Nullable;
 /// Runs the sub-searches of a hybrid search concurrently with the same guarantee timestamp, and
 /// fuses their hits into one ranking.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
 /// Thread-safe.
 public final class HybridSearchTask {
   private static final int MAX_BOOSTS = 16_384;

@@ -15,8 +15,6 @@ import java.util.concurrent.CompletableFuture;
 
 /// Embeds the query strings of a search on the output field of a TextEmbedding function. Other
 /// searches are returned unchanged.
-///
-/// Thread-safe: stateless.
 final class QueryEmbedder {
   /// The header of an array and the references to it.
   private static final int ARRAY_BYTES = 32;

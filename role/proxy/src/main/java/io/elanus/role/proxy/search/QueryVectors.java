@@ -13,10 +13,6 @@ import java.util.List;
 import java.util.Objects;
 
 /// Decodes and validates the queries of a search.
-///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
-/// Thread-safe: stateless.
 final class QueryVectors {
   private QueryVectors() {}
 

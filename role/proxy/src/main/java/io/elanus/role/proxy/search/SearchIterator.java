@@ -19,8 +19,6 @@ import org.jspecify.annotations.Nullable;
 /// changes. It is shorter than `batchSize` if its last hits tie with the following ones, and longer
 /// if a whole batch ties.
 ///
-/// Immutable.
-///
 /// @param lastBound the last score of the previous page; null on the first page
 /// @param tiedScore if not null, restricts the search to the hits with exactly this score
 record SearchIterator(

@@ -18,8 +18,6 @@ import org.jspecify.annotations.Nullable;
 
 /// The validated `order_by_fields` of a search. The top hits are selected by score as usual and
 /// then sorted by fields, JSON paths or dynamic keys.
-///
-/// Immutable.
 record SearchOrder(List<Key> keys) {
   record Key(FieldRef fieldRef, OrderBy order) {}
 

@@ -18,10 +18,6 @@ import org.jspecify.annotations.Nullable;
 /// A search that has passed every check that does not depend on the index. It defines the request
 /// for each shard and how to merge the responses.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
-/// Immutable.
-///
 /// @param queries one row per query
 /// @param iterator null unless the search is a page of a v2 iterator
 /// @param grouping null unless the hits are grouped

@@ -36,8 +36,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Validates search requests and turns them into [SearchPlan]s.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
 /// Thread-safe.
 public final class SearchPlanner {
   private static final Set<String> KNOWN_HINTS = Set.of("iterative_filter", "disable");

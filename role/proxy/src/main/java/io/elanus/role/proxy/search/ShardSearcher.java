@@ -34,8 +34,6 @@ import org.jspecify.annotations.Nullable;
 /// metric and the scoring parameters of the field's index, which are known only once the collection
 /// is routed.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
 /// Thread-safe.
 final class ShardSearcher {
   /// Index parameters that affect scores, and that unindexed segments therefore need too.

@@ -7,10 +7,6 @@ import io.elanus.engine.text.analyzer.FieldAnalyzer;
 
 /// Validates the analyzer of a VARCHAR field with `enable_match`. As in Milvus, analyzer parameters
 /// that are never used are not validated.
-///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
-/// Thread-safe: stateless.
 final class AnalyzerValidator {
   private AnalyzerValidator() {}
 

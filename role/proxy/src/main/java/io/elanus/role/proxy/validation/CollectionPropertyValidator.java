@@ -10,8 +10,6 @@ import java.util.TreeSet;
 
 /// Validates the values of known collection properties. Unknown keys are stored and returned
 /// unchanged.
-///
-/// Thread-safe: stateless.
 public final class CollectionPropertyValidator {
   private static final Set<String> WARMUP_KEYS =
       new TreeSet<>(

@@ -4,8 +4,6 @@ import io.elanus.base.error.DbException;
 import io.elanus.wire.service.DdlRequest;
 
 /// Validates the DDL requests whose checks need nothing but the request itself.
-///
-/// Thread-safe: stateless.
 public final class DdlValidator {
   private DdlValidator() {}
 

@@ -14,8 +14,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Validates a single field: its name, data type, type parameters and default value.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
 /// Immutable.
 final class FieldValidator {
   private static final int MAX_DEFAULT_GEOMETRY_BYTES = 65_535;

@@ -16,10 +16,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Validates the BM25, MinHash and TextEmbedding functions of a schema, in the same order as
 /// Milvus.
-///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
-/// Thread-safe: stateless.
 public final class FunctionValidator {
   private FunctionValidator() {}
 

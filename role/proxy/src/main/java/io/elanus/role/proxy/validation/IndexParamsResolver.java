@@ -28,10 +28,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The parameters of each vector [IndexType] are checked by the index engine. Scalar indexes never
 /// change a result, and their types differ here only in the fields that they accept.
-///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
-/// Thread-safe: stateless.
 public final class IndexParamsResolver {
   private static final String AUTOINDEX = "AUTOINDEX";
   private static final String PARAMS = "params";

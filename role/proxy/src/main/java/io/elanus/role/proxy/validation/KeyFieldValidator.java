@@ -10,8 +10,6 @@ import java.util.Map;
 
 /// Validates the primary key, the partition key and the clustering key of a schema.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
 /// Immutable.
 final class KeyFieldValidator {
   private final SchemaValidator.Limits limits;

@@ -13,8 +13,6 @@ import java.util.TreeSet;
 ///
 /// The checks throw a [DbException] with Milvus's message and, unless noted, the code
 /// PARAMETER_INVALID.
-///
-/// Thread-safe: stateless.
 public final class NameValidator {
   /// Maximum length of a name, in UTF-8 bytes.
   public static final int MAX_LENGTH = 255;

@@ -4,10 +4,6 @@ import io.elanus.base.error.DbException;
 
 /// The limits on the size of a search or query. The checks throw PARAMETER_INVALID.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
-/// Immutable.
-///
 /// @param maxWindow the maximum offset plus limit of a query or hybrid search
 public record ReadLimits(long maxNq, long maxTopK, long maxWindow) {
   /// The limits of `large_topk`. Its `maxNq` is unused, because the configured one still applies.

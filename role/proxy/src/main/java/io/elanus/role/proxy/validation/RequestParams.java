@@ -8,8 +8,6 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Reads typed values from string parameters such as `search_params` and `query_params`.
-///
-/// Thread-safe: stateless.
 public final class RequestParams {
   /// Whether a read skips growing segments.
   public static final String IGNORE_GROWING = "ignore_growing";

@@ -20,8 +20,6 @@ import java.util.Set;
 /// clients see only the first violation, which is thrown as a [DbException]. Features that Milvus
 /// allows but Elanus lacks are rejected last, never ignored.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
 /// Immutable.
 public final class SchemaValidator {
   private static final int MAX_DESCRIPTION_BYTES = 1024;

@@ -6,8 +6,6 @@ import io.elanus.wire.service.DdlRequest;
 import java.time.Duration;
 
 /// Validates the names and arguments of snapshot requests.
-///
-/// Thread-safe: stateless.
 public final class SnapshotRequestValidator {
   private static final long MAX_PIN_SECONDS = Duration.ofDays(30).toSeconds();
 

@@ -13,8 +13,6 @@ import java.util.List;
 ///
 /// A struct array is stored as one array field per sub-field (*member*), named `struct[member]`.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
 /// Immutable.
 public final class StructFieldValidator {
   private final FieldValidator fieldValidator;

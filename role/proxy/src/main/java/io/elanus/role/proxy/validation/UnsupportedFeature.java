@@ -4,8 +4,6 @@ import io.elanus.base.error.DbException;
 
 /// The Milvus features that a request cannot be served without, if it asks for them. Each has one
 /// error message for all protocols, which names an alternative.
-///
-/// Immutable.
 public enum UnsupportedFeature {
   BACKUP_TIME_RANGE(
       "it selects rows of a Milvus backup, which cannot be imported; use `elanus migrate`"),

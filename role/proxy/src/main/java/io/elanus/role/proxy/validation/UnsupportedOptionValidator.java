@@ -22,8 +22,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Rejects options that would change results or protect data, but that this server cannot apply.
 /// Other unknown options are accepted without effect; see docs/reference/compatibility.md.
-///
-/// Thread-safe: stateless.
 public final class UnsupportedOptionValidator {
   /// The search parameter that asks for the recall of each query.
   public static final String CALCULATE_RECALL = "enable_recall_calculation";

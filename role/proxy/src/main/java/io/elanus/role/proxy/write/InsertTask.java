@@ -19,8 +19,6 @@ import java.util.concurrent.CompletableFuture;
 /// Inserts rows: validates them, fills in auto ids, defaults and function outputs, routes them to
 /// shards and appends them to the WAL.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
 /// Thread-safe.
 public final class InsertTask {
   private final ProxyDeps deps;

@@ -36,8 +36,6 @@ import java.util.concurrent.atomic.AtomicLong;
 /// omitted fields. Dynamic fields are merged key by key, and arrays according to their [ArrayOp]. A
 /// row with a new primary key must supply every required field.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
 /// Thread-safe.
 final class PartialUpdateMerger {
   /// A merged column is built in a buffer that grows by doubling.

@@ -20,8 +20,6 @@ import java.util.stream.IntStream;
 
 /// Splits rows and primary keys into WAL messages per VChannel. Each insert message covers one
 /// partition, and large batches are split at about [#MAX_MESSAGE_BYTES].
-///
-/// Thread-safe: stateless.
 final class RowRouter {
   static final long MAX_MESSAGE_BYTES = 4L << 20;
 

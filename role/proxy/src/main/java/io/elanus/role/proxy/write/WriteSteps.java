@@ -25,8 +25,6 @@ import java.util.function.Function;
 /// The steps that inserts, upserts and deletes share: resolving the schema and the partition,
 /// generating primary keys, and computing defaults and function outputs.
 ///
-/// Error messages that clients match on keep Milvus's wording, including its mistakes.
-///
 /// Thread-safe.
 public final class WriteSteps {
   private final ProxyDeps deps;

@@ -16,8 +16,6 @@ import io.elanus.wire.service.WalTail;
 ///
 /// `tail` delivers the WAL, `nodes` resolves QueryNodes, and `pool` runs the reads. `rows` stores
 /// growing rows, which the StreamingNode's flushers share.
-///
-/// Immutable.
 public record DelegatorDeps(
     WalTail tail,
     ServiceRegistry<QueryNodeService> nodes,

@@ -26,8 +26,6 @@ import org.jspecify.annotations.Nullable;
 
 /// The collection metadata that the reads of a shard depend on.
 ///
-/// Immutable.
-///
 /// @param expiryField the `ttl_field` property, or null if it is not set
 /// @param truncations the time ticks of the collection's truncations, in ascending order
 record ShardSchema(

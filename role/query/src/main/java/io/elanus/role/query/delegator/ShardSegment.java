@@ -7,8 +7,6 @@ import io.elanus.engine.segment.growing.GrowingSegment;
 import io.elanus.role.query.load.LoadedSegment;
 
 /// A local growing or sealed segment in a [ShardReadView].
-///
-/// Immutable.
 record ShardSegment(SegmentId id, PartitionId partition, Segment segment, boolean isGrowing) {
   static ShardSegment of(LoadedSegment sealed) {
     return new ShardSegment(

@@ -9,8 +9,6 @@ import java.util.List;
 import java.util.Objects;
 
 /// A node's default mmap and warm-up settings, which apply unless the collection overrides them.
-///
-/// Immutable.
 public record LoadDefaults(Mapped mapped, Warmups warmups) {
   /// The setting records, used to generate the reference page and to detect unknown keys.
   public static final List<Class<? extends Record>> CONFIG_TYPES =

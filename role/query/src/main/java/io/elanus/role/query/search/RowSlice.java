@@ -16,8 +16,6 @@ import org.jspecify.annotations.Nullable;
 /// One of `count` disjoint parts of all rows, so that an exact search can proceed in short steps.
 /// The blocks of a segment are dealt out to the slices in turn, so a row stays in its slice while
 /// the segment grows.
-///
-/// Immutable.
 public record RowSlice(int index, int count) {
   static final RowSlice ALL = new RowSlice(0, 1);
 

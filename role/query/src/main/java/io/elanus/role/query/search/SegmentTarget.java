@@ -12,8 +12,6 @@ import org.jspecify.annotations.Nullable;
 
 /// A segment to read and the MVCC snapshot to read it at. The creator holds the reference to the
 /// segment.
-///
-/// Immutable.
 public record SegmentTarget(SegmentId id, Segment segment, ReadPoint readPoint, RowSlice slice) {
   /// Creates a target for all rows.
   public SegmentTarget(SegmentId id, Segment segment, ReadPoint readPoint) {

@@ -4,8 +4,6 @@ import io.elanus.base.config.Key;
 import java.time.Duration;
 
 /// Thresholds, intervals and timeouts of the [Flusher].
-///
-/// Immutable.
 public record FlushConfig(
     @Key(
             value = "streaming.flush.l0.maxRowNum",

@@ -12,8 +12,6 @@ import io.elanus.wire.meta.SegmentMeta;
 
 /// Writes segments and delta logs to the object store. Calls block, for a time that depends only on
 /// the size of the data: all collections share the threads, so no analyzer may run here.
-///
-/// Thread-safe: stateless.
 final class FlushFileWriter {
 
   private final ObjectStore objects;

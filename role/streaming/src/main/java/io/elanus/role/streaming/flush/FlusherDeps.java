@@ -14,8 +14,6 @@ import io.elanus.wire.service.TsoService;
 import java.util.concurrent.Executor;
 
 /// The dependencies of a [Flusher].
-///
-/// Immutable.
 public record FlusherDeps(Channel channel, Services services, FlushConfig config) {
   /// The components of the flusher's own PChannel.
   public record Channel(WalLog log, ChannelTail tail, RecoveryStore store) {}

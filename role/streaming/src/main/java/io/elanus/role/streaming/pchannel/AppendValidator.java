@@ -15,8 +15,6 @@ import io.elanus.wire.service.StreamingService.AppendRequest;
 import org.jspecify.annotations.Nullable;
 
 /// Validates an append before it modifies any state.
-///
-/// Thread-safe: stateless.
 final class AppendValidator {
   /// Bounds a single row, and the work of splitting a message.
   private static final long MAX_MESSAGE_BYTES = 100L << 20;

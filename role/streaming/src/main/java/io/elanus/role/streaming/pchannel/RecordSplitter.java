@@ -14,8 +14,6 @@ import java.util.stream.IntStream;
 /// an append joins a batch, because a record that the log rejects fails its whole batch.
 ///
 /// The parts keep the header of their message, so a retry is recognized however it is split.
-///
-/// Thread-safe: stateless.
 final class RecordSplitter {
   private RecordSplitter() {}
 

@@ -4,8 +4,6 @@ import io.elanus.base.config.Key;
 import java.time.Duration;
 
 /// Limits and intervals of a [PChannelSequencer].
-///
-/// Immutable.
 public record SequencerConfig(
     @Key(
             value = "proxy.timeTickInterval",

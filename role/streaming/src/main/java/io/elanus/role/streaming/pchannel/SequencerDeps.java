@@ -10,8 +10,6 @@ import io.elanus.role.streaming.tail.ChannelTail;
 import io.elanus.wire.service.TsoService;
 
 /// The dependencies of a [PChannelSequencer].
-///
-/// Immutable.
 public record SequencerDeps(Channel channel, Services services, SequencerConfig config) {
   /// The components of the sequencer's own PChannel. The sequencer takes ownership of `recovered`.
   public record Channel(WalLog log, ChannelState recovered, ChannelTail tail) {}

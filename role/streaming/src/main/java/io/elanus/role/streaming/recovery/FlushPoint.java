@@ -9,8 +9,6 @@ import java.util.List;
 
 /// The flusher's checkpoint for a VChannel. Persisted as JSON.
 ///
-/// Immutable.
-///
 /// @param position the inclusive position at which consumption resumes; all earlier data is flushed
 /// @param tick the tick up to which all data is flushed
 /// @param collection the collection metadata as of `position`

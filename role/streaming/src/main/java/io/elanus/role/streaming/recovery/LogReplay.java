@@ -11,8 +11,6 @@ import io.elanus.role.streaming.txn.WalUnit;
 /// Rebuilds the state of a PChannel by applying the log to a snapshot.
 ///
 /// A *unit* ([WalUnit]) is a single message or a whole committed transaction.
-///
-/// Thread-safe: stateless.
 public final class LogReplay {
   /// The number of bytes per log read.
   public static final int BATCH_BYTES = 4 << 20;

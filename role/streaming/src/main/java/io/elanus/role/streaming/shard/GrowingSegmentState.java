@@ -7,8 +7,6 @@ import io.elanus.base.time.HybridTs;
 
 /// The sequencer's bookkeeping for a growing segment. `lastTick` is the tick of its latest insert.
 /// Persisted as JSON in the channel snapshot.
-///
-/// Immutable.
 public record GrowingSegmentState(
     SegmentId id,
     PartitionId partitionId,

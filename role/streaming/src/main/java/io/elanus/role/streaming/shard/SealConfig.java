@@ -4,8 +4,6 @@ import io.elanus.base.config.Key;
 import java.time.Duration;
 
 /// The thresholds at which growing segments are sealed automatically.
-///
-/// Immutable.
 public record SealConfig(
     @Key(
             value = "dataCoord.segment.maxSize",

@@ -5,8 +5,6 @@ import io.elanus.base.error.DbException;
 import java.util.Locale;
 
 /// Size limits of a [ChannelTail].
-///
-/// Immutable.
 public record TailConfig(
     @Key(
             value = "streaming.walWriteAheadBuffer.capacity",

@@ -9,8 +9,6 @@ import java.util.List;
 /// The messages that become visible atomically at one tick: a single message, or the bodies of a
 /// committed transaction.
 ///
-/// Immutable.
-///
 /// @param messages at least one message, each stamped with `tick`
 /// @param ids the log position of each message
 /// @param first the position of the first record; for a transaction, its begin marker

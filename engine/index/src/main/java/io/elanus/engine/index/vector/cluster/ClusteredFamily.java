@@ -18,8 +18,6 @@ import java.util.Map;
 
 /// Implements IVF_RABITQ, which takes the parameters of the other IVF types, and builds the
 /// AUTOINDEX of numeric vectors of 32 or more dimensions, which takes none.
-///
-/// Thread-safe: stateless.
 public final class ClusteredFamily extends DenseIndexFamily {
   public static final IndexFamily INSTANCE = new ClusteredFamily();
 

@@ -13,8 +13,6 @@ import java.util.function.Function;
 
 /// The base class of families that build a [DenseIndex]. It computes the norms and the [Outliers],
 /// and reserves the heap for the build.
-///
-/// Thread-safe: stateless.
 public abstract class DenseIndexFamily implements IndexFamily {
   private static final long HEAP_BYTES_PER_THREAD = 192 << 10;
 

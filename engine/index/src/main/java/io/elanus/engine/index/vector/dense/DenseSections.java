@@ -25,8 +25,6 @@ import java.util.List;
 /// | 40 | quantization | eight int32: index type, quantizer, subspaces, bits, stages, refine, 0, 0 |
 /// | 41 | quantizer parameters | float32 values, see [Quantizer#parameters] |
 /// | 42 | codes | see [RowMajorVectors] and [FastScanVectors] |
-///
-/// Thread-safe: stateless.
 public final class DenseSections {
   private static final int NORMS = 1;
   private static final int QUANTIZATION = 40;

@@ -9,8 +9,6 @@ import java.util.BitSet;
 /// Maps between the rows of an ARRAY_OF_VECTOR column and the ordinals of their vectors, which are
 /// consecutive across rows.
 ///
-/// Immutable.
-///
 /// @param widthBytes the size of one vector
 public record ListOffsets(Column lists, int widthBytes) {
   /// Returns the offsets of a column whose vectors are of type `element`.

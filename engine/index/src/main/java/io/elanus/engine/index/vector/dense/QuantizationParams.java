@@ -11,8 +11,6 @@ import java.util.Map;
 
 /// Parses the quantization parameters that HNSW and IVF share. Invalid build parameters fail with
 /// PARAMETER_INVALID and the message that Milvus uses.
-///
-/// Thread-safe: stateless.
 public final class QuantizationParams {
   private static final int MAX_SUBSPACES = 65536;
 

@@ -9,8 +9,6 @@ import io.elanus.engine.index.vector.spi.IndexFileWriter;
 /// Stores a [FlatIndex]. The file has no header parameters, and no section other than the norms.
 ///
 /// The *kind* is the number in the file header that identifies the layout; see [IndexCodec].
-///
-/// Thread-safe: stateless.
 final class FlatCodec implements IndexCodec {
   private static final int KIND = 1;
   private static final int VERSION = 1;

@@ -13,8 +13,6 @@ import io.elanus.engine.index.vector.spi.IndexFamily;
 import java.util.Map;
 
 /// Implements the index types FLAT and BIN_FLAT, which have no parameters.
-///
-/// Thread-safe: stateless.
 public final class FlatFamily extends DenseIndexFamily {
   public static final IndexFamily INSTANCE = new FlatFamily();
 

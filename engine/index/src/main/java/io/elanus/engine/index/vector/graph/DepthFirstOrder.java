@@ -6,8 +6,6 @@ import java.util.function.IntBinaryOperator;
 
 /// Orders the rows of a graph so that consecutive ones are near each other. A pass over all nodes
 /// in this order finds most of the neighbors that it reads in the CPU's caches.
-///
-/// Thread-safe: stateless.
 final class DepthFirstOrder {
   /// The number of leading links that are followed. The others lead too far away.
   private static final int LINKS = 4;

@@ -10,8 +10,6 @@ import java.lang.foreign.MemorySegment;
 /// followed by its original vector, padded to a multiple of 64 bytes. Expanding a node thus also
 /// pages in the vector that rescores it. The layout follows Subramanya et al., "DiskANN: Fast
 /// Accurate Billion-point Nearest Neighbor Search on a Single Node" (2019).
-///
-/// Immutable.
 record DiskNodeBlocks(PagedMemory memory, int linkBytes, int strideBytes) {
   private static final int ALIGNMENT = 64;
 

@@ -9,8 +9,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The unit of cost is one row scored in a sequential scan. The constants were fitted on 100,000
 /// word vectors of 100 dimensions, with M=16 and filters uncorrelated with the vectors.
-///
-/// Thread-safe: stateless.
 final class FilterPlanner {
   private FilterPlanner() {}
 

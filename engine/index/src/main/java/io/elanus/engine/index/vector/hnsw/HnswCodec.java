@@ -26,8 +26,6 @@ import java.lang.foreign.MemorySegment;
 ///
 /// Every kind stores the upper levels in sections 11 to 13. A file with the sections of
 /// [NearDuplicates] has their version.
-///
-/// Thread-safe: stateless.
 final class HnswCodec implements IndexCodec {
   private static final int KIND_PLAIN = 2;
   private static final int KIND_LEGACY_AUTO = 4;

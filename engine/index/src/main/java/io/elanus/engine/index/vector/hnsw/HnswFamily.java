@@ -21,8 +21,6 @@ import java.util.Map;
 
 /// Implements the index types HNSW, HNSW_SQ, HNSW_PQ, HNSW_PRQ and DISKANN, and AUTOINDEX for
 /// binary and low-dimensional vectors.
-///
-/// Thread-safe: stateless.
 public final class HnswFamily extends DenseIndexFamily {
   public static final IndexFamily INSTANCE = new HnswFamily();
 

@@ -71,8 +71,6 @@ final class HnswGraph {
   }
 
   /// The parameters and sizes of a graph, as stored in the file header.
-  ///
-  /// Immutable.
   record Shape(int m, int efConstruction, int rows, int upperCount, int maxLevel, int entrySlot) {}
 
   Shape shape() {

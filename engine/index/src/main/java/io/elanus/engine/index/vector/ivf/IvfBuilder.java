@@ -15,8 +15,6 @@ import java.lang.ref.Reference;
 
 /// Trains centroids on a sample and assigns every row to the nearest one. The result does not
 /// depend on the parallelism, unless [KMeans] has to reduce the number of lists.
-///
-/// Thread-safe: stateless.
 final class IvfBuilder {
   private static final int ITERATIONS = 10;
   private static final int SAMPLE_ROWS_PER_LIST = 128;

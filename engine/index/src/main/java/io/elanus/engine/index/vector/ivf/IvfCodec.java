@@ -17,8 +17,6 @@ import java.lang.foreign.MemorySegment;
 /// [IvfLists]; the quantized kinds leave section 23 empty and add the sections of [DenseSections].
 ///
 /// The *kind* is the number in the file header that identifies the layout; see [IndexCodec].
-///
-/// Thread-safe: stateless.
 final class IvfCodec implements IndexCodec {
   private static final int KIND_FLAT = 3;
   private static final int KIND_ROW_MAJOR = 7;

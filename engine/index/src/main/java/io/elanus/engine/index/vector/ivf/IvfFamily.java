@@ -19,8 +19,6 @@ import io.elanus.engine.index.vector.spi.InvalidParamException;
 import java.util.Map;
 
 /// Implements the index types IVF_FLAT, BIN_IVF_FLAT, IVF_SQ8, IVF_PQ and SCANN.
-///
-/// Thread-safe: stateless.
 public final class IvfFamily extends DenseIndexFamily {
   public static final IndexFamily INSTANCE = new IvfFamily();
 

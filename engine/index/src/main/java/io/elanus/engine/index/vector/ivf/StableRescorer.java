@@ -17,8 +17,6 @@ import io.elanus.engine.index.vector.util.ScoredId;
 /// depends on that rank but not on `k`. A later candidate that is better than an earlier hit is
 /// dropped, because a shorter result would not have had it.
 ///
-/// Immutable.
-///
 /// @param candidatesPerHit the number of further candidates for each rank
 /// @param minCandidates the number of candidates that the client asked for, or 0
 record StableRescorer(double candidatesPerHit, int minCandidates) {

@@ -2,8 +2,6 @@ package io.elanus.engine.index.vector.kernel;
 
 /// Linear algebra on float arrays, for quantizers and index builds. Every length is a multiple of
 /// 32, so no kernel has a tail loop.
-///
-/// Thread-safe: stateless.
 public sealed interface ArrayKernels permits ScalarArrayKernels, SimdArrayKernels {
   /// The fastest implementation available to this process.
   ArrayKernels BEST = KernelProvider.bestArray();

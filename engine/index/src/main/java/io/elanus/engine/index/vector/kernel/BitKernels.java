@@ -3,8 +3,6 @@ package io.elanus.engine.index.vector.kernel;
 import static io.elanus.engine.index.vector.kernel.NativeMemory.longAt;
 
 /// Distances between binary vectors at native addresses, computed 64 bits at a time.
-///
-/// Thread-safe: stateless.
 public final class BitKernels {
   private BitKernels() {}
 

@@ -10,8 +10,6 @@ package io.elanus.engine.index.vector.kernel;
 ///
 /// The lookup table has 16 bytes per subspace. Entries are at most 63, so the sum of four fits in a
 /// byte. `subspaces` is a multiple of 4 and at most 512, so the total fits in a `short`.
-///
-/// Thread-safe: stateless.
 public sealed interface FastScanKernels permits SimdFastScanKernels, ScalarFastScanKernels {
   /// The fastest implementation available to this process.
   FastScanKernels BEST = KernelProvider.bestFastScan();

@@ -9,8 +9,6 @@ import java.util.stream.Stream;
 
 /// Creates the kernels that [SimdSupport] has chosen. The SIMD classes cannot be linked without the
 /// `jdk.incubator.vector` module, so they are loaded only if they are used.
-///
-/// Thread-safe: stateless.
 final class KernelProvider {
   private KernelProvider() {}
 

@@ -9,8 +9,6 @@ import org.jspecify.annotations.Nullable;
 /// Each element type has its own SIMD subclass, so that the inner loops are specialized at the cost
 /// of one virtual call per four rows. Output arrays must hold `count` rounded up to a multiple of
 /// 4; the extra entries are undefined.
-///
-/// Thread-safe: stateless.
 public abstract class NarrowKernels {
   private static final NarrowKernels FLOAT16 = KernelProvider.narrow(DataType.FLOAT16_VECTOR);
   private static final NarrowKernels BFLOAT16 = KernelProvider.narrow(DataType.BFLOAT16_VECTOR);
@@ -33,8 +31,6 @@ public abstract class NarrowKernels {
   }
 
   /// A batch of `count` matrix rows. Entry `i` is row `ids[i]`, or row `from + i` if `ids` is null.
-  ///
-  /// Immutable.
   public record Rows(RowMatrix matrix, int @Nullable [] ids, int from, int count) {
     /// Returns the address of entry `i`. Indexes past the end repeat the last entry.
     public long addressOf(int i) {

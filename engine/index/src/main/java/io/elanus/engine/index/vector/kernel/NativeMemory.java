@@ -15,8 +15,6 @@ import java.nio.ByteOrder;
 ///
 /// Tests set the system property `elanus.checkedMemory`. In this *checked mode*, an access throws
 /// an `AssertionError` unless it lies within a live segment that was passed to [#addressOf].
-///
-/// Thread-safe: stateless.
 public final class NativeMemory {
   /// A constant, so that the JIT compiler removes the checks from production code.
   static final boolean IS_CHECKED = Boolean.getBoolean("elanus.checkedMemory");

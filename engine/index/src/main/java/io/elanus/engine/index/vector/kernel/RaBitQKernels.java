@@ -9,8 +9,6 @@ package io.elanus.engine.index.vector.kernel;
 /// [#byteOf], lowest bit first.
 ///
 /// The estimate of a vector is `base + bias + scale × (the query's dot product with its signs)`.
-///
-/// Thread-safe: stateless.
 public sealed interface RaBitQKernels
     permits ScalarRaBitQKernels, Simd128RaBitQKernels, Simd512RaBitQKernels {
   /// The fastest implementation available to this process.

@@ -5,8 +5,6 @@ package io.elanus.engine.index.vector.kernel;
 ///
 /// An address does not keep its memory alive. The caller must keep the owner reachable and open
 /// while a kernel runs.
-///
-/// Immutable.
 public record RowMatrix(long address, long strideBytes, int dim, int rows) {
   /// Returns the address of a row, without a bounds check.
   public long addressOf(int row) {

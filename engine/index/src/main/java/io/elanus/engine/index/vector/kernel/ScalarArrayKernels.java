@@ -3,8 +3,6 @@ package io.elanus.engine.index.vector.kernel;
 import java.util.Arrays;
 
 /// Implements [ArrayKernels] without the Vector API.
-///
-/// Thread-safe: stateless.
 final class ScalarArrayKernels implements ArrayKernels {
   static final float SQRT_HALF = (float) Math.sqrt(0.5);
 

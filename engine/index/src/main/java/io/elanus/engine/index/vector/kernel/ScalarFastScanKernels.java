@@ -6,8 +6,6 @@ import java.lang.foreign.ValueLayout;
 ///
 /// A group has 16 vectors `v`, and a subspace `s` has 16 centroids `k`. Two subspaces share a
 /// 16-byte row, one per nibble, so the row of `s` starts at `8s`. See [FastScanKernels].
-///
-/// Thread-safe: stateless.
 public final class ScalarFastScanKernels implements FastScanKernels {
   @Override
   public int scoreGroup(Group group, byte[] table, int floor, short[] out, int pos) {

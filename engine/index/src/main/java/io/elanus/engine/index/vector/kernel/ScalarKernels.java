@@ -2,8 +2,6 @@ package io.elanus.engine.index.vector.kernel;
 
 /// The fallback for [SimdKernels] where the Vector API is unavailable or slow. Four independent
 /// accumulators hide the latency of the additions.
-///
-/// Thread-safe: stateless.
 public final class ScalarKernels implements VectorKernels {
   @Override
   public String name() {

@@ -6,8 +6,6 @@ import java.nio.ByteOrder;
 
 /// The fallback for the SIMD [NarrowKernels] when the Vector API is unavailable, or a vector is
 /// shorter than one register.
-///
-/// Thread-safe: stateless.
 final class ScalarNarrowKernels extends NarrowKernels {
   private static final ValueLayout.OfShort SHORT =
       ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);

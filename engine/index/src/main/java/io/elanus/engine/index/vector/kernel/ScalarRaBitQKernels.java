@@ -3,8 +3,6 @@ package io.elanus.engine.index.vector.kernel;
 import java.lang.foreign.ValueLayout;
 
 /// Implements [RaBitQKernels] without the Vector API.
-///
-/// Thread-safe: stateless.
 final class ScalarRaBitQKernels implements RaBitQKernels {
   @Override
   public int estimate(long group, SignTable table, float base, float floor, float[] out, int pos) {

@@ -10,8 +10,6 @@ import jdk.incubator.vector.VectorSpecies;
 
 /// Implements [RaBitQKernels] with 128-bit vectors. AVX2 uses it too, because its byte shuffle
 /// cannot cross 128-bit lanes.
-///
-/// Thread-safe: stateless.
 final class Simd128RaBitQKernels implements RaBitQKernels {
   private static final VectorSpecies<Byte> BYTES = ByteVector.SPECIES_128;
   private static final ByteOrder LE = ByteOrder.LITTLE_ENDIAN;

@@ -11,8 +11,6 @@ import jdk.incubator.vector.VectorSpecies;
 
 /// Implements [RaBitQKernels] with 512-bit vectors. One shuffle performs 64 lookups in the tables
 /// of two rows, which is a single instruction only with AVX-512 VBMI.
-///
-/// Thread-safe: stateless.
 final class Simd512RaBitQKernels implements RaBitQKernels {
   private static final VectorSpecies<Byte> BYTES = ByteVector.SPECIES_512;
   private static final ByteOrder LE = ByteOrder.LITTLE_ENDIAN;

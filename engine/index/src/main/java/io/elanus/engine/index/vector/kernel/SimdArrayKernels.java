@@ -8,8 +8,6 @@ import jdk.incubator.vector.VectorShuffle;
 import jdk.incubator.vector.VectorSpecies;
 
 /// Implements [ArrayKernels] with the Vector API, for 4, 8 or 16 lanes.
-///
-/// Thread-safe: stateless.
 final class SimdArrayKernels implements ArrayKernels {
   /// At most 512 bits, so that half of a panel is a whole number of vectors.
   private static final VectorSpecies<Float> S =

@@ -8,8 +8,6 @@ import jdk.incubator.vector.VectorSpecies;
 
 /// Implements [FastScanKernels] with the Vector API. One byte shuffle looks up 16 codes. Four
 /// lookups are added as bytes; even and odd bytes are then accumulated separately in 16-bit lanes.
-///
-/// Thread-safe: stateless.
 public final class SimdFastScanKernels implements FastScanKernels {
   private static final VectorSpecies<Byte> BYTES = ByteVector.SPECIES_128;
   private static final VectorSpecies<Short> SHORTS = ShortVector.SPECIES_128;

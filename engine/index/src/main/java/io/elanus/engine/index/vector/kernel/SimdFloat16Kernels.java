@@ -19,8 +19,6 @@ import jdk.incubator.vector.VectorSpecies;
 /// The Vector API has no float16 conversion, so values are widened with bit operations. A subnormal
 /// value is given the smallest normal exponent, whose implicit leading one is then subtracted. This
 /// is exact and avoids subnormal float32 operands, which are slow on some CPUs.
-///
-/// Thread-safe: stateless.
 final class SimdFloat16Kernels extends NarrowKernels {
   private static final VectorSpecies<Float> S = FloatVector.SPECIES_PREFERRED;
   private static final VectorSpecies<Short> HALF =

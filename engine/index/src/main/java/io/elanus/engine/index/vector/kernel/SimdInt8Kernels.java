@@ -15,8 +15,6 @@ import jdk.incubator.vector.VectorSpecies;
 /// The kernels score four rows at once: `r0` to `r3` are the row addresses and `s0` to `s3` their
 /// running sums. The loops are duplicated per element type so that the JIT compiler specializes
 /// them.
-///
-/// Thread-safe: stateless.
 final class SimdInt8Kernels extends NarrowKernels {
   private static final VectorSpecies<Float> S = FloatVector.SPECIES_PREFERRED;
   private static final VectorSpecies<Byte> QUARTER =

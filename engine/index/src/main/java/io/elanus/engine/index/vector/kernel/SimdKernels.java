@@ -15,8 +15,6 @@ import jdk.incubator.vector.VectorSpecies;
 /// row's last lanes, with the lanes already counted masked out. Vectors shorter than one register
 /// use a scalar loop. All methods add a row's terms in the same order, so equal rows get equal
 /// scores regardless of their position in a batch.
-///
-/// Thread-safe: stateless.
 public final class SimdKernels implements VectorKernels {
   private static final VectorSpecies<Float> S = FloatVector.SPECIES_PREFERRED;
   private static final VectorSpecies<Integer> SI = IntVector.SPECIES_PREFERRED;

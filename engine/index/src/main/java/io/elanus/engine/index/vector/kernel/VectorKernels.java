@@ -4,8 +4,6 @@ package io.elanus.engine.index.vector.kernel;
 ///
 /// An address points to `dim >= 1` little-endian floats with any alignment. The methods do not
 /// allocate. The summation order is unspecified, so implementations agree only up to rounding.
-///
-/// Thread-safe: stateless.
 public sealed interface VectorKernels permits SimdKernels, ScalarKernels, CheckedKernels {
   /// The fastest implementation available to this process. It is a constant, so calls are inlined.
   VectorKernels BEST = KernelProvider.best();

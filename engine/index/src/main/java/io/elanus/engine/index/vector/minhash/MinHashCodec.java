@@ -13,8 +13,6 @@ import java.util.Objects;
 /// element. Section 50 holds the band tables.
 ///
 /// The *kind* is the number in the file header that identifies the layout; see [IndexCodec].
-///
-/// Thread-safe: stateless.
 final class MinHashCodec implements IndexCodec {
   private static final int KIND = 10;
   private static final int VERSION = 4;

@@ -18,8 +18,6 @@ import io.elanus.engine.index.vector.spi.InvalidParamException;
 import java.util.Map;
 
 /// Implements the index type MINHASH_LSH. The error for a range search uses Milvus's wording.
-///
-/// Thread-safe: stateless.
 public final class MinHashFamily implements IndexFamily {
   public static final IndexFamily INSTANCE = new MinHashFamily();
 

@@ -2,8 +2,6 @@ package io.elanus.engine.index.vector.quantize;
 
 /// Specifies how vectors are quantized.
 ///
-/// Immutable.
-///
 /// @param subspaces PQ: the number of subvectors. Until the dimension is known, a negative value
 ///   `-d` requests subvectors of `d` dimensions.
 /// @param bits PQ: the code size per subvector and stage

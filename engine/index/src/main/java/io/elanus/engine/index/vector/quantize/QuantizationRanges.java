@@ -7,8 +7,6 @@ import java.util.Arrays;
 
 /// Trains the per-dimension ranges of scalar quantization. The most extreme sample values are
 /// ignored, because one outlier would coarsen the steps for all other values.
-///
-/// Thread-safe: stateless.
 final class QuantizationRanges {
   /// One in this many values is ignored at each end of the range.
   private static final int VALUES_PER_OUTLIER = 2000;

@@ -15,8 +15,6 @@ import org.jspecify.annotations.Nullable;
 
 /// An index that scans [ScanCodes]. It needs no training, and serves a sealed segment until its
 /// index is built or rebuilt.
-///
-/// Immutable.
 public record ScanIndex(VectorRows vectorRows, ScanCodes codes) implements DenseIndex {
   /// Encodes all rows.
   ///

@@ -14,8 +14,6 @@ import io.elanus.engine.index.vector.spi.IndexFileWriter;
 /// [SparsePostings].
 ///
 /// The *kind* is the number in the file header that identifies the layout; see [IndexCodec].
-///
-/// Thread-safe: stateless.
 final class SparseCodec implements IndexCodec {
   /// Postings without skip data. No longer written; on open, they are rebuilt from the column.
   private static final int KIND_LEGACY = 5;

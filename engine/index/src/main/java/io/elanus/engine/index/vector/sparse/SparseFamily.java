@@ -20,8 +20,6 @@ import java.util.Map;
 ///
 /// Results are always exact, so `inverted_index_algo`, `drop_ratio_build` and `dim_max_score_ratio`
 /// are validated for compatibility and otherwise ignored.
-///
-/// Thread-safe: stateless.
 public final class SparseFamily implements IndexFamily {
   public static final IndexFamily INSTANCE = new SparseFamily();
 

@@ -28,8 +28,6 @@ import java.util.zip.CRC32C;
 ///
 /// A *paged* section can be verified in parts. It is followed by a table with the CRC32C of each of
 /// its blocks, which is itself a section, so a reader that does not know it ignores it.
-///
-/// Thread-safe: stateless.
 final class IndexFileLayout {
   static final long MAGIC = 0x58444956_4E414C45L;
   static final int LATEST_VERSION = 9;

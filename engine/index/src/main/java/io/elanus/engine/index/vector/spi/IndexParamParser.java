@@ -9,8 +9,6 @@ import java.util.Map;
 /// Build parameters are plain strings (`16`). Search parameters are JSON values (`32`, `"32"`,
 /// `32.0`, `true`, `null`, `[32]`); a quoted integer counts as an integer. Bounds are inclusive
 /// unless stated otherwise.
-///
-/// Thread-safe: stateless.
 public final class IndexParamParser {
   private IndexParamParser() {}
 

@@ -10,8 +10,6 @@ import io.elanus.engine.index.vector.TopK;
 /// | 63 to 32 | complement of the similarity's order-preserving bits |
 /// | 31 | zero; available to the caller as a flag |
 /// | 30 to 0 | id |
-///
-/// Thread-safe: stateless.
 public final class ScoredId {
   private static final int ID_MASK = 0x7FFFFFFF;
 

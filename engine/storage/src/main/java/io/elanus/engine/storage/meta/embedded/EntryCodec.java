@@ -20,8 +20,6 @@ import java.nio.charset.StandardCharsets;
 /// | 8..15 | mod revision |
 /// | 16..23 | lease id, or 0 |
 /// | 24.. | user value |
-///
-/// Thread-safe: stateless.
 final class EntryCodec {
   static final byte[] REVISION_KEY = "m/revision".getBytes(StandardCharsets.US_ASCII);
   static final byte[] FORMAT_KEY = "m/format".getBytes(StandardCharsets.US_ASCII);

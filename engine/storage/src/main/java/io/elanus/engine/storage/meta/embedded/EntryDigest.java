@@ -16,8 +16,6 @@ import org.rocksdb.WriteBatch;
 /// Every write stores the *digest*, the sum of a hash of each entry's key and revision. After the
 /// loss of an earlier write, the entries no longer add up to it. The digest is stored with its
 /// revision, because earlier versions write without updating it.
-///
-/// Thread-safe: stateless.
 final class EntryDigest {
   private static final byte[] KEY = "m/digest".getBytes(StandardCharsets.US_ASCII);
   private static final byte[] REVISION_KEY =

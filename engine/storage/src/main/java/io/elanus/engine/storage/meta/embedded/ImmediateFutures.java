@@ -5,8 +5,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /// Wraps the result or [DbException] of a synchronous call in a completed future.
-///
-/// Thread-safe: stateless.
 final class ImmediateFutures {
   private ImmediateFutures() {}
 

@@ -2,8 +2,6 @@ package io.elanus.engine.storage.meta.embedded;
 
 /// Resource limits of a [RocksMetaStore]. The defaults suit a small process with up to a few
 /// hundred megabytes of metadata.
-///
-/// Immutable.
 public record RocksOptions(
     int memtableBytes, int blockCacheBytes, int maxOpenFiles, int maxPendingTxns) {
   public static final RocksOptions DEFAULT =
