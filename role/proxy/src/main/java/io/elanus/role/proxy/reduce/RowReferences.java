@@ -16,7 +16,7 @@ import java.util.List;
 ///
 /// Not thread-safe.
 final class RowReferences {
-  private static final long REFERENCE_BYTES = 2L * Integer.BYTES;
+  static final long REFERENCE_BYTES = 2L * Integer.BYTES;
 
   private int[] sources;
   private int[] rows;
@@ -26,6 +26,13 @@ final class RowReferences {
     WorkScope.reserve(REFERENCE_BYTES * expected);
     sources = new int[Math.max(4, expected)];
     rows = new int[sources.length];
+  }
+
+  /// Wraps the first `size` entries of arrays whose memory is already reserved.
+  RowReferences(int[] sources, int[] rows, int size) {
+    this.sources = sources;
+    this.rows = rows;
+    this.size = size;
   }
 
   void add(int source, int row) {

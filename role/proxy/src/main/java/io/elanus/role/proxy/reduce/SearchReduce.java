@@ -1,23 +1,19 @@
 package io.elanus.role.proxy.reduce;
 
-import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.PrimaryKeys;
-import io.elanus.base.error.Invariant;
-import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.merge.HitMerge;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.work.WorkScope;
 import io.elanus.wire.service.ReadResponse;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 
 /// Merges the search responses of shards into the global top hits (rule R-12). Hits are ordered by
 /// score, then by ascending primary key, and deduplicated within each query.
 public final class SearchReduce {
-  /// Estimated heap for a boxed key and its hash set entry.
-  static final long SET_ENTRY_BYTES = 72;
+  /// An upper bound of the heap per hit for the hash table that detects duplicates.
+  private static final long SLOT_BYTES = 16;
 
   private SearchReduce() {}
 
@@ -26,25 +22,27 @@ public final class SearchReduce {
   /// @param shards responses with `nq` hit lists each, sorted best first and free of duplicates
   public static RankedRows merge(
       List<ReadResponse.Hits> shards, MetricType metric, int nq, int offset, int limit) {
-    for (ReadResponse.Hits hits : shards) {
-      Invariant.check(
-          hits.counts().length == nq, "expected hits for %s queries from every shard", nq);
-    }
+    List<ShardHits> inputs = ShardHits.of(shards, nq, /* key= */ null);
+    // Each query's skipped hits are written too, and then overwritten.
+    int capacity = (int) Math.min((long) nq * limit + offset, count(shards));
+    int depth = (int) Math.min((long) offset + limit, capacity);
+    long tableBytes = shards.size() > 1 ? SLOT_BYTES * depth : 0;
+    WorkScope.reserve(RowReferences.REFERENCE_BYTES * capacity + tableBytes);
+    int[] sources = new int[capacity];
+    int[] rows = new int[capacity];
+    HitMerge merge = new HitMerge(inputs, metric.isLargerBetter(), sources, rows);
     int[] counts = new int[nq];
-    int[] next = new int[shards.size()];
-    RowReferences references = new RowReferences((int) Math.min((long) nq * limit, count(shards)));
-    // For the deduplication set of mergeQuery, which a single shard does not need.
-    long seenBytes =
-        shards.size() > 1 ? SET_ENTRY_BYTES * Math.min((long) offset + limit, count(shards)) : 0;
-    WorkScope.reserve(seenBytes);
+    int size = 0;
     for (int query = 0; query < nq; query++) {
-      WorkScope.checkCancelled();
-      int[] end = ends(shards, next, query);
-      counts[query] = mergeQuery(shards, metric, next, end, offset, limit, references);
-      System.arraycopy(end, 0, next, 0, end.length);
+      int end = merge.merge(query, depth, /* groupSize= */ 0, size);
+      int count = Math.max(0, end - size - offset);
+      System.arraycopy(sources, end - count, sources, size, count);
+      System.arraycopy(rows, end - count, rows, size, count);
+      counts[query] = count;
+      size += count;
     }
-    WorkScope.release(seenBytes);
-    return toRankedRows(shards, counts, references);
+    WorkScope.release(tableBytes);
+    return toRankedRows(shards, counts, new RowReferences(sources, rows, size));
   }
 
   /// Returns the number of hits of all shards.
@@ -54,16 +52,6 @@ public final class SearchReduce {
       count += hits.scores().length;
     }
     return count;
-  }
-
-  /// Returns the exclusive end offset of a query's hits in each shard, given the start offsets
-  /// `next`.
-  static int[] ends(List<ReadResponse.Hits> shards, int[] next, int query) {
-    int[] end = new int[next.length];
-    for (int shard = 0; shard < end.length; shard++) {
-      end[shard] = next[shard] + shards.get(shard).counts()[query];
-    }
-    return end;
   }
 
   static RankedRows toRankedRows(
@@ -83,71 +71,6 @@ public final class SearchReduce {
         references.keys(keys),
         references.scores(scores),
         new RankedRows.Source(references, fields, origins));
-  }
-
-  /// Merges one query's hits, which in shard `s` are the rows from `start[s]` to `end[s]`
-  /// (exclusive). Appends the selected hits to `references` and returns their number.
-  private static int mergeQuery(
-      List<ReadResponse.Hits> shards,
-      MetricType metric,
-      int[] start,
-      int[] end,
-      int offset,
-      int limit,
-      RowReferences references) {
-    int[] cursors = start.clone();
-    Set<Object> seen = shards.size() > 1 ? new HashSet<>() : Set.of();
-    int skipped = 0;
-    int taken = 0;
-    while (taken < limit) {
-      int best = bestShard(shards, metric, cursors, end);
-      if (best < 0) {
-        break;
-      }
-      int row = cursors[best]++;
-      if (shards.size() > 1 && !seen.add(identity(shards.get(best), row))) {
-        continue;
-      }
-      if (skipped < offset) {
-        skipped++;
-      } else {
-        references.add(best, row);
-        taken++;
-      }
-    }
-    return taken;
-  }
-
-  /// Returns the deduplication key of a hit: its primary key and, in an element-level search, its
-  /// element index.
-  static Object identity(ReadResponse.Hits hits, int row) {
-    Object key = hits.keys().keyAt(row);
-    Column elements = hits.fields().column(CollectionSchema.ELEMENT.id());
-    return elements == null ? key : List.of(key, elements.integerAt(row));
-  }
-
-  /// Returns the shard whose next hit is best, or -1 if all are exhausted.
-  static int bestShard(
-      List<ReadResponse.Hits> shards, MetricType metric, int[] cursors, int[] end) {
-    int best = -1;
-    for (int shard = 0; shard < cursors.length; shard++) {
-      if (cursors[shard] < end[shard]
-          && (best < 0 || isBetter(shards, metric, shard, cursors[shard], best, cursors[best]))) {
-        best = shard;
-      }
-    }
-    return best;
-  }
-
-  /// Returns whether hit `i` of shard `a` ranks before hit `j` of shard `b`.
-  private static boolean isBetter(
-      List<ReadResponse.Hits> shards, MetricType metric, int a, int i, int b, int j) {
-    float x = shards.get(a).scores()[i];
-    float y = shards.get(b).scores()[j];
-    if (x != y) {
-      return metric.isLargerBetter() ? x > y : x < y;
-    }
-    return PrimaryKeys.compare(shards.get(a).keys(), i, shards.get(b).keys(), j) < 0;
   }
 
   /// Rounds in place to `digits` decimals; -1 leaves the scores as they are.

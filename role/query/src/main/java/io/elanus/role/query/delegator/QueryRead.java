@@ -4,7 +4,7 @@ import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.segment.SegmentFilter;
-import io.elanus.role.query.reduce.RowMerge;
+import io.elanus.role.query.reduce.SortedRows;
 import io.elanus.role.query.search.OutputMaterializer;
 import io.elanus.role.query.search.SegmentScan;
 import io.elanus.role.query.search.SegmentTarget;
@@ -67,7 +67,7 @@ final class QueryRead extends ShardRead {
 
   @Override
   CompletableFuture<ReadResponse> merge() {
-    List<RowMerge.Sorted> sources = new ArrayList<>(calls.size());
+    List<SortedRows> sources = new ArrayList<>(calls.size());
     long remoteRows = 0;
     List<OutputFetcher.Remote> remote = new ArrayList<>(calls.size());
     for (Call call : calls) {
@@ -79,7 +79,7 @@ final class QueryRead extends ShardRead {
         indexes[i] = i;
       }
       remoteRows += indexes.length;
-      sources.add(new RowMerge.Sorted(rows.keys(), rows.rowTs(), indexes));
+      sources.add(new SortedRows(rows.keys(), rows.rowTs(), indexes));
       remote.add(new OutputFetcher.Remote(call.node, rows.rows()));
     }
     OutputFetcher outputs =

@@ -3,9 +3,9 @@ package io.elanus.role.query.delegator;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.id.FieldId;
+import io.elanus.base.merge.HitSource;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.engine.expr.eval.GroupKey;
-import io.elanus.role.query.reduce.HitSource;
 import io.elanus.wire.service.QueryNodeService.SegmentHits;
 import java.util.Map;
 

@@ -2,11 +2,11 @@ package io.elanus.role.query.delegator;
 
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.merge.HitSource;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.segment.SearchSpec;
 import io.elanus.engine.segment.SegmentFilter;
-import io.elanus.role.query.reduce.HitSource;
 import io.elanus.role.query.search.RowSlice;
 import io.elanus.role.query.search.SearchStrategy;
 import io.elanus.role.query.search.SegmentSearch;

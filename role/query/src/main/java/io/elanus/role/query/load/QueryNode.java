@@ -20,7 +20,7 @@ import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.engine.segment.search.HitWindowCache;
 import io.elanus.role.query.QueryMetrics;
 import io.elanus.role.query.reduce.MergedHits;
-import io.elanus.role.query.reduce.RowMerge;
+import io.elanus.role.query.reduce.MergedRows;
 import io.elanus.role.query.search.FilterCache;
 import io.elanus.role.query.search.OutputMaterializer;
 import io.elanus.role.query.search.ParallelRunner;
@@ -351,7 +351,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
         return new SegmentRows(
             none, new long[0], new RowRef[0], work.count(), workSoFar(execution));
       }
-      RowMerge.Merged merged = work.merge(List.of(), stringKeys);
+      MergedRows merged = work.merge(List.of(), stringKeys);
       work.clear();
       return new SegmentRows(
           merged.keys(),

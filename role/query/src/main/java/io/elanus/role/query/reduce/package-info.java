@@ -1,8 +1,7 @@
-/// K-way merges of per-segment and per-node results.
+/// The merged results of a shard's segments and nodes.
 ///
-/// [HitMerge] merges search hits by score, and [RowMerge] merges query rows by primary key. Both
-/// require sorted inputs, deduplicate by primary key, and return row references instead of field
-/// values.
+/// [MergedHits] and [MergedRows] hold the keys and row references that the merges of
+/// [io.elanus.base.merge] select. Field values are fetched afterwards.
 @NullMarked
 package io.elanus.role.query.reduce;
 

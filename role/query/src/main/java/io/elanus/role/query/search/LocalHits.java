@@ -1,11 +1,11 @@
 package io.elanus.role.query.search;
 
 import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.merge.HitSource;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.segment.HitIdMapping;
 import io.elanus.engine.segment.SearchSpec;
 import io.elanus.engine.segment.Segment;
-import io.elanus.role.query.reduce.HitSource;
 
 /// Adapts the per-query top-k results of a local segment for merging.
 ///

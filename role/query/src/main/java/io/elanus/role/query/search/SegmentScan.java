@@ -5,7 +5,8 @@ import io.elanus.base.work.WorkScope;
 import io.elanus.engine.segment.Segment;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.engine.segment.Selection;
-import io.elanus.role.query.reduce.RowMerge;
+import io.elanus.role.query.reduce.MergedRows;
+import io.elanus.role.query.reduce.SortedRows;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -27,7 +28,7 @@ public final class SegmentScan implements SegmentWork {
   private final long limit;
   private final boolean countOnly;
   private final Span span;
-  private final RowMerge.Sorted[] results;
+  private final SortedRows[] results;
   private final long[] counts;
 
   /// By target, the matches that [#merge] has yet to collect, or null if they are in `results`.
@@ -50,7 +51,7 @@ public final class SegmentScan implements SegmentWork {
     this.targets = targets;
     this.limit = limit;
     this.countOnly = countOnly;
-    this.results = new RowMerge.Sorted[targets.size()];
+    this.results = new SortedRows[targets.size()];
     this.counts = new long[targets.size()];
     this.deferred = new Selection[targets.size()];
   }
@@ -99,8 +100,8 @@ public final class SegmentScan implements SegmentWork {
     }
   }
 
-  private RowMerge.Sorted rows(Segment segment, Selection selection) {
-    WorkScope.reserve(RowMerge.ROW_BYTES * limited(selection.cardinality()));
+  private SortedRows rows(Segment segment, Selection selection) {
+    WorkScope.reserve(MergedRows.ROW_BYTES * limited(selection.cardinality()));
     int[] rows;
     try (var _ = WorkScope.temporary()) {
       rows = segment.firstByKey(selection, limit);
@@ -109,7 +110,7 @@ public final class SegmentScan implements SegmentWork {
     for (int i = 0; i < rows.length; i++) {
       rowTs[i] = segment.rowTsAt(rows[i]);
     }
-    return new RowMerge.Sorted(segment.keysAt(rows), rowTs, rows);
+    return new SortedRows(segment.keysAt(rows), rowTs, rows);
   }
 
   private long limited(long rows) {
@@ -122,18 +123,18 @@ public final class SegmentScan implements SegmentWork {
     for (int unit = 0; unit < counts.length; unit++) {
       rows += deferred[unit] == null ? 0 : limited(counts[unit]);
     }
-    return RowMerge.ROW_BYTES * rows;
+    return MergedRows.ROW_BYTES * rows;
   }
 
   /// Merges the rows by primary key. Local segments are numbered first, followed by `remote`.
-  public RowMerge.Merged merge(List<RowMerge.Sorted> remote, boolean stringKeys) {
-    List<RowMerge.Sorted> sources = new ArrayList<>();
+  public MergedRows merge(List<SortedRows> remote, boolean stringKeys) {
+    List<SortedRows> sources = new ArrayList<>();
     for (int unit = 0; unit < results.length; unit++) {
       Selection selection = deferred[unit];
       sources.add(selection == null ? results[unit] : rows(targets.get(unit).segment(), selection));
     }
     sources.addAll(remote);
-    return RowMerge.merge(sources, limit, stringKeys);
+    return MergedRows.merge(sources, limit, stringKeys);
   }
 
   /// Returns the number of local matches, ignoring the limit.

@@ -1,6 +1,8 @@
 package io.elanus.role.query.search;
 
 import io.elanus.base.id.FieldId;
+import io.elanus.base.merge.HitMerge;
+import io.elanus.base.merge.HitSource;
 import io.elanus.base.trace.Span;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.TopK;
@@ -13,8 +15,6 @@ import io.elanus.engine.segment.Selection;
 import io.elanus.engine.segment.growing.GrowingSegment;
 import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.engine.segment.search.JointSearch;
-import io.elanus.role.query.reduce.HitMerge;
-import io.elanus.role.query.reduce.HitSource;
 import io.elanus.role.query.reduce.MergedHits;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -305,17 +305,17 @@ public final class SegmentSearch implements SegmentWork {
       bytes += TopK.sizeBytes(Math.min(depth(), segmentRows));
       rows += segmentRows;
     }
-    return nq * (bytes + HitMerge.HIT_BYTES * Math.min(depth(), rows));
+    return nq * (bytes + MergedHits.HIT_BYTES * Math.min(depth(), rows));
   }
 
   /// Returns the memory that [#merge] needs for these sources.
   public long mergeBytes(List<HitSource> sources) {
-    return HitMerge.HIT_BYTES * HitMerge.maxHits(sources, nq, depth());
+    return MergedHits.HIT_BYTES * HitMerge.maxHits(sources, nq, depth());
   }
 
   /// Merges [#hits] and any hits of other nodes.
   public MergedHits merge(List<HitSource> sources, boolean stringKeys) {
-    return HitMerge.mergeGroups(
+    return MergedHits.merge(
         sources, nq, spec.k(), strategy.groupSize(), spec.metric().isLargerBetter(), stringKeys);
   }
 

@@ -3,6 +3,7 @@ package io.elanus.role.query.reduce;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.merge.HitSource;
 import io.elanus.base.random.Rng;
 import io.elanus.testkit.Seeds;
 import java.util.ArrayList;
@@ -107,7 +108,8 @@ class MergeProperties {
       sources.add(new Hits(queries, stringKeys));
     }
 
-    MergedHits merged = HitMerge.merge(sources, nq, k, largerIsBetter, stringKeys);
+    MergedHits merged =
+        MergedHits.merge(sources, nq, k, /* groupSize= */ 0, largerIsBetter, stringKeys);
 
     int offset = 0;
     for (int q = 0; q < nq; q++) {
@@ -162,7 +164,7 @@ class MergeProperties {
     all.sort(Comparator.comparingDouble(Hit::score));
 
     MergedHits merged =
-        HitMerge.mergeGroups(
+        MergedHits.merge(
             sources,
             /* nq= */ 1,
             groups,
@@ -194,7 +196,7 @@ class MergeProperties {
 
   private static void mergeRows(Rng rng) {
     boolean stringKeys = rng.nextInt(2) == 0;
-    List<RowMerge.Sorted> inputs = new ArrayList<>();
+    List<SortedRows> inputs = new ArrayList<>();
     TreeMap<Long, Long> newest = new TreeMap<>();
     int count = rng.nextInt(6);
     for (int s = 0; s < count; s++) {
@@ -210,21 +212,21 @@ class MergeProperties {
         offsets[i] = 100 * s + i;
       }
       inputs.add(
-          new RowMerge.Sorted(
+          new SortedRows(
               keys(new ArrayList<>(rows.keySet()), stringKeys),
               rows.values().stream().mapToLong(Long::longValue).toArray(),
               offsets));
     }
     long limit = rng.nextInt(3) == 0 ? -1 : rng.nextInt(70);
 
-    RowMerge.Merged merged = RowMerge.merge(inputs, limit, stringKeys);
+    MergedRows merged = MergedRows.merge(inputs, limit, stringKeys);
 
     List<Long> expected =
         newest.keySet().stream().limit(limit < 0 ? Long.MAX_VALUE : limit).toList();
     assertThat(merged.keys()).isEqualTo(keys(expected, stringKeys));
     for (int i = 0; i < merged.size(); i++) {
       assertThat(merged.rowTs()[i]).isEqualTo(newest.get(expected.get(i)));
-      RowMerge.Sorted source = inputs.get(merged.sources()[i]);
+      SortedRows source = inputs.get(merged.sources()[i]);
       int index = merged.rows()[i] - 100 * merged.sources()[i];
       assertThat(source.keys().keyAt(index)).isEqualTo(merged.keys().keyAt(i));
       assertThat(source.rowTs()[index]).isEqualTo(merged.rowTs()[i]);

@@ -1,4 +1,4 @@
-package io.elanus.role.query.reduce;
+package io.elanus.base.merge;
 
 import java.util.HashMap;
 import java.util.Map;
@@ -7,24 +7,24 @@ import java.util.Map;
 /// first `maxGroups` groups and `groupSize` hits of each.
 ///
 /// Not thread-safe.
-public final class GroupQuota {
+final class GroupQuota {
   private final int maxGroups;
   private final int groupSize;
   private final Map<Object, Integer> counts = new HashMap<>();
 
-  public GroupQuota(int maxGroups, int groupSize) {
+  GroupQuota(int maxGroups, int groupSize) {
     this.maxGroups = maxGroups;
     this.groupSize = groupSize;
   }
 
   /// Returns whether another hit of `group` can be admitted.
-  public boolean hasRoom(Object group) {
+  boolean hasRoom(Object group) {
     Integer count = counts.get(group);
     return count == null ? counts.size() < maxGroups : count < groupSize;
   }
 
   /// Counts an admitted hit of `group`.
-  public void add(Object group) {
+  void add(Object group) {
     counts.merge(group, 1, Integer::sum);
   }
 }
