@@ -1,6 +1,7 @@
 package io.elanus.dist;
 
 import io.elanus.base.config.ConfigBinder;
+import io.elanus.base.config.ConfigBinder.Setting;
 import io.elanus.base.config.Settings;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.trace.Tracer;
@@ -36,6 +37,14 @@ record UserSettings(Settings settings, Set<String> ignored) {
     return records;
   }
 
+  /// Returns the settings of every server, followed by those of `additional`.
+  static List<Setting> declared(List<Class<? extends Record>> additional) {
+    List<Setting> settings = new ArrayList<>(NodeSettings.declared());
+    settings.addAll(ConfigBinder.settings(List.of(TraceConfig.class)));
+    settings.addAll(ConfigBinder.settings(additional));
+    return settings;
+  }
+
   /// Like [#merge], for a server in this JVM: also warns if its heap does not fit the budget.
   static UserSettings read(ServerOptions options, List<Class<? extends Record>> additional)
       throws StartupException {
@@ -55,7 +64,7 @@ record UserSettings(Settings settings, Set<String> ignored) {
   /// @param additional configuration records specific to the command
   static UserSettings merge(ServerOptions options, List<Class<? extends Record>> additional)
       throws StartupException {
-    Set<String> known = ConfigBinder.knownKeys(configTypes(additional));
+    Set<String> known = ConfigBinder.knownKeys(declared(additional));
     Settings fromFile =
         options.config() == null ? Settings.EMPTY : ConfigFile.read(options.config());
     Set<String> unknown = Settings.of(options.overrides()).unknownKeys(known);

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class EnvironmentSettingsTest {
   private static final Set<String> KEYS =
-      ConfigBinder.knownKeys(UserSettings.configTypes(ClusterStorage.CONFIG_TYPES));
+      ConfigBinder.knownKeys(UserSettings.declared(ClusterStorage.CONFIG_TYPES));
 
   private static EnvironmentSettings read(Map<String, String> environment) {
     return EnvironmentSettings.read(environment, KEYS);

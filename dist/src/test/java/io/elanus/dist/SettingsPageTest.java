@@ -16,6 +16,6 @@ class SettingsPageTest {
 
     assertThat(Files.readString(page))
         .as("regenerate the page: bin/elanus settings > docs/reference/settings.md")
-        .isEqualTo(SettingsPage.render(UserSettings.configTypes(ClusterStorage.CONFIG_TYPES)));
+        .isEqualTo(SettingsPage.render(UserSettings.declared(ClusterStorage.CONFIG_TYPES)));
   }
 }

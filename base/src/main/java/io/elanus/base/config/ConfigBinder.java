@@ -53,10 +53,10 @@ public final class ConfigBinder {
     return bind(type, Settings.EMPTY);
   }
 
-  /// Returns all keys and aliases that the records declare.
-  public static Set<String> knownKeys(List<Class<? extends Record>> types) {
+  /// Returns all keys and aliases of the settings.
+  public static Set<String> knownKeys(List<Setting> settings) {
     Set<String> known = new TreeSet<>();
-    for (Setting setting : settings(types)) {
+    for (Setting setting : settings) {
       known.add(setting.key().value());
       known.addAll(List.of(setting.key().aliases()));
     }
@@ -72,6 +72,19 @@ public final class ConfigBinder {
       if (type == Duration.class && key.unit().isEmpty()) {
         throw new IllegalStateException(key.value() + ": a duration setting must declare a unit");
       }
+    }
+
+    /// Declares a `boolean` setting whose key is computed.
+    public static Setting ofSwitch(String key, boolean defaultValue, String doc) {
+      return new Setting(
+          new GeneratedKey(key, String.valueOf(defaultValue), doc, /* unit= */ "", /* min= */ ""),
+          boolean.class);
+    }
+
+    /// Declares a `double` setting whose key is computed, and which accepts -1 for no limit.
+    public static Setting ofLimit(String key, String defaultValue, String unit, String doc) {
+      return new Setting(
+          new GeneratedKey(key, defaultValue, doc, unit, /* min= */ "-1"), double.class);
     }
 
     /// Describes the valid values, for example `at least 1` or `0 to 65535`; empty if unrestricted.
@@ -97,7 +110,10 @@ public final class ConfigBinder {
       return type == Duration.class ? "1ms" : "";
     }
 
-    private Object read(Settings settings) {
+    /// Returns the configured or default value as an instance of [#type].
+    ///
+    /// @throws DbException `PARAMETER_INVALID` if it is malformed or out of range
+    public Object read(Settings settings) {
       if (type == Map.class) {
         // The prefix is the key without its trailing '*'.
         return settings.withPrefixRemoved(key.value().substring(0, key.value().length() - 1));

@@ -92,7 +92,9 @@ class ConfigBinderTest {
   void reportsUnknownKeys() {
     Settings settings = Settings.of(Map.of("a.count", "1", "b.other", "2"));
 
-    assertThat(settings.unknownKeys(ConfigBinder.knownKeys(List.of(Sample.class))))
+    assertThat(
+            settings.unknownKeys(
+                ConfigBinder.knownKeys(ConfigBinder.settings(List.of(Sample.class)))))
         .containsExactly("b.other");
   }
 }

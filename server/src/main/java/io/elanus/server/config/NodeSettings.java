@@ -1,6 +1,7 @@
 package io.elanus.server.config;
 
 import io.elanus.base.config.ConfigBinder;
+import io.elanus.base.config.ConfigBinder.Setting;
 import io.elanus.base.config.Settings;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.common.inference.ModelConfig;
@@ -17,6 +18,7 @@ import io.elanus.role.data.DataConfig;
 import io.elanus.role.proxy.access.AccessConfig;
 import io.elanus.role.proxy.context.ProxyConfig;
 import io.elanus.role.proxy.quota.QuotaConfig;
+import io.elanus.role.proxy.quota.RateTable;
 import io.elanus.role.query.QueryConfig;
 import io.elanus.role.query.QueryMetrics;
 import io.elanus.role.query.load.LoadDefaults;
@@ -71,8 +73,14 @@ public record NodeSettings(Frontend frontend, Coord coord, Workers workers, Memo
     }
   }
 
-  /// Returns every configuration record type, for detecting unknown keys and generating the
-  /// settings reference.
+  /// Returns every setting, for detecting unknown keys and generating the settings reference.
+  public static List<Setting> declared() {
+    List<Setting> settings = new ArrayList<>(ConfigBinder.settings(configTypes()));
+    settings.addAll(RateTable.settings());
+    return settings;
+  }
+
+  /// Returns every configuration record type.
   public static List<Class<? extends Record>> configTypes() {
     List<Class<? extends Record>> records = new ArrayList<>();
     records.add(ServerConfig.class);

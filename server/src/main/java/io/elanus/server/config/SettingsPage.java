@@ -1,6 +1,5 @@
 package io.elanus.server.config;
 
-import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.ConfigBinder.Setting;
 import io.elanus.base.config.Key;
 import java.util.ArrayList;
@@ -31,9 +30,9 @@ public final class SettingsPage {
   /// Returns a Markdown page with one entry per key, sorted and grouped by the key's first segment.
   ///
   /// @throws IllegalStateException if two records declare a key with different constraints
-  public static String render(List<Class<? extends Record>> records) {
+  public static String render(List<Setting> settings) {
     Map<String, List<Setting>> byKey = new TreeMap<>();
-    for (Setting setting : ConfigBinder.settings(records)) {
+    for (Setting setting : settings) {
       byKey.computeIfAbsent(setting.key().value(), _ -> new ArrayList<>()).add(setting);
     }
     StringBuilder page = new StringBuilder(INTRODUCTION);

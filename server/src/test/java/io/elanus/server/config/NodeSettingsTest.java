@@ -3,7 +3,6 @@ package io.elanus.server.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.ConfigBinder.Setting;
 import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
@@ -23,7 +22,7 @@ final class NodeSettingsTest {
   /// Uses -2, because -1 is valid for some settings.
   @Test
   void rejectsEveryNumberBelowItsRange() {
-    for (Setting setting : ConfigBinder.settings(NodeSettings.configTypes())) {
+    for (Setting setting : NodeSettings.declared()) {
       if (setting.range().isEmpty() || setting.type() == boolean.class) {
         continue;
       }

@@ -42,7 +42,7 @@ class UnsupportedSettingsTest {
 
   @Test
   void listsNoImplementedSetting() {
-    assertThat(ConfigBinder.knownKeys(NodeSettings.configTypes()))
+    assertThat(ConfigBinder.knownKeys(NodeSettings.declared()))
         .doesNotContainAnyElementsOf(UnsupportedSettings.keys());
   }
 }

@@ -60,25 +60,11 @@ public interface DelegatorService {
       LoadMeta load,
       List<IndexMeta> indexes,
       QueryView view,
-      int replica) {
-    /// Addresses the first replica.
-    public WatchShard(
-        DataCoordService.ChannelRecovery recovery,
-        LoadMeta load,
-        List<IndexMeta> indexes,
-        QueryView view) {
-      this(recovery, load, indexes, view, /* replica= */ 0);
-    }
-  }
+      int replica) {}
 
   /// Requests that `replica` no longer serve the shard `vchannel`. Delayed watches of views below
   /// `version` are rejected from then on; earlier builds omit it, which is read as 0.
-  record UnwatchShard(VChannel vchannel, int replica, long version) {
-    /// Addresses all replicas.
-    public UnwatchShard(VChannel vchannel) {
-      this(vchannel, ALL_REPLICAS, /* version= */ 0);
-    }
-  }
+  record UnwatchShard(VChannel vchannel, int replica, long version) {}
 
   /// The new state of a delegator.
   ///
@@ -88,12 +74,7 @@ public interface DelegatorService {
   /// @param view the sealed segments, which must already be loaded
   /// @param replica the replica that the delegator belongs to
   record UpdateView(
-      VChannel vchannel, LoadMeta load, List<IndexMeta> indexes, QueryView view, int replica) {
-    /// Addresses the first replica.
-    public UpdateView(VChannel vchannel, LoadMeta load, List<IndexMeta> indexes, QueryView view) {
-      this(vchannel, load, indexes, view, /* replica= */ 0);
-    }
-  }
+      VChannel vchannel, LoadMeta load, List<IndexMeta> indexes, QueryView view, int replica) {}
 
   /// A version of the distribution of a shard's sealed segments.
   ///

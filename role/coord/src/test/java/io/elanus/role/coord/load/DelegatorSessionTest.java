@@ -89,7 +89,7 @@ class DelegatorSessionTest {
   private void watch() {
     session.watch(
         STREAMING_NODE,
-        new WatchShard(fixture.recovery(), LOAD, List.of(), nextView()),
+        new WatchShard(fixture.recovery(), LOAD, List.of(), nextView(), /* replica= */ 0),
         PlannedView.EMPTY,
         () -> {});
     fixture.threads.pump();
@@ -97,7 +97,9 @@ class DelegatorSessionTest {
 
   private void updateView() {
     session.updateView(
-        new UpdateView(SHARD_0, LOAD, List.of(), nextView()), PlannedView.EMPTY, () -> {});
+        new UpdateView(SHARD_0, LOAD, List.of(), nextView(), /* replica= */ 0),
+        PlannedView.EMPTY,
+        () -> {});
     fixture.threads.pump();
   }
 

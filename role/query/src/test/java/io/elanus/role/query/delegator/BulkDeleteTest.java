@@ -13,6 +13,7 @@ import io.elanus.role.query.delegator.TestShard.Row;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.DelegatorService.UnwatchShard;
 import io.elanus.wire.service.DelegatorService.ViewSegment;
 import io.elanus.wire.service.Done;
@@ -176,7 +177,10 @@ class BulkDeleteTest {
     threads.pump();
     CallContext context = CallContext.background("test");
 
-    threads.await(shard.delegators.unwatch(context, new UnwatchShard(TestShard.VCHANNEL)));
+    threads.await(
+        shard.delegators.unwatch(
+            context,
+            new UnwatchShard(TestShard.VCHANNEL, DelegatorService.ALL_REPLICAS, /* version= */ 0)));
     threads.await(
         shard.node.release(
             context, new ReleaseSegments(List.of(shard.viewSegments.getFirst().segment()))));

@@ -234,7 +234,8 @@ class DelegatorsTest {
 
     threads.await(
         shard.delegators.unwatch(
-            CallContext.background("test"), new UnwatchShard(TestShard.VCHANNEL)));
+            CallContext.background("test"),
+            new UnwatchShard(TestShard.VCHANNEL, DelegatorService.ALL_REPLICAS, /* version= */ 0)));
     assertThat(shard.meters.find("milvus_querynode_consume_tt_lag_ms").gauge()).isNull();
   }
 
@@ -416,14 +417,16 @@ class DelegatorsTest {
 
     threads.await(
         shard.delegators.unwatch(
-            CallContext.background("unwatch"), new UnwatchShard(TestShard.VCHANNEL)));
+            CallContext.background("unwatch"),
+            new UnwatchShard(TestShard.VCHANNEL, DelegatorService.ALL_REPLICAS, /* version= */ 0)));
     assertThatThrownBy(this::rows)
         .satisfies(e -> assertThat(codeOf(e)).isEqualTo(ErrorCode.CHANNEL_NOT_AVAILABLE));
     threads.await(shard.watch(new MessageId(0)));
     List<String> fromTheStart = rows();
     threads.await(
         shard.delegators.unwatch(
-            CallContext.background("unwatch"), new UnwatchShard(TestShard.VCHANNEL)));
+            CallContext.background("unwatch"),
+            new UnwatchShard(TestShard.VCHANNEL, DelegatorService.ALL_REPLICAS, /* version= */ 0)));
     threads.await(shard.watch(checkpoint));
 
     assertThat(before).containsExactly("2:2", "3:1");

@@ -14,6 +14,7 @@ import io.elanus.testkit.Seeds;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.DelegatorService.UnwatchShard;
 import io.elanus.wire.service.DelegatorService.ViewSegment;
 import io.elanus.wire.service.ReadResponse;
@@ -203,7 +204,9 @@ class HandoffStressTest {
           if (rng.nextInt(4) == 0) {
             threads.await(
                 shard.delegators.unwatch(
-                    CallContext.background("unwatch"), new UnwatchShard(TestShard.VCHANNEL)));
+                    CallContext.background("unwatch"),
+                    new UnwatchShard(
+                        TestShard.VCHANNEL, DelegatorService.ALL_REPLICAS, /* version= */ 0)));
             threads.await(shard.watch(workload.checkpoint));
           }
         }

@@ -42,7 +42,7 @@ class IteratorPartitionsTest {
     threads.await(
         shard.delegators.updateView(
             CallContext.background("load"),
-            new UpdateView(TestShard.VCHANNEL, load, List.of(), shard.view())));
+            new UpdateView(TestShard.VCHANNEL, load, List.of(), shard.view(), /* replica= */ 0)));
   }
 
   private List<String> read(HybridTs readTs, boolean iterating, PartitionId... partitions) {

@@ -140,7 +140,9 @@ class ReadControlTest {
     CompletableFuture<ReadResponse> response = query(shard.tail.lastTick());
 
     shard.delegators.unwatch(
-        CallContext.background("release"), new DelegatorService.UnwatchShard(TestShard.VCHANNEL));
+        CallContext.background("release"),
+        new DelegatorService.UnwatchShard(
+            TestShard.VCHANNEL, DelegatorService.ALL_REPLICAS, /* version= */ 0));
 
     assertFails(response, ErrorCode.CHANNEL_NOT_AVAILABLE);
     assertThat(context.cancellation().isCancelled()).as("the request may retry").isFalse();

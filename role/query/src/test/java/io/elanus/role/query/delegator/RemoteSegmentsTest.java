@@ -460,7 +460,7 @@ class RemoteSegmentsTest {
         shard.delegators.updateView(
             CallContext.background("repeat"),
             new DelegatorService.UpdateView(
-                TestShard.VCHANNEL, TestShard.load(), List.of(), shard.view()));
+                TestShard.VCHANNEL, TestShard.load(), List.of(), shard.view(), /* replica= */ 0));
     threads.pump();
     assertThat(repeated).isNotDone();
 

@@ -405,7 +405,8 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
   CompletableFuture<Done> updateView() {
     version++;
     return delegators.updateView(
-        CallContext.background("update"), new UpdateView(VCHANNEL, load(), indexes, view()));
+        CallContext.background("update"),
+        new UpdateView(VCHANNEL, load(), indexes, view(), /* replica= */ 0));
   }
 
   static ReadRequest.Scope scope() {

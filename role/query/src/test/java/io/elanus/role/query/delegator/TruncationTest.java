@@ -11,6 +11,7 @@ import io.elanus.testkit.TestThreads;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.DelegatorService.FindShardStatus;
 import io.elanus.wire.service.DelegatorService.UnwatchShard;
 import io.elanus.wire.service.DelegatorService.ViewSegment;
@@ -97,7 +98,8 @@ class TruncationTest {
     shard.insert(4, new Row(4, 1, 0));
     threads.await(
         shard.delegators.unwatch(
-            CallContext.background("unwatch"), new UnwatchShard(TestShard.VCHANNEL)));
+            CallContext.background("unwatch"),
+            new UnwatchShard(TestShard.VCHANNEL, DelegatorService.ALL_REPLICAS, /* version= */ 0)));
 
     threads.await(shard.watch(checkpoint));
 
