@@ -16,8 +16,10 @@ import io.elanus.role.proxy.consistency.GuaranteeTs;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.plan.FilterPlan;
 import io.elanus.role.proxy.plan.OutputPlan;
+import io.elanus.role.proxy.query.AggregationExecutor.RowResult;
 import io.elanus.role.proxy.read.OutputColumns;
 import io.elanus.role.proxy.read.ReadScopes;
+import io.elanus.role.proxy.read.ReadStepRunner;
 import io.elanus.role.proxy.read.Requery;
 import io.elanus.role.proxy.read.RequestFilters;
 import io.elanus.role.proxy.read.ShardReader;
@@ -42,11 +44,13 @@ public final class QueryTask {
 
   private final ProxyDeps deps;
   private final ShardReader shardReader;
+  private final ReadStepRunner steps;
   private final AggregationExecutor aggregations;
 
   public QueryTask(ProxyDeps deps, ShardReader shardReader) {
     this.deps = deps;
     this.shardReader = shardReader;
+    this.steps = shardReader.steps();
     this.aggregations = new AggregationExecutor(deps, shardReader);
   }
 
@@ -90,30 +94,15 @@ public final class QueryTask {
     NameValidator.checkCollection(request.target().collection());
     return deps.resolveCollection(
             context, request.target().database(), request.target().collection())
-        .thenCompose(collection ->
-            shardReader
-                .steps()
-                .plan(
-                    context,
-                    collection,
-                    List.of(request.target().filter()),
-                    () -> plan(collection, request))
-                .thenCompose(plan -> read(context, collection, plan, request)));
+        .thenCompose(collection -> prepare(context, collection, request))
+        .thenCompose(PlannedQuery::execute);
   }
 
-  private CompletableFuture<QueryResponse> read(
-      CallContext context, CachedCollection collection, Plan plan, QueryRequest request) {
-    return shardReader
-        .guarantee(context, collection, request.consistency(), plan.page().iterating())
-        .thenCompose(guarantee -> {
-          AggregationPlan aggregation = plan.aggregation();
-          if (aggregation != null) {
-            return aggregate(context, collection, plan, aggregation, guarantee, request);
-          }
-          return plan.countOnly()
-              ? count(context, collection, plan, guarantee)
-              : retrieve(context, collection, plan, guarantee, request);
-        });
+  private CompletableFuture<PlannedQuery> prepare(
+      CallContext context, CachedCollection collection, QueryRequest request) {
+    List<String> filters = List.of(request.target().filter());
+    return steps.plan(
+        context, collection, filters, () -> new PlannedQuery(context, collection, request));
   }
 
   private Plan plan(CachedCollection collection, QueryRequest request) {
@@ -188,43 +177,6 @@ public final class QueryTask {
     }
   }
 
-  private CompletableFuture<QueryResponse> aggregate(
-      CallContext context,
-      CachedCollection collection,
-      Plan plan,
-      AggregationPlan aggregation,
-      ReadRequest.Guarantee guarantee,
-      QueryRequest request) {
-    AggregationExecutor.Source source =
-        new AggregationExecutor.Source(
-            collection, plan.partitions(), guarantee, plan.filter().text(), plan.page());
-    if (aggregation.isGrouped()) {
-      List<String> outputs = request.target().outputFields();
-      return aggregations
-          .readGrouped(context, source, aggregation, outputs, plan.timeOptions())
-          .thenApply(
-              groups -> buildResponse(collection, groups.columns(), outputs, groups.responses()));
-    }
-    return aggregations
-        .readOrdered(context, source, aggregation, plan.fieldIds())
-        .thenCompose(found -> respond(context, collection, plan, found, HybridTs.ZERO));
-  }
-
-  private static QueryResponse buildResponse(
-      CachedCollection collection,
-      List<NamedColumn> columns,
-      List<String> names,
-      List<ReadResponse> responses) {
-    return new QueryResponse(
-        collection.meta().name(),
-        columns,
-        names,
-        collection.primaryKey().name(),
-        HybridTs.ZERO,
-        ShardReader.longestWait(responses),
-        /* elements= */ List.of());
-  }
-
   private Page page(CachedCollection collection, Map<String, String> params) {
     RequestParams.getBoolean(params, "reduce_stop_for_best"); // Validated, but has no effect.
     boolean iterating = RequestParams.getBoolean(params, "iterator");
@@ -239,147 +191,167 @@ public final class QueryTask {
     return new Page(from, limit, iterating, ignoreGrowing);
   }
 
-  private static ReadRequest.Scope scope(
-      CachedCollection collection, Plan plan, QueryCoordService.Shard shard) {
-    return new ReadRequest.Scope(
-        shard.vchannel(), collection.id(), plan.partitions(), plan.page().ignoreGrowing());
-  }
+  /// A validated query, and the steps that execute it.
+  private final class PlannedQuery {
+    private final CallContext context;
+    private final CachedCollection collection;
+    private final QueryRequest request;
+    private final Plan plan;
 
-  private CompletableFuture<QueryResponse> count(
-      CallContext context,
-      CachedCollection collection,
-      Plan plan,
-      ReadRequest.Guarantee guarantee) {
-    return shardReader
-        .readAll(
-            context,
-            collection,
-            plan.partitions(),
-            (route, shard) ->
-                new ReadRequest.Count(
-                    scope(collection, plan, shard), guarantee, plan.filter().text()))
-        .thenApply(responses -> {
-          long total = 0;
-          for (ReadResponse response : responses) {
-            Invariant.check(
-                response instanceof ReadResponse.Counted,
-                "unexpected response to a count: %s",
-                response);
-            total += ((ReadResponse.Counted) response).rows();
-          }
-          ColumnBuilder column = new ColumnBuilder(DataType.INT64, /* dim= */ 0, 1);
-          column.addInteger(total);
-          return new QueryResponse(
-              collection.meta().name(),
-              List.of(new NamedColumn(COUNT, /* dynamic= */ false, column.build())),
-              List.of(COUNT),
-              collection.primaryKey().name(),
-              HybridTs.ZERO,
-              ShardReader.longestWait(responses),
-              /* elements= */ List.of());
-        });
-  }
-
-  /// Runs a query that neither sorts nor aggregates. [Requery] decides whether the output fields
-  /// are read with all candidates, or afterwards for the final rows only.
-  private CompletableFuture<QueryResponse> retrieve(
-      CallContext context,
-      CachedCollection collection,
-      Plan plan,
-      ReadRequest.Guarantee guarantee,
-      QueryRequest request) {
-    Page page = plan.page();
-    boolean firstPage = page.iterating() && GuaranteeTs.isFirstPage(request.consistency());
-    // Without a limit every candidate is returned. Equal counts disable the requery.
-    var counts =
-        page.limit() < 0
-            ? new Requery.Counts(/* candidates= */ 0, /* returned= */ 0)
-            : new Requery.Counts(page.depth() * collection.meta().vchannels().size(), page.limit());
-    return new Requery(shardReader, context, collection, plan.partitions(), guarantee)
-        .run(
-            counts,
-            List.of(),
-            plan.fieldIds(),
-            fields -> read(context, collection, plan, guarantee, fields))
-        .thenCompose(found ->
-            respond(
-                context,
-                collection,
-                plan,
-                found,
-                firstPage ? ShardReader.latestReadTs(found.responses()) : HybridTs.ZERO));
-  }
-
-  private CompletableFuture<AggregationExecutor.RowResult> read(
-      CallContext context,
-      CachedCollection collection,
-      Plan plan,
-      ReadRequest.Guarantee guarantee,
-      List<FieldId> fields) {
-    Page page = plan.page();
-    return shardReader
-        .readAll(
-            context,
-            collection,
-            plan.partitions(),
-            (route, shard) ->
-                new ReadRequest.Query(
-                        scope(collection, plan, shard),
-                        guarantee,
-                        plan.filter().text(),
-                        fields,
-                        page.depth())
-                    .withOutputLimit(shardReader.maxOutputBytes()))
-        .thenCompose(responses ->
-            shardReader
-                .mergeRows(context, collection, responses, page.offset(), page.limit())
-                .thenApply(rows -> new AggregationExecutor.RowResult(rows, responses)));
-  }
-
-  /// Builds the response. `sessionTs` is the snapshot that an iterator sends with its later pages,
-  /// or zero unless this is a first page.
-  private CompletableFuture<QueryResponse> respond(
-      CallContext context,
-      CachedCollection collection,
-      Plan plan,
-      AggregationExecutor.RowResult found,
-      HybridTs sessionTs) {
-    ElementPage elements = plan.elements();
-    if (elements == null) {
-      return respond(context, collection, plan, found, sessionTs, List.of());
+    PlannedQuery(CallContext context, CachedCollection collection, QueryRequest request) {
+      this.context = context;
+      this.collection = collection;
+      this.request = request;
+      this.plan = plan(collection, request);
     }
-    return shardReader
-        .steps()
-        .rank(context, collection, List.of(found.rows()), () -> elements.select(found.rows()))
-        .thenCompose(page ->
-            respond(
-                context, collection, plan, found.withRows(page.rows()), sessionTs, page.offsets()));
-  }
 
-  private CompletableFuture<QueryResponse> respond(
-      CallContext context,
-      CachedCollection collection,
-      Plan plan,
-      AggregationExecutor.RowResult found,
-      HybridTs sessionTs,
-      List<int[]> elements) {
-    return shardReader
-        .steps()
-        .respond(
-            context,
-            collection,
-            "query",
-            found.rows(),
-            plan.outputs(),
-            () ->
-                new QueryResponse(
-                    collection.meta().name(),
-                    OutputColumns.build(
-                        collection, plan.outputs(), plan.timeOptions(), found.rows()),
-                    plan.outputs().names(),
-                    collection.primaryKey().name(),
-                    sessionTs,
-                    ShardReader.longestWait(found.responses()),
-                    elements));
+    CompletableFuture<QueryResponse> execute() {
+      return shardReader
+          .guarantee(context, collection, request.consistency(), plan.page().iterating())
+          .thenCompose(this::read);
+    }
+
+    private CompletableFuture<QueryResponse> read(ReadRequest.Guarantee guarantee) {
+      AggregationPlan aggregation = plan.aggregation();
+      if (aggregation != null) {
+        return aggregate(aggregation, guarantee);
+      }
+      return plan.countOnly() ? count(guarantee) : retrieve(guarantee).thenCompose(this::respond);
+    }
+
+    private CompletableFuture<QueryResponse> aggregate(
+        AggregationPlan aggregation, ReadRequest.Guarantee guarantee) {
+      var source =
+          new AggregationExecutor.Source(
+              collection, plan.partitions(), guarantee, plan.filter().text(), plan.page());
+      if (aggregation.isGrouped()) {
+        List<String> outputs = request.target().outputFields();
+        return aggregations
+            .readGrouped(context, source, aggregation, outputs, plan.timeOptions())
+            .thenApply(
+                groups -> buildResponse(groups.columns(), outputs, groups.responses(), List.of()));
+      }
+      return aggregations
+          .readOrdered(context, source, aggregation, plan.fieldIds())
+          .thenCompose(this::respond);
+    }
+
+    private CompletableFuture<QueryResponse> count(ReadRequest.Guarantee guarantee) {
+      return shardReader
+          .readAll(
+              context,
+              collection,
+              plan.partitions(),
+              (_, shard) -> new ReadRequest.Count(scope(shard), guarantee, plan.filter().text()))
+          .thenApply(this::sumCounts);
+    }
+
+    private QueryResponse sumCounts(List<ReadResponse> responses) {
+      long total = 0;
+      for (ReadResponse response : responses) {
+        Invariant.check(
+            response instanceof ReadResponse.Counted,
+            "unexpected response to a count: %s",
+            response);
+        total += ((ReadResponse.Counted) response).rows();
+      }
+      ColumnBuilder column = new ColumnBuilder(DataType.INT64, /* dim= */ 0, 1);
+      column.addInteger(total);
+      NamedColumn count = new NamedColumn(COUNT, /* dynamic= */ false, column.build());
+      return new QueryResponse(
+          collection.meta().name(),
+          List.of(count),
+          List.of(COUNT),
+          collection.primaryKey().name(),
+          HybridTs.ZERO,
+          ShardReader.longestWait(responses),
+          /* elements= */ List.of());
+    }
+
+    /// Runs a query that neither sorts nor aggregates. [Requery] decides whether the output fields
+    /// are read with all candidates, or afterwards for the final rows only.
+    private CompletableFuture<RowResult> retrieve(ReadRequest.Guarantee guarantee) {
+      Page page = plan.page();
+      // Without a limit every candidate is returned. Equal counts disable the requery.
+      var counts =
+          page.limit() < 0
+              ? new Requery.Counts(/* candidates= */ 0, /* returned= */ 0)
+              : new Requery.Counts(
+                  page.depth() * collection.meta().vchannels().size(), page.limit());
+      return new Requery(shardReader, context, collection, plan.partitions(), guarantee)
+          .run(counts, List.of(), plan.fieldIds(), fields -> readShards(fields, guarantee));
+    }
+
+    private CompletableFuture<RowResult> readShards(
+        List<FieldId> fields, ReadRequest.Guarantee guarantee) {
+      return shardReader
+          .readAll(
+              context,
+              collection,
+              plan.partitions(),
+              (_, shard) -> shardQuery(shard, fields, guarantee))
+          .thenCompose(this::merge);
+    }
+
+    private ReadRequest shardQuery(
+        QueryCoordService.Shard shard, List<FieldId> fields, ReadRequest.Guarantee guarantee) {
+      return new ReadRequest.Query(
+              scope(shard), guarantee, plan.filter().text(), fields, plan.page().depth())
+          .withOutputLimit(shardReader.maxOutputBytes());
+    }
+
+    private ReadRequest.Scope scope(QueryCoordService.Shard shard) {
+      return new ReadRequest.Scope(
+          shard.vchannel(), collection.id(), plan.partitions(), plan.page().ignoreGrowing());
+    }
+
+    private CompletableFuture<RowResult> merge(List<ReadResponse> responses) {
+      return shardReader
+          .mergeRows(context, collection, responses, plan.page().offset(), plan.page().limit())
+          .thenApply(rows -> new RowResult(rows, responses));
+    }
+
+    /// Selects the page of elements, if the results are elements, and builds the response.
+    private CompletableFuture<QueryResponse> respond(RowResult found) {
+      ElementPage elements = plan.elements();
+      if (elements == null) {
+        return respond(found, /* elements= */ List.of());
+      }
+      return steps
+          .rank(context, collection, List.of(found.rows()), () -> elements.select(found.rows()))
+          .thenCompose(page -> respond(found.withRows(page.rows()), page.offsets()));
+    }
+
+    private CompletableFuture<QueryResponse> respond(RowResult found, List<int[]> elements) {
+      return steps.respond(
+          context,
+          collection,
+          "query",
+          found.rows(),
+          plan.outputs(),
+          () ->
+              buildResponse(
+                  OutputColumns.build(collection, plan.outputs(), plan.timeOptions(), found.rows()),
+                  plan.outputs().names(),
+                  found.responses(),
+                  elements));
+    }
+
+    private QueryResponse buildResponse(
+        List<NamedColumn> columns,
+        List<String> names,
+        List<ReadResponse> responses,
+        List<int[]> elements) {
+      // An iterator sends the snapshot of its first page with the later ones. It cannot aggregate.
+      boolean firstPage = plan.page().iterating() && GuaranteeTs.isFirstPage(request.consistency());
+      return new QueryResponse(
+          collection.meta().name(),
+          columns,
+          names,
+          collection.primaryKey().name(),
+          firstPage ? ShardReader.latestReadTs(responses) : HybridTs.ZERO,
+          ShardReader.longestWait(responses),
+          elements);
+    }
   }
 }

@@ -16,6 +16,7 @@ import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.plan.OutputPlan;
 import io.elanus.role.proxy.read.OutputColumns;
+import io.elanus.role.proxy.read.ReadStepRunner;
 import io.elanus.role.proxy.read.ReducedHits;
 import io.elanus.role.proxy.read.Requery;
 import io.elanus.role.proxy.read.ShardReader;
@@ -47,6 +48,7 @@ public final class HybridSearchTask {
 
   private final ProxyDeps deps;
   private final ShardReader shardReader;
+  private final ReadStepRunner steps;
   private final SearchExecutor executor;
   private final ModelReranker modelReranker;
   private final SearchPlanner planner;
@@ -54,8 +56,9 @@ public final class HybridSearchTask {
   public HybridSearchTask(ProxyDeps deps, ShardReader shardReader, SearchPlanner planner) {
     this.deps = deps;
     this.shardReader = shardReader;
+    this.steps = shardReader.steps();
     this.executor = new SearchExecutor(shardReader);
-    this.modelReranker = new ModelReranker(deps.models().reranker(), shardReader.steps());
+    this.modelReranker = new ModelReranker(deps.models().reranker(), steps);
     this.planner = planner;
   }
 
@@ -87,18 +90,23 @@ public final class HybridSearchTask {
   public CompletableFuture<SearchResponse> run(CallContext context, HybridSearchRequest request) {
     return deps.resolveCollection(
             context, request.target().database(), request.target().collection())
-        .thenCompose(collection ->
-            QueryEmbedder.embed(deps, collection, request.searches(), context)
-                .thenApply(request::withSearches)
-                .thenCompose(prepared ->
-                    deps.runInlineOrOnPool(
-                        context,
-                        collection,
-                        /* bytes= */ 0,
-                        () -> run(context, collection, prepared))));
+        .thenCompose(collection -> search(context, collection, request));
   }
 
-  private CompletableFuture<SearchResponse> run(
+  /// Embeds query strings if necessary. Planning then moves to a pool if an analyzer could block.
+  private CompletableFuture<SearchResponse> search(
+      CallContext context, CachedCollection collection, HybridSearchRequest request) {
+    return QueryEmbedder.embed(deps, collection, request.searches(), context)
+        .thenApply(request::withSearches)
+        .thenCompose(embedded ->
+            deps.runInlineOrOnPool(
+                context,
+                collection,
+                /* bytes= */ 0,
+                () -> planAndExecute(context, collection, embedded)));
+  }
+
+  private CompletableFuture<SearchResponse> planAndExecute(
       CallContext context, CachedCollection collection, HybridSearchRequest request) {
     OutputPlan outputs = SearchPlanner.outputs(collection, request.target());
     RerankPlan rerank = planRerank(collection, request);
@@ -114,50 +122,127 @@ public final class HybridSearchTask {
       filters.add(subSearch.target().filter());
       filters.addAll(boosts);
     }
-    return shardReader
-        .steps()
-        .plan(context, collection, filters, () -> planSearches(collection, request, rerank))
-        .thenCompose(searches -> read(context, collection, request, outputs, rerank, searches));
+    return steps
+        .plan(
+            context,
+            collection,
+            filters,
+            () -> new PlannedSearch(context, collection, request, outputs, rerank))
+        .thenCompose(PlannedSearch::execute);
   }
 
-  /// Runs and fuses the sub-searches. [Requery] decides whether the output fields are read with all
-  /// candidates, or afterwards for the final hits only.
-  private CompletableFuture<SearchResponse> read(
-      CallContext context,
-      CachedCollection collection,
-      HybridSearchRequest request,
-      OutputPlan outputs,
-      RerankPlan rerank,
-      List<SearchPlan> searches) {
-    List<FieldId> ranking = SearchTask.rankingFields(rerank.scorer(), rerank.order());
-    long perShard = searches.stream().mapToLong(plan -> plan.maxHits(plan.window().depth())).sum();
-    var counts =
-        new Requery.Counts(
-            perShard * collection.meta().vchannels().size(),
-            searches.getFirst().maxHits(rerank.limit()));
-    TimestampOptions timeOptions = TimestampOptions.of(collection, request.rankParams());
-    return shardReader
-        .guarantee(context, collection, request.consistency(), /* iterating= */ false)
-        .thenCompose(guarantee ->
-            new Requery(shardReader, context, collection, partitions(searches), guarantee)
-                .run(
-                    counts,
-                    ranking,
-                    outputs.fieldIds(),
-                    fields ->
-                        searchAll(context, collection, searches, fields, guarantee)
-                            .thenCompose(all -> fuse(context, collection, searches, rerank, all))))
-        .thenCompose(fused ->
-            shardReader
-                .steps()
-                .respond(
-                    context,
-                    collection,
-                    "search",
-                    fused.rows(),
-                    outputs,
-                    () ->
-                        buildResponse(collection, searches, outputs, rerank, timeOptions, fused)));
+  /// A validated hybrid search, and the steps that execute it.
+  private final class PlannedSearch {
+    private final CallContext context;
+    private final CachedCollection collection;
+    private final HybridSearchRequest request;
+    private final OutputPlan outputs;
+    private final RerankPlan rerank;
+    private final List<SearchPlan> searches;
+    private final TimestampOptions timeOptions;
+
+    PlannedSearch(
+        CallContext context,
+        CachedCollection collection,
+        HybridSearchRequest request,
+        OutputPlan outputs,
+        RerankPlan rerank) {
+      this.context = context;
+      this.collection = collection;
+      this.request = request;
+      this.outputs = outputs;
+      this.rerank = rerank;
+      this.searches = planSearches(collection, request, rerank);
+      this.timeOptions = TimestampOptions.of(collection, request.rankParams());
+    }
+
+    CompletableFuture<SearchResponse> execute() {
+      return shardReader
+          .guarantee(context, collection, request.consistency(), /* iterating= */ false)
+          .thenCompose(this::read)
+          .thenCompose(this::respond);
+    }
+
+    /// Returns the final hits. [Requery] decides whether the output fields are read with all
+    /// candidates, or afterwards for the final hits only.
+    private CompletableFuture<Fused> read(ReadRequest.Guarantee guarantee) {
+      List<FieldId> ranking = SearchTask.rankingFields(rerank.scorer(), rerank.order());
+      long perShard =
+          searches.stream().mapToLong(plan -> plan.maxHits(plan.window().depth())).sum();
+      var counts =
+          new Requery.Counts(
+              perShard * collection.meta().vchannels().size(),
+              searches.getFirst().maxHits(rerank.limit()));
+      return new Requery(shardReader, context, collection, partitions(searches), guarantee)
+          .run(
+              counts,
+              ranking,
+              outputs.fieldIds(),
+              fields -> searchAll(fields, guarantee).thenCompose(this::rank));
+    }
+
+    private CompletableFuture<List<ReducedHits>> searchAll(
+        List<FieldId> fields, ReadRequest.Guarantee guarantee) {
+      List<CompletableFuture<ReducedHits>> running = new ArrayList<>();
+      for (SearchPlan plan : searches) {
+        running.add(executor.search(context, collection, plan, fields, guarantee));
+      }
+      return CompletableFuture.allOf(running.toArray(CompletableFuture[]::new))
+          .thenApply(_ -> running.stream().map(CompletableFuture::join).toList());
+    }
+
+    private CompletableFuture<Fused> rank(List<ReducedHits> all) {
+      List<RankedRows> inputs = all.stream().map(ReducedHits::hits).toList();
+      return modelReranker
+          .rescore(context, collection, rerank.scorer(), all)
+          .thenCompose(scored -> steps.rank(context, collection, inputs, () -> fuse(scored)));
+    }
+
+    private Fused fuse(List<ReducedHits> merged) {
+      List<Fusion.Input> inputs = new ArrayList<>();
+      List<ReadResponse.Wait> waits = new ArrayList<>();
+      long rows = 0;
+      boolean elementLevel = isElementLevel(collection, searches);
+      for (int i = 0; i < merged.size(); i++) {
+        ReducedHits result = merged.get(i);
+        boolean areElements = searches.get(i).isElementLevel();
+        RankedRows hits =
+            areElements && !elementLevel ? result.hits().distinctByKey() : result.hits();
+        inputs.add(Fusion.Input.of(hits, result.metric(), elementLevel));
+        rows += result.stats().searchedRows();
+        waits.add(result.stats().longestWait());
+      }
+      return new Fused(
+          rerank.fuse(inputs, searches.get(0).nq()),
+          new SearchResponse.Stats(rows, ReadResponse.Wait.longest(waits)));
+    }
+
+    private CompletableFuture<SearchResponse> respond(Fused fused) {
+      return steps.respond(
+          context, collection, "search", fused.rows(), outputs, () -> buildResponse(fused));
+    }
+
+    private SearchResponse buildResponse(Fused result) {
+      RankedRows fused = result.rows();
+      boolean elementLevel = isElementLevel(collection, searches);
+      SearchReduce.round(fused.scores(), rerank.roundDigits());
+      return new SearchResponse(
+          collection.meta().name(),
+          fused.counts(),
+          fused.keys(),
+          fused.scores(),
+          new SearchResponse.Fields(
+              OutputColumns.build(collection, outputs, timeOptions, fused),
+              outputs.names(),
+              collection.primaryKey().name(),
+              SearchTask.maxOf(fused.counts()),
+              SearchTask.groupColumns(rerank.grouping(), timeOptions, fused),
+              elementLevel ? fused.column(CollectionSchema.ELEMENT) : null,
+              List.of(),
+              List.of()),
+          result.stats(),
+          new SearchResponse.Paging(HybridTs.ZERO, /* token= */ null, /* lastBound= */ 0));
+    }
   }
 
   /// Returns the partitions that any of the searches reads; empty for all.
@@ -229,102 +314,12 @@ public final class HybridSearchTask {
         /* buckets= */ null);
   }
 
-  private CompletableFuture<List<ReducedHits>> searchAll(
-      CallContext context,
-      CachedCollection collection,
-      List<SearchPlan> searches,
-      List<FieldId> fields,
-      ReadRequest.Guarantee guarantee) {
-    List<CompletableFuture<ReducedHits>> running = new ArrayList<>();
-    for (SearchPlan plan : searches) {
-      running.add(executor.search(context, collection, plan, fields, guarantee));
-    }
-    return CompletableFuture.allOf(running.toArray(CompletableFuture[]::new))
-        .thenApply(done -> {
-          List<ReducedHits> merged = new ArrayList<>();
-          for (CompletableFuture<ReducedHits> result : running) {
-            merged.add(result.join());
-          }
-          return merged;
-        });
-  }
-
   private record Fused(RankedRows rows, SearchResponse.Stats stats)
       implements Requery.Result<Fused> {
     @Override
     public Fused withRows(RankedRows newRows) {
       return new Fused(newRows, stats);
     }
-  }
-
-  private CompletableFuture<Fused> fuse(
-      CallContext context,
-      CachedCollection collection,
-      List<SearchPlan> searches,
-      RerankPlan rerank,
-      List<ReducedHits> all) {
-    List<RankedRows> inputs = all.stream().map(ReducedHits::hits).toList();
-    return modelReranker
-        .rescore(context, collection, rerank.scorer(), all)
-        .thenCompose(scored ->
-            shardReader
-                .steps()
-                .rank(
-                    context,
-                    collection,
-                    inputs,
-                    () -> fuseHits(collection, searches, rerank, scored)));
-  }
-
-  private static Fused fuseHits(
-      CachedCollection collection,
-      List<SearchPlan> searches,
-      RerankPlan rerank,
-      List<ReducedHits> merged) {
-    List<Fusion.Input> inputs = new ArrayList<>();
-    List<ReadResponse.Wait> waits = new ArrayList<>();
-    long rows = 0;
-    boolean elementLevel = isElementLevel(collection, searches);
-    for (int i = 0; i < merged.size(); i++) {
-      ReducedHits result = merged.get(i);
-      boolean areElements = searches.get(i).isElementLevel();
-      RankedRows hits =
-          areElements && !elementLevel ? result.hits().distinctByKey() : result.hits();
-      inputs.add(Fusion.Input.of(hits, result.metric(), elementLevel));
-      rows += result.stats().searchedRows();
-      waits.add(result.stats().longestWait());
-    }
-    return new Fused(
-        rerank.fuse(inputs, searches.get(0).nq()),
-        new SearchResponse.Stats(rows, ReadResponse.Wait.longest(waits)));
-  }
-
-  private static SearchResponse buildResponse(
-      CachedCollection collection,
-      List<SearchPlan> searches,
-      OutputPlan outputs,
-      RerankPlan rerank,
-      TimestampOptions timeOptions,
-      Fused result) {
-    RankedRows fused = result.rows();
-    boolean elementLevel = isElementLevel(collection, searches);
-    SearchReduce.round(fused.scores(), rerank.roundDigits());
-    return new SearchResponse(
-        collection.meta().name(),
-        fused.counts(),
-        fused.keys(),
-        fused.scores(),
-        new SearchResponse.Fields(
-            OutputColumns.build(collection, outputs, timeOptions, fused),
-            outputs.names(),
-            collection.primaryKey().name(),
-            SearchTask.maxOf(fused.counts()),
-            SearchTask.groupColumns(rerank.grouping(), timeOptions, fused),
-            elementLevel ? fused.column(CollectionSchema.ELEMENT) : null,
-            List.of(),
-            List.of()),
-        result.stats(),
-        new SearchResponse.Paging(HybridTs.ZERO, /* token= */ null, /* lastBound= */ 0));
   }
 
   /// Returns whether all sub-searches target elements of the same struct array. If so, elements are

@@ -1,7 +1,6 @@
 package io.elanus.role.proxy.search;
 
 import io.elanus.base.column.Column;
-import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
@@ -16,6 +15,7 @@ import io.elanus.role.proxy.consistency.GuaranteeTs;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.plan.OutputPlan;
 import io.elanus.role.proxy.read.OutputColumns;
+import io.elanus.role.proxy.read.ReadStepRunner;
 import io.elanus.role.proxy.read.ReducedHits;
 import io.elanus.role.proxy.read.Requery;
 import io.elanus.role.proxy.read.ShardReader;
@@ -42,6 +42,7 @@ import org.jspecify.annotations.Nullable;
 public final class SearchTask {
   private final ProxyDeps deps;
   private final ShardReader shardReader;
+  private final ReadStepRunner steps;
   private final SearchPlanner planner;
   private final SearchExecutor executor;
   private final BucketSearchExecutor bucketExecutor;
@@ -54,200 +55,253 @@ public final class SearchTask {
     this.sampler = sampler;
     this.deps = deps;
     this.shardReader = shardReader;
+    this.steps = shardReader.steps();
     this.planner = planner;
     this.byPrimaryKey = new SearchByPrimaryKey(deps, shardReader);
     this.executor = new SearchExecutor(shardReader);
-    this.bucketExecutor = new BucketSearchExecutor(executor, shardReader.steps());
-    this.modelReranker = new ModelReranker(deps.models().reranker(), shardReader.steps());
+    this.bucketExecutor = new BucketSearchExecutor(executor, steps);
+    this.modelReranker = new ModelReranker(deps.models().reranker(), steps);
   }
 
   /// Makes one attempt at [io.elanus.role.proxy.api.DataApi#search].
   public CompletableFuture<SearchResponse> run(CallContext context, SearchRequest request) {
     return deps.resolveCollection(
             context, request.target().database(), request.target().collection())
-        .thenCompose(collection -> {
-          PrimaryKeys keys = request.keys();
-          return keys == null
-              ? embedAndRun(context, collection, request)
-              : byPrimaryKey
-                  .resolve(context, collection, request, keys)
-                  .thenCompose(resolved ->
-                      resolved.isEmpty()
-                          ? CompletableFuture.completedFuture(resolved.emptyResponse(collection))
-                          : embedAndRun(context, collection, resolved.request())
-                              .thenApply(resolved::alignWithKeys));
-        });
+        .thenCompose(collection ->
+            request.keys() == null
+                ? search(context, collection, request)
+                : searchByKeys(context, collection, request));
   }
 
-  /// Embeds query strings if necessary. Planning then moves to a pool if an analyzer could block.
-  private CompletableFuture<SearchResponse> embedAndRun(
+  /// Searches with the stored vectors of the request's primary keys.
+  private CompletableFuture<SearchResponse> searchByKeys(
+      CallContext context, CachedCollection collection, SearchRequest request) {
+    return byPrimaryKey
+        .resolve(context, collection, request, Objects.requireNonNull(request.keys()))
+        .thenCompose(resolved ->
+            resolved.isEmpty()
+                ? CompletableFuture.completedFuture(resolved.emptyResponse(collection))
+                : search(context, collection, resolved.request())
+                    .thenApply(resolved::alignWithKeys));
+  }
+
+  private CompletableFuture<SearchResponse> search(
       CallContext context, CachedCollection collection, SearchRequest request) {
     return QueryEmbedder.embed(deps, collection, request, context)
-        .thenCompose(prepared ->
-            deps.runInlineOrOnPool(
-                context, collection, /* bytes= */ 0, () -> run(context, collection, prepared)));
+        .thenCompose(embedded -> dispatch(context, collection, embedded));
   }
 
-  private CompletableFuture<SearchResponse> run(
+  /// Continues on a pool if an analyzer could block during planning.
+  private CompletableFuture<SearchResponse> dispatch(
       CallContext context, CachedCollection collection, SearchRequest request) {
-    if (request.buckets() != null) {
-      return runAggregation(context, collection, request);
-    }
+    return deps.runInlineOrOnPool(
+        context,
+        collection,
+        /* bytes= */ 0,
+        () ->
+            request.buckets() == null
+                ? searchHits(context, collection, request)
+                : searchBuckets(context, collection, request));
+  }
+
+  private CompletableFuture<SearchResponse> searchBuckets(
+      CallContext context, CachedCollection collection, SearchRequest request) {
+    int nq = request.queries().values().size();
+    BucketPlan buckets = Objects.requireNonNull(BucketPlan.parse(request, collection.schema(), nq));
+    List<String> filters = List.of(request.target().filter());
+    return steps
+        .plan(
+            context, collection, filters, () -> planner.plan(collection, request).rejectingRecall())
+        .thenCompose(plan -> readBuckets(context, collection, request, plan, buckets));
+  }
+
+  private CompletableFuture<SearchResponse> readBuckets(
+      CallContext context,
+      CachedCollection collection,
+      SearchRequest request,
+      SearchPlan plan,
+      BucketPlan buckets) {
+    return shardReader
+        .guarantee(context, collection, request.consistency(), /* iterating= */ false)
+        .thenCompose(guarantee ->
+            bucketExecutor.run(context, collection, request, plan, buckets, guarantee));
+  }
+
+  private CompletableFuture<SearchResponse> searchHits(
+      CallContext context, CachedCollection collection, SearchRequest request) {
     OutputPlan outputs = SearchPlanner.outputs(collection, request.target());
     List<String> filters = BoostParser.filters(request.functionScore());
     filters.add(request.target().filter());
-    record Planned(HighlightPlan highlights, SearchPlan plan) {}
-    return shardReader
-        .steps()
+    return steps
         .plan(
             context,
             collection,
             filters,
-            () ->
-                new Planned(
-                    HighlightPlan.parse(collection, request), planner.plan(collection, request)))
-        .thenCompose(planned ->
-            execute(context, collection, request, outputs, planned.highlights(), planned.plan()));
+            () -> new PlannedSearch(context, collection, request, outputs))
+        .thenCompose(PlannedSearch::execute);
   }
 
-  /// Searches the shards and ranks the hits. [Requery] decides whether the output fields are read
-  /// with all candidates, or afterwards for the final hits only.
-  private CompletableFuture<SearchResponse> execute(
-      CallContext context,
-      CachedCollection collection,
-      SearchRequest request,
-      OutputPlan outputs,
-      HighlightPlan highlights,
-      SearchPlan plan) {
-    Fusion.Scorer scorer =
-        RerankerParser.parseFunctions(
-            request.functionScore(), collection.schema(), /* searches= */ 1);
-    if (scorer != null && plan.options().iterating()) {
-      throw DbException.invalid("rerank functions are not supported in a search iterator");
-    }
-    SearchOrder order = SearchOrder.parse(request.params(), collection.schema());
-    GroupPlan grouping = plan.grouping();
-    if (order != null && grouping != null && !grouping.key().others().isEmpty()) {
-      throw DbException.invalid(
-          "order_by_fields is not supported with multi-field group_by_fields");
-    }
-    if (order != null && plan.options().iterating()) {
-      throw DbException.invalid("order_by is not supported when using search iterator");
-    }
-    List<FieldId> fields = outputs.fieldIds();
-    highlights.addFields(fields);
-    var counts =
-        new Requery.Counts(
-            plan.maxHits(plan.window().depth()) * collection.meta().vchannels().size(),
-            plan.maxHits(plan.window().topK()));
-    return shardReader
-        .guarantee(context, collection, request.consistency(), plan.options().iterating())
-        .thenCompose(guarantee ->
-            new Requery(shardReader, context, collection, plan.options().partitions(), guarantee)
-                .run(
-                    counts,
-                    rankingFields(scorer, order),
-                    fields,
-                    fetched ->
-                        scorer == null && order == null
-                            ? executor.searchPage(context, collection, plan, fetched, guarantee)
-                            : executor
-                                .search(
-                                    context, collection, plan.forReranking(), fetched, guarantee)
-                                .thenCompose(
-                                    all -> rank(context, collection, plan, scorer, order, all))))
-        .thenCompose(merged ->
-            measureRecall(context, collection, plan, merged, scorer != null || order != null))
-        .thenCompose(merged ->
-            shardReader
-                .steps()
-                .respond(
-                    context,
-                    collection,
-                    "search",
-                    merged.hits(),
-                    outputs,
-                    () -> buildResponse(collection, plan, outputs, request, merged, highlights)));
-  }
+  /// A validated search for hits, and the steps that execute it.
+  private final class PlannedSearch {
+    private final CallContext context;
+    private final CachedCollection collection;
+    private final SearchRequest request;
+    private final OutputPlan outputs;
+    private final HighlightPlan highlights;
+    private final SearchPlan plan;
+    private final Fusion.@Nullable Scorer scorer;
+    private final @Nullable SearchOrder order;
 
-  /// Adds the recall of each query if the search asks for it, and otherwise informs the sampler.
-  /// Recall is that of the vector search, before any reordering and including skipped hits.
-  private CompletableFuture<ReducedHits> measureRecall(
-      CallContext context,
-      CachedCollection collection,
-      SearchPlan plan,
-      ReducedHits result,
-      boolean isReordered) {
-    if (!plan.calculatesRecall()) {
-      sampler.onSearch(collection, plan, result);
-      return CompletableFuture.completedFuture(result);
+    PlannedSearch(
+        CallContext context,
+        CachedCollection collection,
+        SearchRequest request,
+        OutputPlan outputs) {
+      this.context = context;
+      this.collection = collection;
+      this.request = request;
+      this.outputs = outputs;
+      this.highlights = HighlightPlan.parse(collection, request);
+      this.plan = planner.plan(collection, request);
+      this.scorer =
+          RerankerParser.parseFunctions(
+              request.functionScore(), collection.schema(), /* searches= */ 1);
+      if (scorer != null && plan.options().iterating()) {
+        throw DbException.invalid("rerank functions are not supported in a search iterator");
+      }
+      this.order = SearchOrder.parse(request.params(), collection.schema());
+      GroupPlan grouping = plan.grouping();
+      if (order != null && grouping != null && !grouping.key().others().isEmpty()) {
+        throw DbException.invalid(
+            "order_by_fields is not supported with multi-field group_by_fields");
+      }
+      if (order != null && plan.options().iterating()) {
+        throw DbException.invalid("order_by is not supported when using search iterator");
+      }
     }
-    if (!plan.hasRecall(result.metric())) {
-      throw UnsupportedOptionValidator.recallRejection();
+
+    CompletableFuture<SearchResponse> execute() {
+      return shardReader
+          .guarantee(context, collection, request.consistency(), plan.options().iterating())
+          .thenCompose(this::read)
+          .thenCompose(this::measureRecall)
+          .thenCompose(this::respond);
     }
-    // Each shard has read at its own timestamp.
-    var snapshot = new ReadRequest.Guarantee(result.readTs(), result.readTs());
-    CompletableFuture<ReducedHits> nearest =
-        isReordered || plan.window().offset() > 0 || collection.meta().shards() > 1
-            ? executor.search(context, collection, plan.forReranking(), List.of(), snapshot)
-            : CompletableFuture.completedFuture(result);
-    SearchPlan exactPlan = plan.forExactSlice(0, 1);
-    return nearest
-        .thenApply(found -> new RecallCheck(found, plan.window().depth()))
-        .thenCompose(check ->
-            executor
-                .search(context, collection, exactPlan, List.of(), snapshot)
-                .thenCompose(exact ->
-                    shardReader
-                        .steps()
-                        .merge(
-                            context,
-                            collection,
-                            exact.hits().keys().size(),
-                            () -> check.add(exact.hits()).recalls())))
-        .thenApply(recalls ->
-            new ReducedHits(
-                result.hits(),
-                result.metric(),
-                result.stats().withRecalls(recalls),
-                result.readTs()));
-  }
 
-  private CompletableFuture<ReducedHits> rank(
-      CallContext context,
-      CachedCollection collection,
-      SearchPlan plan,
-      Fusion.@Nullable Scorer scorer,
-      @Nullable SearchOrder order,
-      ReducedHits all) {
-    return modelReranker
-        .rescore(context, collection, scorer, List.of(all))
-        .thenCompose(scored ->
-            shardReader
-                .steps()
-                .rank(
-                    context,
-                    collection,
-                    List.of(all.hits()),
-                    () -> rerankAndOrder(plan, scorer, order, scored.getFirst())));
-  }
+    /// Returns the final hits. [Requery] decides whether the output fields are read with all
+    /// candidates, or afterwards for the final hits only.
+    private CompletableFuture<ReducedHits> read(ReadRequest.Guarantee guarantee) {
+      List<FieldId> fields = outputs.fieldIds();
+      highlights.addFields(fields);
+      var counts =
+          new Requery.Counts(
+              plan.maxHits(plan.window().depth()) * collection.meta().vchannels().size(),
+              plan.maxHits(plan.window().topK()));
+      return new Requery(shardReader, context, collection, plan.options().partitions(), guarantee)
+          .run(
+              counts,
+              rankingFields(scorer, order),
+              fields,
+              fetched -> searchShards(fetched, guarantee));
+    }
 
-  private CompletableFuture<SearchResponse> runAggregation(
-      CallContext context, CachedCollection collection, SearchRequest request) {
-    int nq = request.queries().values().size();
-    BucketPlan buckets = Objects.requireNonNull(BucketPlan.parse(request, collection.schema(), nq));
-    return shardReader
-        .steps()
-        .plan(
-            context,
-            collection,
-            List.of(request.target().filter()),
-            () -> planner.plan(collection, request).rejectingRecall())
-        .thenCompose(plan ->
-            shardReader
-                .guarantee(context, collection, request.consistency(), /* iterating= */ false)
-                .thenCompose(guarantee ->
-                    bucketExecutor.run(context, collection, request, plan, buckets, guarantee)));
+    private boolean isReordered() {
+      return scorer != null || order != null;
+    }
+
+    private CompletableFuture<ReducedHits> searchShards(
+        List<FieldId> fields, ReadRequest.Guarantee guarantee) {
+      if (!isReordered()) {
+        return executor.searchPage(context, collection, plan, fields, guarantee);
+      }
+      return executor
+          .search(context, collection, plan.forReranking(), fields, guarantee)
+          .thenCompose(this::rank);
+    }
+
+    private CompletableFuture<ReducedHits> rank(ReducedHits all) {
+      List<RankedRows> inputs = List.of(all.hits());
+      return modelReranker
+          .rescore(context, collection, scorer, List.of(all))
+          .thenCompose(scored ->
+              steps.rank(
+                  context,
+                  collection,
+                  inputs,
+                  () -> rerankAndOrder(plan, scorer, order, scored.getFirst())));
+    }
+
+    /// Adds the recall of each query if the search asks for it, and otherwise informs the sampler.
+    /// Recall is that of the vector search, before any reordering and including skipped hits.
+    private CompletableFuture<ReducedHits> measureRecall(ReducedHits result) {
+      if (!plan.calculatesRecall()) {
+        sampler.onSearch(collection, plan, result);
+        return CompletableFuture.completedFuture(result);
+      }
+      if (!plan.hasRecall(result.metric())) {
+        throw UnsupportedOptionValidator.recallRejection();
+      }
+      // Each shard has read at its own timestamp.
+      var snapshot = new ReadRequest.Guarantee(result.readTs(), result.readTs());
+      CompletableFuture<ReducedHits> nearest =
+          isReordered() || plan.window().offset() > 0 || collection.meta().shards() > 1
+              ? executor.search(context, collection, plan.forReranking(), List.of(), snapshot)
+              : CompletableFuture.completedFuture(result);
+      return nearest
+          .thenCompose(found -> compareWithExact(found, snapshot))
+          .thenApply(recalls ->
+              new ReducedHits(
+                  result.hits(),
+                  result.metric(),
+                  result.stats().withRecalls(recalls),
+                  result.readTs()));
+    }
+
+    private CompletableFuture<List<Float>> compareWithExact(
+        ReducedHits found, ReadRequest.Guarantee snapshot) {
+      RecallCheck check = new RecallCheck(found, plan.window().depth());
+      return executor
+          .search(context, collection, plan.forExactSlice(0, 1), List.of(), snapshot)
+          .thenApply(ReducedHits::hits)
+          .thenCompose(exact ->
+              steps.merge(
+                  context, collection, exact.keys().size(), () -> check.add(exact).recalls()));
+    }
+
+    private CompletableFuture<SearchResponse> respond(ReducedHits merged) {
+      return steps.respond(
+          context, collection, "search", merged.hits(), outputs, () -> buildResponse(merged));
+    }
+
+    private SearchResponse buildResponse(ReducedHits merged) {
+      RankedRows hits = merged.hits();
+      TimestampOptions timeOptions = TimestampOptions.of(collection, request.params());
+      SearchIterator iterator = plan.iterator();
+      // Taken before rounding, because the next page must start after the exact score.
+      float bound = iterator == null ? 0 : iterator.boundAfter(hits.scores(), merged.metric());
+      SearchReduce.round(hits.scores(), plan.window().roundDigits());
+      boolean firstPage =
+          plan.options().iterating() && GuaranteeTs.isFirstPage(request.consistency());
+      return new SearchResponse(
+          collection.meta().name(),
+          hits.counts(),
+          hits.keys(),
+          hits.scores(),
+          new SearchResponse.Fields(
+              OutputColumns.build(collection, outputs, timeOptions, hits),
+              outputs.names(),
+              collection.primaryKey().name(),
+              maxOf(hits.counts()),
+              groupColumns(plan.grouping(), timeOptions, hits),
+              plan.isElementLevel() ? hits.column(CollectionSchema.ELEMENT) : null,
+              highlights.highlight(hits),
+              List.of()),
+          merged.stats(),
+          new SearchResponse.Paging(
+              firstPage ? merged.readTs() : HybridTs.ZERO,
+              iterator == null ? null : iterator.token(),
+              bound));
+    }
   }
 
   /// Applies the reranker and the sort order, then the plan's offset and limit.
@@ -291,42 +345,6 @@ public final class SearchTask {
             plan.nq(),
             new Fusion.Page(plan.window().offset(), plan.window().topK(), grouped));
     return new ReducedHits(hits, merged.metric(), merged.stats(), merged.readTs());
-  }
-
-  private static SearchResponse buildResponse(
-      CachedCollection collection,
-      SearchPlan plan,
-      OutputPlan outputs,
-      SearchRequest request,
-      ReducedHits merged,
-      HighlightPlan highlights) {
-    RankedRows hits = merged.hits();
-    TimestampOptions timeOptions = TimestampOptions.of(collection, request.params());
-    SearchIterator iterator = plan.iterator();
-    // Taken before rounding, because the next page must start after the exact score.
-    float bound = iterator == null ? 0 : iterator.boundAfter(hits.scores(), merged.metric());
-    SearchReduce.round(hits.scores(), plan.window().roundDigits());
-    boolean firstPage =
-        plan.options().iterating() && GuaranteeTs.isFirstPage(request.consistency());
-    return new SearchResponse(
-        collection.meta().name(),
-        hits.counts(),
-        hits.keys(),
-        hits.scores(),
-        new SearchResponse.Fields(
-            OutputColumns.build(collection, outputs, timeOptions, hits),
-            outputs.names(),
-            collection.primaryKey().name(),
-            maxOf(hits.counts()),
-            groupColumns(plan.grouping(), timeOptions, hits),
-            plan.isElementLevel() ? hits.column(CollectionSchema.ELEMENT) : null,
-            highlights.highlight(hits),
-            List.of()),
-        merged.stats(),
-        new SearchResponse.Paging(
-            firstPage ? merged.readTs() : HybridTs.ZERO,
-            iterator == null ? null : iterator.token(),
-            bound));
   }
 
   /// Returns the group-by values of the hits, one column per field; empty without grouping.

@@ -10,6 +10,8 @@ import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.read.ShardReader;
 import io.elanus.wire.message.Message;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.ReadRequest;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -46,22 +48,33 @@ final class FilteredDelete {
   /// Runs the delete and returns its largest time tick.
   CompletableFuture<HybridTs> run(
       CachedCollection collection, PartitionId partition, String filter) {
-    List<PartitionId> partitions =
-        partition.equals(Message.Delete.ALL_PARTITIONS) ? List.of() : List.of(partition);
     return readModifyWrite.run(
         collection,
         collection.meta().vchannels(),
         (context, shards, guarantee) ->
-            shardReader
-                .readRows(context, collection, shards, partitions, guarantee, filter, List.of())
-                .thenCompose(rows ->
-                    deps.withMemory(
-                        context,
-                        collection,
-                        WriteFootprint.ofDelete(rows.keys()),
-                        () ->
-                            CompletableFuture.completedFuture(
-                                messages(collection, partition, shards, rows.keys())))));
+            prepare(context, collection, partition, filter, shards, guarantee));
+  }
+
+  /// Reads the matching keys of `shards` and builds one attempt's messages.
+  private CompletableFuture<Map<VChannel, List<Message>>> prepare(
+      CallContext context,
+      CachedCollection collection,
+      PartitionId partition,
+      String filter,
+      Set<VChannel> shards,
+      ReadRequest.Guarantee guarantee) {
+    List<PartitionId> partitions =
+        partition.equals(Message.Delete.ALL_PARTITIONS) ? List.of() : List.of(partition);
+    return shardReader
+        .readRows(context, collection, shards, partitions, guarantee, filter, List.of())
+        .thenCompose(rows ->
+            deps.withMemory(
+                context,
+                collection,
+                WriteFootprint.ofDelete(rows.keys()),
+                () ->
+                    CompletableFuture.completedFuture(
+                        messages(collection, partition, shards, rows.keys()))));
   }
 
   /// Returns the number of deleted keys, once [#run] has succeeded.

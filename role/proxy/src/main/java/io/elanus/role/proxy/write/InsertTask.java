@@ -1,5 +1,6 @@
 package io.elanus.role.proxy.write;
 
+import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -21,12 +22,10 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// Thread-safe.
 public final class InsertTask {
-  private final ProxyDeps deps;
   private final WriteSteps steps;
   private final WalWriter writer;
 
   public InsertTask(ProxyDeps deps, WalWriter writer) {
-    this.deps = deps;
     this.steps = new WriteSteps(deps);
     this.writer = writer;
   }
@@ -40,17 +39,19 @@ public final class InsertTask {
         write,
         request,
         request.schemaTimestamp(),
-        collection ->
-            deps.withMemory(
-                context,
-                collection,
-                WriteFootprint.ofConversion(collection, request.columns()),
-                () ->
-                    deps.runInlineOrOnPool(
-                        context,
-                        collection,
-                        WriteSteps.sizeBytes(request.columns()),
-                        () -> insert(write, collection, request))));
+        collection -> attempt(write, collection, request));
+  }
+
+  /// Makes one attempt under one version of the schema.
+  private CompletableFuture<WriteResponse> attempt(
+      WalWriter.Write write, CachedCollection collection, WriteRequest.Insert request) {
+    long bytes = WriteFootprint.ofConversion(collection, request.columns());
+    return steps.convert(
+        write.context(),
+        collection,
+        request.columns(),
+        bytes,
+        () -> insert(write, collection, request));
   }
 
   private CompletableFuture<WriteResponse> insert(
@@ -67,35 +68,29 @@ public final class InsertTask {
       generate = false;
     }
     PartitionId partition = WriteSteps.resolvePartition(collection, request.partition());
-    if (!generate) {
-      return append(write, collection, partition, rows);
+    if (generate) {
+      rows.checkRowCounts();
     }
-    rows.checkRowCounts();
-    return WriteSteps.generateKeys(write, request.rowCount(), key)
-        .thenCompose(keys -> {
-          rows.put(key, keys);
-          return append(write, collection, partition, rows);
-        });
+    CompletableFuture<ColumnBatch> completed =
+        generate
+            ? steps.completeWithNewKeys(write, collection, rows, request.rowCount())
+            : steps.completeRows(write.context(), collection, rows);
+    return completed.thenCompose(batch -> append(write, collection, partition, batch));
   }
 
-  private CompletableFuture<WriteResponse> append(
+  private static CompletableFuture<WriteResponse> append(
       WalWriter.Write write,
       CachedCollection collection,
       PartitionId partition,
-      RowAssembler rows) {
-    return steps
-        .completeRows(write.context(), collection, rows)
-        .thenCompose(batch -> {
-          PrimaryKeys keys = WriteSteps.keysOf(collection, batch);
-          return write
-              .append(RowRouter.inserts(collection, partition, batch))
-              .exceptionally(failure -> {
-                throw toClientError(write, WireStatus.classify(failure));
-              })
-              .thenApply(timeTick ->
-                  new WriteResponse(
-                      keys, batch.rows(), /* deleted= */ 0, /* upserted= */ 0, timeTick));
-        });
+      ColumnBatch batch) {
+    PrimaryKeys keys = WriteSteps.keysOf(collection, batch);
+    return write
+        .append(RowRouter.inserts(collection, partition, batch))
+        .exceptionally(failure -> {
+          throw toClientError(write, WireStatus.classify(failure));
+        })
+        .thenApply(timeTick ->
+            new WriteResponse(keys, batch.rows(), /* deleted= */ 0, /* upserted= */ 0, timeTick));
   }
 
   /// SDKs resend a rate-limited insert, which would duplicate the rows that other shards accepted.

@@ -63,26 +63,30 @@ final class PartialUpsert {
                   .generate(write.context(), deps.services().tso())
               : CompletableFuture.completedFuture(input.keys());
     }
+    return newKeys.thenCompose(keys -> replace(input, keys));
+  }
+
+  private CompletableFuture<WriteResponse> replace(Input input, PrimaryKeys keys) {
+    CachedCollection collection = input.collection();
     PartialUpdateMerger merger = new PartialUpdateMerger(deps, shardReader, write.context());
     long bytes = WriteSteps.sizeBytes(request.columns());
-    return newKeys.thenCompose(keys -> {
-      ReadModifyWrite.Step step =
-          (context, shards, guarantee) ->
-              deps.runInlineOrOnPool(
-                  context,
-                  collection,
-                  bytes,
-                  () -> prepare(context, merger, input, keys, shards, guarantee));
-      return readModifyWrite
-          .run(collection, RowRouter.shardsOf(collection, keys), step)
-          .thenApply(timeTick ->
-              new WriteResponse(
-                  keys,
-                  /* inserted= */ keys.size(),
-                  /* deleted= */ keys.size(),
-                  /* upserted= */ keys.size(),
-                  timeTick));
-    });
+    ReadModifyWrite.Step step =
+        (context, shards, guarantee) ->
+            deps.runInlineOrOnPool(
+                context,
+                collection,
+                bytes,
+                () -> prepare(context, merger, input, keys, shards, guarantee));
+    int count = keys.size();
+    return readModifyWrite
+        .run(collection, RowRouter.shardsOf(collection, keys), step)
+        .thenApply(timeTick ->
+            new WriteResponse(
+                keys,
+                /* inserted= */ count,
+                /* deleted= */ count,
+                /* upserted= */ count,
+                timeTick));
   }
 
   /// Builds one attempt's messages for the rows in `shards`. Row `i` replaces key `i` of `input`

@@ -51,18 +51,7 @@ public final class UpsertTask {
             write,
             request,
             request.options().schemaTimestamp(),
-            collection ->
-                deps.withMemory(
-                    context,
-                    collection,
-                    WriteFootprint.ofConversion(collection, request.columns())
-                        + WriteFootprint.ofReplacedKeys(collection, request.columns()),
-                    () ->
-                        deps.runInlineOrOnPool(
-                            context,
-                            collection,
-                            WriteSteps.sizeBytes(request.columns()),
-                            () -> upsert(write, collection, request, partial))));
+            collection -> attempt(write, collection, request, partial));
     return partial == null
         ? response
         : response.exceptionallyCompose(
@@ -70,6 +59,22 @@ public final class UpsertTask {
   }
 
   /// Makes one attempt under one version of the schema. `partial` is null for a full upsert.
+  private CompletableFuture<WriteResponse> attempt(
+      WalWriter.Write write,
+      CachedCollection collection,
+      WriteRequest.Upsert request,
+      @Nullable PartialUpsert partial) {
+    long bytes =
+        WriteFootprint.ofConversion(collection, request.columns())
+            + WriteFootprint.ofReplacedKeys(collection, request.columns());
+    return steps.convert(
+        write.context(),
+        collection,
+        request.columns(),
+        bytes,
+        () -> upsert(write, collection, request, partial));
+  }
+
   private CompletableFuture<WriteResponse> upsert(
       WalWriter.Write write,
       CachedCollection collection,
@@ -93,13 +98,11 @@ public final class UpsertTask {
       return partial.run(new PartialUpsert.Input(collection, partition, rows, keys));
     }
     // With auto ids, the client's keys only select the rows to delete.
-    return key.isAutoId()
-        ? WriteSteps.generateKeys(write, keys.size(), key)
-            .thenCompose(fresh -> {
-              rows.put(key, fresh);
-              return append(write, collection, partition, rows, keys);
-            })
-        : append(write, collection, partition, rows, keys);
+    CompletableFuture<ColumnBatch> completed =
+        key.isAutoId()
+            ? steps.completeWithNewKeys(write, collection, rows, keys.size())
+            : steps.completeRows(write.context(), collection, rows);
+    return completed.thenCompose(batch -> append(write, collection, partition, batch, keys));
   }
 
   private static void checkOp(
@@ -129,17 +132,6 @@ public final class UpsertTask {
         throw DbException.invalid("duplicate primary keys are not allowed in the same batch");
       }
     }
-  }
-
-  private CompletableFuture<WriteResponse> append(
-      WalWriter.Write write,
-      CachedCollection collection,
-      PartitionId partition,
-      RowAssembler rows,
-      PrimaryKeys oldKeys) {
-    return steps
-        .completeRows(write.context(), collection, rows)
-        .thenCompose(batch -> append(write, collection, partition, batch, oldKeys));
   }
 
   private CompletableFuture<WriteResponse> append(

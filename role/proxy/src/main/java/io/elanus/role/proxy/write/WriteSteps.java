@@ -1,6 +1,5 @@
 package io.elanus.role.proxy.write;
 
-import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
@@ -21,6 +20,7 @@ import io.elanus.wire.status.WireStatus;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /// The steps that inserts, upserts and deletes share: resolving the schema and the partition,
 /// generating primary keys, and computing defaults and function outputs.
@@ -65,17 +65,39 @@ public final class WriteSteps {
         error -> isStale(error) && (schemaTimestamp == 0 || write.isPartlyApplied()),
         () ->
             deps.resolveCollection(write.context(), request.database(), request.collection())
-                .thenCompose(collection -> {
-                  if (!write.isPartlyApplied()) {
-                    checkSchemaTimestamp(collection, schemaTimestamp);
-                  }
-                  return work.apply(collection)
-                      .whenComplete((_, failure) -> {
-                        if (failure != null && isStale(WireStatus.classify(failure))) {
-                          invalidateSchema(request, collection);
-                        }
-                      });
-                }));
+                .thenCompose(
+                    collection -> attempt(write, request, schemaTimestamp, collection, work)));
+  }
+
+  private CompletableFuture<WriteResponse> attempt(
+      WalWriter.Write write,
+      WriteRequest request,
+      long schemaTimestamp,
+      CachedCollection collection,
+      Function<CachedCollection, CompletableFuture<WriteResponse>> work) {
+    if (!write.isPartlyApplied()) {
+      checkSchemaTimestamp(collection, schemaTimestamp);
+    }
+    return work.apply(collection)
+        .whenComplete((_, failure) -> {
+          if (failure != null && isStale(WireStatus.classify(failure))) {
+            invalidateSchema(request, collection);
+          }
+        });
+  }
+
+  /// Reserves `reservedBytes` and then runs `work`, on a pool if `columns` are large.
+  CompletableFuture<WriteResponse> convert(
+      CallContext context,
+      CachedCollection collection,
+      List<NamedColumn> columns,
+      long reservedBytes,
+      Supplier<CompletableFuture<WriteResponse>> work) {
+    return deps.withMemory(
+        context,
+        collection,
+        reservedBytes,
+        () -> deps.runInlineOrOnPool(context, collection, sizeBytes(columns), work));
   }
 
   private static boolean isStale(DbException error) {
@@ -113,39 +135,47 @@ public final class WriteSteps {
     rows.checkRowCounts();
     WriteFootprint footprint = WriteFootprint.of(collection, rows);
     return deps.withMemory(
-            context,
-            collection,
-            footprint.totalBytes(),
-            () ->
-                deps.models()
-                    .embeddings()
-                    .complete(collection.schema(), rows.build(), context.deadline()))
-        .thenCompose(complete ->
-            deps.runInlineOrOnPool(
-                context,
-                collection,
-                /* bytes= */ 0,
-                () ->
-                    CompletableFuture.completedFuture(
-                        deps.runCancellable(
-                            context,
-                            collection,
-                            () ->
-                                collection
-                                    .functions()
-                                    .complete(complete, footprint.functionMeter(context))))));
+            context, collection, footprint.totalBytes(), () -> embed(context, collection, rows))
+        .thenCompose(embedded -> applyFunctions(context, collection, embedded, footprint));
+  }
+
+  private CompletableFuture<ColumnBatch> embed(
+      CallContext context, CachedCollection collection, RowAssembler rows) {
+    return deps.models()
+        .embeddings()
+        .complete(collection.schema(), rows.build(), context.deadline());
+  }
+
+  /// Computes the outputs of local functions, on a pool if an analyzer could block.
+  private CompletableFuture<ColumnBatch> applyFunctions(
+      CallContext context,
+      CachedCollection collection,
+      ColumnBatch rows,
+      WriteFootprint footprint) {
+    Supplier<ColumnBatch> complete =
+        () -> collection.functions().complete(rows, footprint.functionMeter(context));
+    return deps.runInlineOrOnPool(
+        context,
+        collection,
+        /* bytes= */ 0,
+        () ->
+            CompletableFuture.completedFuture(deps.runCancellable(context, collection, complete)));
   }
 
   static PrimaryKeys keysOf(CachedCollection collection, ColumnBatch rows) {
     return PrimaryKeys.ofColumn(RowPartitioner.column(rows, collection.primaryKey()));
   }
 
-  /// Returns a column of `count` auto ids, which stay the same when the write is retried.
-  static CompletableFuture<Column> generateKeys(WalWriter.Write write, int count, FieldSchema key) {
+  /// Like [#completeRows], after giving the `count` rows auto ids, which stay the same when the
+  /// write is retried.
+  CompletableFuture<ColumnBatch> completeWithNewKeys(
+      WalWriter.Write write, CachedCollection collection, RowAssembler rows, int count) {
+    FieldSchema key = collection.primaryKey();
     write.context().memory().grow(WriteFootprint.ofGeneratedKeys(key, count));
     return write
         .ids(count)
-        .thenApply(range -> RowPartitioner.autoIdColumn(key, range.first(), count));
+        .thenAccept(range -> rows.put(key, RowPartitioner.autoIdColumn(key, range.first(), count)))
+        .thenCompose(_ -> completeRows(write.context(), collection, rows));
   }
 
   /// Rejects an explicit partition name if the collection has a partition key.
