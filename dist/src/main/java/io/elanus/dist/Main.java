@@ -77,7 +77,6 @@ public final class Main {
       }
       case "train" -> TrainCommand.run();
       case "backup", "restore" -> BackupCommand.run(command, rest);
-      case "capacity" -> print(List.of(), CapacityCommand.run(rest));
       case "settings" ->
           print(
               rest,

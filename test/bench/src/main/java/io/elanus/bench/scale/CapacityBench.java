@@ -1,12 +1,9 @@
 package io.elanus.bench.scale;
 
 import io.elanus.base.fs.LocalDirectory;
-import io.elanus.server.capacity.CapacityModel;
-import io.elanus.server.capacity.CapacityModel.CpuCosts;
-import io.elanus.server.capacity.CapacityModel.Line;
-import io.elanus.server.capacity.CapacityModel.RecordSizes;
-import io.elanus.server.capacity.ClusterSize;
-import io.elanus.server.capacity.Workload;
+import io.elanus.bench.scale.CapacityModel.CpuCosts;
+import io.elanus.bench.scale.CapacityModel.Line;
+import io.elanus.bench.scale.CapacityModel.RecordSizes;
 import io.elanus.testkit.EtcdServer;
 import io.elanus.wire.service.QueryCoordService;
 import java.io.IOException;

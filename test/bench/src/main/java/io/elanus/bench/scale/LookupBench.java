@@ -1,7 +1,6 @@
 package io.elanus.bench.scale;
 
 import io.elanus.role.proxy.context.ProxyConfig;
-import io.elanus.server.capacity.ClusterSize;
 import io.elanus.server.cluster.Role;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataCoordService;

@@ -7,7 +7,6 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.segment.ObjectPaths;
-import io.elanus.server.capacity.ClusterSize;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.node.ClusterProcess;
 import io.elanus.wire.meta.CollectionMeta;

@@ -3,7 +3,6 @@ package io.elanus.bench.scale;
 import io.elanus.base.random.Rng;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.server.capacity.Workload;
 import io.elanus.wire.service.DataCoordService;
 import java.util.ArrayList;
 import java.util.List;

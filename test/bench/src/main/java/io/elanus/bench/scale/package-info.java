@@ -1,5 +1,5 @@
 /// The scalability benchmarks of docs/internals/scalability.md: [CapacityBench], [ReduceBench] and
-/// [LookupBench].
+/// [LookupBench]. [CapacityCommand] evaluates the capacity model of the coordinator (rule R-30).
 @NullMarked
 package io.elanus.bench.scale;
 

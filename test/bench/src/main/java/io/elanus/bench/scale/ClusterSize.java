@@ -1,4 +1,4 @@
-package io.elanus.server.capacity;
+package io.elanus.bench.scale;
 
 /// The size of a cluster whose collections are all alike, indexed and loaded with one replica.
 ///

@@ -1,4 +1,4 @@
-package io.elanus.server.capacity;
+package io.elanus.bench.scale;
 
 /// Predicts the load on the active coordinator of a cluster with default settings (rule R-30).
 /// docs/internals/scalability.md derives the formulas and compares them with measurements.

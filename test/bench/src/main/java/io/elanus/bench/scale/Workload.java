@@ -1,4 +1,4 @@
-package io.elanus.server.capacity;
+package io.elanus.bench.scale;
 
 /// The steady request rates of a whole cluster, per second. Requests are assumed to arrive
 /// independently and to be spread evenly over the proxies and PChannels.

@@ -1,8 +1,5 @@
-package io.elanus.dist;
+package io.elanus.bench.scale;
 
-import io.elanus.server.capacity.CapacityModel;
-import io.elanus.server.capacity.ClusterSize;
-import io.elanus.server.capacity.Workload;
 import java.util.List;
 import java.util.Locale;
 import org.apache.commons.cli.CommandLine;
@@ -11,11 +8,8 @@ import org.apache.commons.cli.Option;
 import org.apache.commons.cli.Options;
 import org.apache.commons.cli.ParseException;
 
-/// Implements `elanus capacity`, which prints the predictions of the [CapacityModel].
-///
-/// Thread-safe.
-final class CapacityCommand {
-  private static final String NAME = "capacity";
+/// Prints the predictions of the [CapacityModel]. `--help` lists the inputs.
+public final class CapacityCommand {
   private static final double MAX_VALUE = Integer.MAX_VALUE;
 
   /// A numeric option. One whose minimum is 1 is a count and must be an integer.
@@ -48,7 +42,7 @@ final class CapacityCommand {
       return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    double of(CommandLine line) throws UsageException {
+    double of(CommandLine line) {
       String text = line.getOptionValue(option(), Integer.toString(defaultValue));
       double value;
       try {
@@ -59,18 +53,26 @@ final class CapacityCommand {
       if (value >= min && value <= MAX_VALUE && (min == 0 || value == Math.rint(value))) {
         return value;
       }
-      throw new UsageException(
+      throw new IllegalArgumentException(
           "--%s needs %s from %d to %d, got '%s'"
               .formatted(
-                  option(), min == 0 ? "a number" : "an integer", min, Integer.MAX_VALUE, text),
-          NAME);
+                  option(), min == 0 ? "a number" : "an integer", min, Integer.MAX_VALUE, text));
     }
   }
 
   private CapacityCommand() {}
 
+  public static void main(String[] args) {
+    try {
+      System.out.println(run(List.of(args)));
+    } catch (IllegalArgumentException e) {
+      System.err.println(e.getMessage() + "; see --help");
+      System.exit(2);
+    }
+  }
+
   /// Returns the text to print for the arguments: the predictions or the help.
-  static String run(List<String> args) throws UsageException {
+  static String run(List<String> args) {
     CommandLine line = parse(args);
     if (line.hasOption("help")) {
       return help();
@@ -85,11 +87,11 @@ final class CapacityCommand {
             (int) Input.FIELDS.of(line),
             (long) Input.SEGMENTS.of(line));
     if (size.proxies() > size.nodes()) {
-      throw new UsageException(
-          "--nodes includes the proxies, so it cannot be below --proxies", NAME);
+      throw new IllegalArgumentException(
+          "--nodes includes the proxies, so it cannot be below --proxies");
     }
     if (size.shards() > size.channels()) {
-      throw new UsageException("--shards cannot exceed --channels", NAME);
+      throw new IllegalArgumentException("--shards cannot exceed --channels");
     }
     Workload load =
         new Workload(
@@ -115,7 +117,7 @@ final class CapacityCommand {
         model.recoverySeconds(size));
   }
 
-  private static CommandLine parse(List<String> args) throws UsageException {
+  private static CommandLine parse(List<String> args) {
     Options options =
         new Options()
             .addOption(Option.builder().longOpt("auto-id").get())
@@ -129,10 +131,10 @@ final class CapacityCommand {
           new DefaultParser(/* allowPartialMatching= */ false)
               .parse(options, args.toArray(new String[0]));
     } catch (ParseException e) {
-      throw new UsageException(String.valueOf(e.getMessage()), NAME);
+      throw new IllegalArgumentException(e.getMessage(), e);
     }
     if (!line.getArgList().isEmpty()) {
-      throw new UsageException("unexpected argument '" + line.getArgList().getFirst() + "'", NAME);
+      throw new IllegalArgumentException("unexpected argument '" + line.getArgList().getFirst() + "'");
     }
     return line;
   }
@@ -141,7 +143,7 @@ final class CapacityCommand {
     StringBuilder text =
         new StringBuilder(
             """
-            Usage: elanus capacity [OPTIONS]
+            Usage: test/bench/run scale.CapacityCommand [OPTIONS]
             Estimates the load on a cluster's coordinator. CPU and recovery time were measured on two cores,
             with up to 1,000 nodes, 10,000 collections and 100,000 segments.
 

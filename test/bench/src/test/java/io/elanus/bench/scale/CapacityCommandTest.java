@@ -1,4 +1,4 @@
-package io.elanus.dist;
+package io.elanus.bench.scale;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -7,12 +7,12 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class CapacityCommandTest {
-  private static String run(String arguments) throws UsageException {
+  private static String run(String arguments) {
     return CapacityCommand.run(List.of(arguments.split(" ")));
   }
 
   @Test
-  void countsOneTsoCallPerShardAndOneForIdsWithoutBatching() throws UsageException {
+  void countsOneTsoCallPerShardAndOneForIdsWithoutBatching() {
     String writes = "--writes 1000 --rows-per-write 500 --shards 2 --round-trip-us 0";
 
     assertThat(run(writes)).containsPattern("TSO calls +2000 per second");
@@ -20,7 +20,7 @@ class CapacityCommandTest {
   }
 
   @Test
-  void batchingLimitsTsoCallsToOnePerRoundTripAndClient() throws UsageException {
+  void batchingLimitsTsoCallsToOnePerRoundTripAndClient() {
     assertThat(run("--reads 1e6 --proxies 4 --channels 16 --round-trip-us 1000"))
         .containsPattern("TSO calls +20000 per second");
   }
@@ -31,7 +31,7 @@ class CapacityCommandTest {
         List.of(
             "--nodes 0", "--shards 1.5", "--reads NaN", "--ddl x", "--proxies 11", "--shards 17")) {
       assertThatThrownBy(() -> run(arguments))
-          .isInstanceOf(UsageException.class)
+          .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining(arguments.split(" ", 2)[0]);
     }
   }
