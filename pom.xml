@@ -453,6 +453,8 @@
                 <exclude>io/elanus/base/loop/System*.class</exclude>
                 <!-- The shutdown hook. -->
                 <exclude>io/elanus/dist/ShutdownSignal.class</exclude>
+                <!-- The command line sleeps between polls and retries; it never runs in the simulator. -->
+                <exclude>io/elanus/cli/client/ApiClient.class</exclude>
               </excludes>
             </configuration>
             <executions>

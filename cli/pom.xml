@@ -10,7 +10,7 @@
     <relativePath>../pom.xml</relativePath>
   </parent>
   <artifactId>elanus-cli</artifactId>
-  <name>Elanus command line: import, search, export and migrate</name>
+  <name>Elanus command line: the clients of a server</name>
   <dependencies>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-base</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-wire</artifactId></dependency>

@@ -8,7 +8,7 @@ import java.io.PrintStream;
 import java.nio.file.InvalidPathException;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.commons.cli.CommandLine;
@@ -25,24 +25,25 @@ public final class ClientCommands {
           "search", new SearchCommand(),
           "collections", new CollectionsCommand(),
           "export", new ExportCommand(),
-          "migrate", new MigrateCommand());
+          "migrate", new MigrateCommand(),
+          "replication", new ReplicationCommand());
 
   private static final List<String> COMMON_OPTIONS =
-      List.of("uri=", "token=", "db=", "ca=", "cert=", "key=", "json", "help");
+      List.of("uri=", "token=", "ca=", "cert=", "key=", "help");
 
-  private static final String COMMON_HELP =
+  private static final String CONNECTION_HELP =
       """
 
       Connection and output:
         --uri URI              The server (default: $ELANUS_URI, then http://127.0.0.1:19530).
         --token USER:PASSWORD  The credentials (default: $ELANUS_TOKEN).
-        --db NAME              The database (default: default).
         --ca FILE              The CA certificates that verify an https:// server.
         --cert FILE            A client certificate for mutual TLS, with its key in --key FILE.
-        --json                 Prints the result as JSON. Messages and progress go to stderr.
-
-      Exit status: 0 on success, 1 on failure, 2 on a usage error.
       """;
+  private static final String DATABASE_HELP =
+      "  --db NAME              The database (default: default).\n";
+  private static final String JSON_HELP =
+      "  --json                 Prints the result as JSON. Messages and progress go to stderr.\n";
 
   /// The process that runs a command.
   ///
@@ -57,18 +58,20 @@ public final class ClientCommands {
 
   private ClientCommands() {}
 
-  public static boolean contains(String name) {
-    return COMMANDS.containsKey(name);
+  /// Returns the command `name`, if it is one of this module.
+  public static Optional<Command> find(String name) {
+    return Optional.ofNullable(COMMANDS.get(name));
   }
 
-  /// Runs the command `name` and returns its exit status: 0 on success, 1 on failure and 2 on a
-  /// usage error. Blocks.
-  public static int run(String name, List<String> args, Host host) {
-    Command command = Objects.requireNonNull(COMMANDS.get(name));
+  /// Runs `command`, which the user knows as `name`, and returns its exit status: 0 on success and
+  /// 1 on failure. Blocks.
+  ///
+  /// @throws UsageException if `args` are invalid
+  public static int run(String name, Command command, List<String> args, Host host) {
     try {
       CommandLine line = parse(command, args);
       if (line.hasOption("help")) {
-        host.out().print(command.help() + COMMON_HELP);
+        host.out().print(help(command));
         return 0;
       }
       checkArguments(command.parameters(), line.getArgList());
@@ -87,13 +90,20 @@ public final class ClientCommands {
         }
         return succeeded ? 0 : 1;
       }
-    } catch (UsageError | ParseException | InvalidPathException e) {
-      host.err().println("elanus: " + e.getMessage() + "; see 'elanus " + name + " --help'");
-      return 2;
+    } catch (UsageException | ParseException | InvalidPathException e) {
+      throw new UsageException(String.valueOf(e.getMessage()), name);
     } catch (CommandException | DbException e) {
       host.err().println("elanus: " + Terminal.printable(String.valueOf(e.getMessage())));
       return 1;
     }
+  }
+
+  private static String help(Command command) {
+    return command.help()
+        + CONNECTION_HELP
+        + (command.options().contains("db=") ? DATABASE_HELP : "")
+        + (command.options().contains("json") ? JSON_HELP : "")
+        + "\nExit status: 0 on success, 1 on failure, 2 on a usage error.\n";
   }
 
   private static CommandLine parse(Command command, List<String> args) throws ParseException {
@@ -115,10 +125,10 @@ public final class ClientCommands {
 
   private static void checkArguments(List<String> parameters, List<String> arguments) {
     if (arguments.size() < parameters.size()) {
-      throw new UsageError(parameters.get(arguments.size()) + " is missing");
+      throw new UsageException(parameters.get(arguments.size()) + " is missing");
     }
     if (arguments.size() > parameters.size()) {
-      throw new UsageError("unexpected argument '" + arguments.get(parameters.size()) + "'");
+      throw new UsageException("unexpected argument '" + arguments.get(parameters.size()) + "'");
     }
   }
 }

@@ -32,7 +32,7 @@ final class CollectionsCommand implements Command {
 
   @Override
   public List<String> options() {
-    return List.of();
+    return List.of("db=", "json");
   }
 
   @Override

@@ -2,8 +2,8 @@ package io.elanus.cli;
 
 import java.util.List;
 
-/// One command of the command line.
-interface Command {
+/// A command that contacts a server.
+public interface Command {
   /// Returns the first part of the help: the synopsis, the description and the command's options.
   String help();
 
@@ -14,6 +14,6 @@ interface Command {
   List<String> options();
 
   /// Runs the command and returns whether it succeeded. Throws `CommandException` to report a
-  /// failure.
+  /// failure, and [UsageException] for invalid options.
   boolean run(Invocation invocation);
 }

@@ -43,7 +43,7 @@ final class ExportCommand implements Command {
 
   @Override
   public List<String> options() {
-    return List.of("output=", "filter=", "force");
+    return List.of("db=", "json", "output=", "filter=", "force");
   }
 
   @Override
@@ -52,7 +52,7 @@ final class ExportCommand implements Command {
     CollectionDefinition definition = collection.describe();
     Path file = Path.of(invocation.option("output", collection.name() + ".parquet"));
     if (!file.toString().toLowerCase(Locale.ROOT).endsWith(".parquet")) {
-      throw new UsageError("the file has the Parquet format, so --output must end in .parquet");
+      throw new UsageException("the file has the Parquet format, so --output must end in .parquet");
     }
     if (Files.exists(file) && !(invocation.has("force") && Files.isRegularFile(file))) {
       throw new CommandException(

@@ -95,6 +95,8 @@ final class ImportCommand implements Command {
   @Override
   public List<String> options() {
     return List.of(
+        "db=",
+        "json",
         "collection=",
         "embed=",
         "model=",
@@ -133,7 +135,7 @@ final class ImportCommand implements Command {
     if (definition == null) {
       definition = infer(invocation, input, target, models);
     } else if (SCHEMA_OPTIONS.stream().anyMatch(invocation::has)) {
-      throw new UsageError(
+      throw new UsageException(
           "the schema is that of the "
               + (appends ? "existing" : "exported")
               + " collection, so options cannot change it");
@@ -178,7 +180,7 @@ final class ImportCommand implements Command {
 
   private static void checkTarget(Invocation invocation, RemoteCollection target) {
     if (invocation.has("append") && invocation.has("replace")) {
-      throw new UsageError("--append and --replace exclude each other");
+      throw new UsageException("--append and --replace exclude each other");
     }
     if (!invocation.has("replace") && target.exists() != invocation.has("append")) {
       throw new CommandException(
@@ -203,10 +205,10 @@ final class ImportCommand implements Command {
     String delimiter = invocation.option("delimiter");
     String quotes = invocation.option("quotes");
     if (delimiter != null && !delimiter.matches("tab|[\\x01-\\uffff&&[^\"\\r\\n]]")) {
-      throw new UsageError("--delimiter needs one character, or tab");
+      throw new UsageException("--delimiter needs one character, or tab");
     }
     if (quotes != null && !quotes.matches("yes|no")) {
-      throw new UsageError("--quotes needs yes or no");
+      throw new UsageException("--quotes needs yes or no");
     }
     return new CsvDialect(
         delimiter == null ? null : delimiter.replace("tab", "\t").charAt(0),
@@ -216,15 +218,15 @@ final class ImportCommand implements Command {
   private static CollectionDefinition infer(
       Invocation invocation, Input input, RemoteCollection target, ServerModels models) {
     if (invocation.has("auto-id") && invocation.has("primary-key")) {
-      throw new UsageError("--auto-id and --primary-key exclude each other");
+      throw new UsageException("--auto-id and --primary-key exclude each other");
     }
     String metric = invocation.option("metric", "COSINE").toUpperCase(Locale.ROOT);
     if (!Set.of("COSINE", "L2", "IP").contains(metric)) {
-      throw new UsageError("--metric needs COSINE, L2 or IP");
+      throw new UsageException("--metric needs COSINE, L2 or IP");
     }
     String embed = invocation.has("embed") ? invocation.option("embed") : input.passageColumn();
     if (embed == null && (invocation.has("model") || invocation.has("analyzer"))) {
-      throw new UsageError("--model and --analyzer need --embed");
+      throw new UsageException("--model and --analyzer need --embed");
     }
     String analyzer = invocation.option("analyzer", "english");
     Choices choices =
@@ -237,7 +239,7 @@ final class ImportCommand implements Command {
             types(invocation));
     if (embed != null
         && choices.types().getOrDefault(embed, DataType.VARCHAR) != DataType.VARCHAR) {
-      throw new UsageError("the column of --embed is a VarChar; --type cannot change that");
+      throw new UsageException("the column of --embed is a VarChar; --type cannot change that");
     }
     SchemaInference inference = new SchemaInference(input, choices, invocation.terminal()::note);
     String modelName = invocation.option("model", DEFAULT_MODEL);
@@ -246,7 +248,7 @@ final class ImportCommand implements Command {
     if (invocation.has("metric")
         && modelName.equals("none")
         && schema.fields().stream().noneMatch(field -> field.type() == DataType.FLOAT_VECTOR)) {
-      throw new UsageError("--metric applies to dense vectors, and the collection has none");
+      throw new UsageException("--metric applies to dense vectors, and the collection has none");
     }
     return CollectionDefinition.of(schema, metric);
   }
@@ -263,7 +265,7 @@ final class ImportCommand implements Command {
                           .equalsIgnoreCase(pair.substring(equals + 1).replace("_", "")))
               .findFirst()
               .orElseThrow(() ->
-                  new UsageError(
+                  new UsageException(
                       "--type needs COLUMN=TYPE with one of "
                           + CHOOSABLE_TYPES.stream().map(DataType::wireName).toList()));
       types.put(pair.substring(0, equals), type);

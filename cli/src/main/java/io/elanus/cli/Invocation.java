@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// The parsed command line and the connections of one run of a [Command].
 ///
 /// Confined to the command's thread, except for [#close].
-final class Invocation implements AutoCloseable {
+public final class Invocation implements AutoCloseable {
   private static final String DEFAULT_URI = "http://127.0.0.1:19530";
 
   private final CommandLine line;
@@ -40,26 +40,26 @@ final class Invocation implements AutoCloseable {
     return line.getArgList().get(index);
   }
 
-  boolean has(String option) {
+  public boolean has(String option) {
     return line.hasOption(option);
   }
 
   @Nullable String option(String name) {
     List<String> all = options(name);
     if (all.size() > 1) {
-      throw new UsageError("--" + name + " can be given only once");
+      throw new UsageException("--" + name + " can be given only once");
     }
     return all.isEmpty() ? null : all.getFirst();
   }
 
-  String option(String name, String fallback) {
+  public String option(String name, String fallback) {
     return Objects.requireNonNullElse(option(name), fallback);
   }
 
-  String required(String name) {
+  public String required(String name) {
     String value = option(name);
     if (value == null) {
-      throw new UsageError("--" + name + " is required");
+      throw new UsageException("--" + name + " is required");
     }
     return value;
   }
@@ -69,33 +69,41 @@ final class Invocation implements AutoCloseable {
     return line.hasOption(name) ? List.of(line.getOptionValues(name)) : List.of();
   }
 
-  String database() {
+  public String database() {
     String name = option("db", DatabaseMeta.DEFAULT_NAME);
     if (!name.matches("\\w+")) {
-      throw new UsageError("'" + name + "' is not a valid database name");
+      throw new UsageException("'" + name + "' is not a valid database name");
     }
     return name;
   }
 
-  /// Returns a client of the server that `--uri` names.
-  ApiClient client() {
-    return client(
-        option("uri", environment.getOrDefault("ELANUS_URI", DEFAULT_URI)), "", "ELANUS_TOKEN");
+  /// Returns the value of the option `name`, or else of the environment `variable`, or else
+  /// `fallback`.
+  String setting(String name, String variable, String fallback) {
+    return option(name, environment.getOrDefault(variable, fallback));
   }
 
-  /// Returns a client of `uri`, with the credentials of the options that start with `prefix`.
-  ApiClient client(String uri, String prefix, String tokenVariable) {
+  /// Returns a client of the server that `--uri` names.
+  public ApiClient client() {
+    // --login is the former name of --token, which backup and restore still accept.
+    String token = option("login", setting("token", "ELANUS_TOKEN", ""));
+    return client(setting("uri", "ELANUS_URI", DEFAULT_URI), token, "");
+  }
+
+  /// Returns a client of `uri`, with the TLS files of the options that start with `prefix`.
+  ApiClient client(String uri, String token, String prefix) {
     if (has(prefix + "cert") != has(prefix + "key")) {
-      throw new UsageError("--%1$scert and --%1$skey must be given together".formatted(prefix));
+      throw new UsageException("--%1$scert and --%1$skey must be given together".formatted(prefix));
     }
     ApiClient client =
         new ApiClient(
             new Endpoint(
                 Endpoint.parse(uri),
-                option(prefix + "token", environment.getOrDefault(tokenVariable, "")),
+                token,
                 path(prefix + "ca"),
                 path(prefix + "cert"),
-                path(prefix + "key")));
+                path(prefix + "key")),
+            "--" + prefix + "token");
     clients.add(client);
     return client;
   }

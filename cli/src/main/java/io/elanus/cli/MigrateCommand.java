@@ -46,6 +46,8 @@ final class MigrateCommand implements Command {
   @Override
   public List<String> options() {
     return List.of(
+        "db=",
+        "json",
         "from=",
         "from-token=",
         "from-ca=",
@@ -57,7 +59,8 @@ final class MigrateCommand implements Command {
 
   @Override
   public boolean run(Invocation invocation) {
-    ApiClient source = invocation.client(invocation.required("from"), "from-", "MILVUS_TOKEN");
+    String sourceToken = invocation.setting("from-token", "MILVUS_TOKEN", "");
+    ApiClient source = invocation.client(invocation.required("from"), sourceToken, "from-");
     ApiClient target = invocation.client();
     List<String> databases =
         invocation.has("db") || invocation.has("collection")

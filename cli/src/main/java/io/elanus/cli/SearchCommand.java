@@ -53,7 +53,7 @@ final class SearchCommand implements Command {
 
   @Override
   public List<String> options() {
-    return List.of("limit=", "filter=", "field=", "output=");
+    return List.of("db=", "json", "limit=", "filter=", "field=", "output=");
   }
 
   @Override
@@ -61,7 +61,7 @@ final class SearchCommand implements Command {
     String limitText = invocation.option("limit", "5");
     int limit = limitText.matches("\\d{1,5}") ? Integer.parseInt(limitText) : 0;
     if (limit < 1 || limit > MAX_LIMIT) {
-      throw new UsageError("--limit needs a number from 1 to " + MAX_LIMIT);
+      throw new UsageException("--limit needs a number from 1 to " + MAX_LIMIT);
     }
     RemoteCollection collection = invocation.collection(invocation.argument(0));
     JsonNode described = collection.client().rest("collections/describe", collection.request());

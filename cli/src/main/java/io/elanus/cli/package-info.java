@@ -1,5 +1,5 @@
-/// The commands that move data and search it, as clients of the public API: `import`, `search`,
-/// `collections`, `export` and `migrate`. [ClientCommands] is the entry point.
+/// The commands that are clients of a server's public API. Each is a [Command], which
+/// [ClientCommands] runs with the same connection options and error reporting.
 @NullMarked
 package io.elanus.cli;
 

@@ -1,6 +1,7 @@
 package io.elanus.dist;
 
 import io.elanus.base.config.ConfigBinder;
+import io.elanus.cli.UsageException;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.server.config.StartupException;
 import io.elanus.server.node.ClusterNode;
@@ -23,7 +24,7 @@ final class CheckCommand {
   private CheckCommand() {}
 
   /// Returns 0 if every setting is known and valid, and 1 if one would be ignored.
-  static int run(List<String> args) throws UsageException, StartupException {
+  static int run(List<String> args) throws StartupException {
     if (args.contains("--help") || args.contains("-h")) {
       System.out.println(USAGE);
       return 0;

@@ -28,7 +28,7 @@ final class ClusterCommand {
   private ClusterCommand() {}
 
   /// Blocks until the cluster stops and returns the exit code.
-  static int run(List<String> args) throws UsageException, StartupException, InterruptedException {
+  static int run(List<String> args) throws StartupException, InterruptedException {
     Optional<ServerOptions> options = ServerOptions.parse(ServerKind.CLUSTER, args);
     if (options.isEmpty()) {
       ServerOptions.printHelp(ServerKind.CLUSTER);

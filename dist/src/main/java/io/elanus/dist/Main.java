@@ -1,6 +1,8 @@
 package io.elanus.dist;
 
 import io.elanus.cli.ClientCommands;
+import io.elanus.cli.Command;
+import io.elanus.cli.UsageException;
 import io.elanus.server.config.SettingsPage;
 import io.elanus.server.node.BuildVersion;
 import java.io.Console;
@@ -8,6 +10,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -25,39 +28,44 @@ public final class Main {
     if (args.length > 0 && ServerKind.of(args[0]).isPresent()) {
       Logging.makeStderrAsynchronous();
     }
-    int exitCode = run(args);
+    int exitCode = run(List.of(args), System.getenv());
     Logging.flush();
     System.exit(exitCode);
   }
 
   /// Runs a command line and returns its exit code.
-  static int run(String... args) {
+  static int run(List<String> args, Map<String, String> environment) {
     try {
-      return dispatch(List.of(args));
+      return dispatch(args, environment);
     } catch (UsageException e) {
       printMessage(String.valueOf(e.getMessage()));
-      return UsageException.EXIT_CODE;
+      return 2;
     } catch (Exception fault) {
       printMessage(String.valueOf(fault.getMessage()));
       return 1;
     }
   }
 
-  private static int dispatch(List<String> args) throws Exception {
+  private static int dispatch(List<String> args, Map<String, String> environment) throws Exception {
     String command = args.isEmpty() ? "" : args.getFirst();
     List<String> rest = args.isEmpty() ? args : args.subList(1, args.size());
     if (command.equals("help") && !rest.isEmpty() && !WITHOUT_OPTIONS.contains(rest.getFirst())) {
-      return dispatch(List.of(rest.getFirst(), "--help"));
+      return dispatch(List.of(rest.getFirst(), "--help"), environment);
     }
-    if (ClientCommands.contains(command)) {
+    Optional<Command> client =
+        command.equals("backup") || command.equals("restore")
+            ? Optional.of(new BackupCommand(command.equals("backup")))
+            : ClientCommands.find(command);
+    if (client.isPresent()) {
       Logging.toConsole();
       boolean isTerminal =
           Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent();
       return ClientCommands.run(
           command,
+          client.get(),
           rest,
           new ClientCommands.Host(
-              System.out, System.err, isTerminal, System.getenv(), ShutdownSignal::closing));
+              System.out, System.err, isTerminal, environment, ShutdownSignal::closing));
     }
     Optional<ServerKind> server = ServerKind.of(command);
     if (server.isPresent()) {
@@ -72,11 +80,7 @@ public final class Main {
       case "check" -> {
         return CheckCommand.run(rest);
       }
-      case "replication" -> {
-        return ReplicationCommand.run(rest);
-      }
       case "train" -> TrainCommand.run();
-      case "backup", "restore" -> BackupCommand.run(command, rest);
       case "settings" ->
           print(
               rest,
@@ -90,7 +94,7 @@ public final class Main {
     return 0;
   }
 
-  private static void print(List<String> options, String text) throws UsageException {
+  private static void print(List<String> options, String text) {
     if (!options.isEmpty()) {
       throw new UsageException("unexpected argument '" + options.getFirst() + "'", "");
     }

@@ -13,7 +13,7 @@ final class RoleCommand {
   private RoleCommand() {}
 
   /// Blocks until the server stops and returns the exit code.
-  static int run(ServerKind kind, List<String> args) throws UsageException {
+  static int run(ServerKind kind, List<String> args) {
     Optional<ServerOptions> options = ServerOptions.parse(kind, args);
     if (options.isEmpty()) {
       ServerOptions.printHelp(kind);

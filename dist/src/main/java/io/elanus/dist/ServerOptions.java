@@ -1,5 +1,6 @@
 package io.elanus.dist;
 
+import io.elanus.cli.UsageException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -115,7 +116,7 @@ record ServerOptions(
   }
 
   /// Parses the arguments. Returns empty for `--help`.
-  static Optional<ServerOptions> parse(ServerKind kind, List<String> args) throws UsageException {
+  static Optional<ServerOptions> parse(ServerKind kind, List<String> args) {
     CommandLine line;
     try {
       // No partial matching: adding an option could make an abbreviation ambiguous.
@@ -157,7 +158,7 @@ record ServerOptions(
             System.getenv()));
   }
 
-  private static Map<String, Integer> processes(CommandLine line) throws UsageException {
+  private static Map<String, Integer> processes(CommandLine line) {
     Map<String, Integer> processes = new LinkedHashMap<>();
     for (ServerKind role : ServerKind.singleRoles()) {
       String text = line.getOptionValue(countOption(role), "1");

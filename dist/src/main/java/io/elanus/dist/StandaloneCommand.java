@@ -13,7 +13,7 @@ final class StandaloneCommand {
   private StandaloneCommand() {}
 
   /// Blocks until the server stops and returns the exit code.
-  static int run(List<String> args) throws UsageException {
+  static int run(List<String> args) {
     Optional<ServerOptions> options = ServerOptions.parse(ServerKind.STANDALONE, args);
     if (options.isEmpty()) {
       ServerOptions.printHelp(ServerKind.STANDALONE);

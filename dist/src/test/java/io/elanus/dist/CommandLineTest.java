@@ -12,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -27,7 +28,7 @@ class CommandLineTest {
     ByteArrayOutputStream err = new ByteArrayOutputStream();
     System.setErr(new PrintStream(err, true, StandardCharsets.UTF_8));
     try {
-      return new Outcome(Main.run(args), err.toString(StandardCharsets.UTF_8));
+      return new Outcome(Main.run(List.of(args), Map.of()), err.toString(StandardCharsets.UTF_8));
     } finally {
       System.setErr(before);
     }
@@ -237,7 +238,7 @@ class CommandLineTest {
   void collectionBackupNamesServerInErrors() throws Exception {
     String[] backup = {"backup", "--collection", "films", "--to", "b", "--uri", "127.0.0.1:1"};
 
-    assertOneLine(run(backup), "cannot connect to 127.0.0.1:1");
+    assertOneLine(run(backup), "cannot reach http://127.0.0.1:1");
 
     Path data = directory.resolve("data");
     ServerOptions options =
@@ -255,7 +256,7 @@ class CommandLineTest {
             .orElseThrow();
     try (StandaloneNode running = StandaloneCommand.start(options)) {
       backup[6] = "127.0.0.1:" + running.port();
-      assertOneLine(run(backup), backup[6], "auth");
+      assertOneLine(run(backup), backup[6], "requires a token");
     }
   }
 
@@ -274,7 +275,7 @@ class CommandLineTest {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     System.setOut(new PrintStream(out, true, StandardCharsets.UTF_8));
     try {
-      assertThat(Main.run(args)).isZero();
+      assertThat(Main.run(List.of(args), Map.of())).isZero();
       return out.toString(StandardCharsets.UTF_8);
     } finally {
       System.setOut(before);

@@ -195,7 +195,9 @@ class ModuleGraphTest {
     }
     assertThat(violations.stream().distinct())
         .containsExactlyInAnyOrder(
-            "io.elanus.base.loop.SystemThreads", "io.elanus.dist.ShutdownSignal");
+            "io.elanus.base.loop.SystemThreads",
+            "io.elanus.cli.client.ApiClient",
+            "io.elanus.dist.ShutdownSignal");
   }
 
   /// The checked mode of `NativeMemory` sees only addresses that it has handed out. The package
@@ -243,8 +245,7 @@ class ModuleGraphTest {
                     "io.elanus.server",
                     "io.elanus.frontend.grpc",
                     "io.elanus.adapter.etcd",
-                    "io.elanus.cli",
-                    "io.elanus.dist.client")),
+                    "io.elanus.cli")),
             Map.entry(
                 "com.google.protobuf",
                 List.of(
@@ -258,8 +259,7 @@ class ModuleGraphTest {
                     "io.elanus.frontend.grpc",
                     "io.elanus.wire.status",
                     "io.elanus.wire.access",
-                    "io.elanus.cli",
-                    "io.elanus.dist.client")),
+                    "io.elanus.cli")),
             Map.entry("dev.hardwood", List.of("io.elanus.cli")),
             Map.entry("org.rocksdb", List.of("io.elanus.engine.storage.meta")),
             Map.entry("io.etcd", List.of("io.elanus.adapter.etcd")),

@@ -5,17 +5,23 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.common.ingest.ExactJson;
+import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.proto.common.Status;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc.MilvusServiceBlockingStub;
 import io.elanus.wire.status.WireStatus;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
 import io.grpc.ChannelCredentials;
+import io.grpc.ClientInterceptors;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.grpc.TlsChannelCredentials;
+import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.net.URI;
@@ -27,7 +33,6 @@ import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.Objects;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -49,21 +54,58 @@ public final class ApiClient implements AutoCloseable {
   private static final int MAX_RETRIES = 60;
   private static final int MAX_RESPONSE_BYTES = 1 << 30;
 
+  /// Detects a server that vanishes during a call that may take hours.
+  private static final long KEEPALIVE_SECONDS = 60;
+
   private final Endpoint endpoint;
+  private final String tokenOption;
   private @Nullable ManagedChannel channel;
   private @Nullable HttpClient http;
 
   /// Creates a client that connects on its first request.
-  public ApiClient(Endpoint endpoint) {
+  ///
+  /// @param tokenOption the option that sets the token, such as `--token`, for error messages
+  public ApiClient(Endpoint endpoint, String tokenOption) {
     this.endpoint = endpoint;
+    this.tokenOption = tokenOption;
+  }
+
+  /// Returns a new client of another server, with the same TLS files. The caller closes it.
+  public ApiClient connectTo(String uri, String token, String tokenOption) {
+    return new ApiClient(
+        new Endpoint(
+            Endpoint.parse(uri),
+            token,
+            endpoint.authorities(),
+            endpoint.certificate(),
+            endpoint.key()),
+        tokenOption);
   }
 
   public URI uri() {
     return endpoint.uri();
   }
 
+  public String token() {
+    return endpoint.token();
+  }
+
   /// Makes a gRPC call in `database` and returns its successful response.
   public <R extends Message> R call(String database, Function<MilvusServiceBlockingStub, R> call) {
+    MilvusServiceBlockingStub stub = MilvusServiceGrpc.newBlockingStub(channel(database));
+    return checked(() -> call.apply(stub.withDeadlineAfter(TIMEOUT)));
+  }
+
+  /// Calls `method` of any gRPC service and returns its successful response. `timeout` applies to
+  /// each attempt.
+  public <Q, R extends Message> R call(MethodDescriptor<Q, R> method, Q request, Duration timeout) {
+    Channel authenticated = channel(DatabaseMeta.DEFAULT_NAME);
+    return checked(() ->
+        ClientCalls.blockingUnaryCall(
+            authenticated, method, CallOptions.DEFAULT.withDeadlineAfter(timeout), request));
+  }
+
+  private Channel channel(String database) {
     Metadata headers = new Metadata();
     // Milvus takes the database from this header for some calls, and from the request for others.
     headers.put(Metadata.Key.of("dbname", Metadata.ASCII_STRING_MARSHALLER), database);
@@ -71,12 +113,14 @@ public final class ApiClient implements AutoCloseable {
       headers.put(
           Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER), encodedToken());
     }
-    MilvusServiceBlockingStub stub =
-        MilvusServiceGrpc.newBlockingStub(channel())
-            .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
+    return ClientInterceptors.intercept(
+        connection(), MetadataUtils.newAttachHeadersInterceptor(headers));
+  }
+
+  private <R extends Message> R checked(Supplier<R> call) {
     return retrying(() -> {
       try {
-        R response = call.apply(stub.withDeadlineAfter(TIMEOUT));
+        R response = call.get();
         DbException error = WireStatus.toException(statusOf(response));
         if (error != null) {
           throw new CommandException(String.valueOf(error.getMessage()), error.code().number());
@@ -102,6 +146,7 @@ public final class ApiClient implements AutoCloseable {
           new CommandException(description, ErrorCode.PRIVILEGE_NOT_PERMITTED.number());
       case UNIMPLEMENTED ->
           new CommandException(uri() + ": " + description, ErrorCode.UNIMPLEMENTED.number());
+      case DEADLINE_EXCEEDED -> new CommandException(uri() + " did not respond in time", error);
       case UNAVAILABLE -> unreachable(error);
       default -> new CommandException(uri() + ": " + error.getMessage(), error);
     };
@@ -110,9 +155,9 @@ public final class ApiClient implements AutoCloseable {
   private CommandException loginRequired() {
     return new CommandException(
         uri()
-            + (endpoint.token().isEmpty()
-                ? " requires a token, USER:PASSWORD, in --token or, for the source of a migration, in --from-token"
-                : " rejected the token"),
+            + (endpoint.token().isEmpty() ? " requires a token" : " rejected the token")
+            + "; pass USER:PASSWORD in "
+            + tokenOption,
         ErrorCode.NEED_AUTHENTICATE.number());
   }
 
@@ -181,8 +226,7 @@ public final class ApiClient implements AutoCloseable {
   /// Blocks between two polls.
   public static void pause(Duration duration) {
     try {
-      // A plain sleep: the build forbids Thread.sleep in production code.
-      new CountDownLatch(1).await(duration.toMillis(), TimeUnit.MILLISECONDS);
+      Thread.sleep(duration.toMillis());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new CommandException("interrupted", e);
@@ -193,12 +237,14 @@ public final class ApiClient implements AutoCloseable {
     return Base64.getEncoder().encodeToString(endpoint.token().getBytes(StandardCharsets.UTF_8));
   }
 
-  private synchronized ManagedChannel channel() {
+  private synchronized ManagedChannel connection() {
     if (channel == null) {
       channel =
           Grpc.newChannelBuilder("dns:///" + uri().getAuthority(), credentials())
               .maxInboundMessageSize(MAX_RESPONSE_BYTES)
               .disableRetry()
+              .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
+              .keepAliveTimeout(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
               .build();
     }
     return channel;

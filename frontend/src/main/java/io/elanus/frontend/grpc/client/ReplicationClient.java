@@ -6,12 +6,9 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
-import io.elanus.frontend.grpc.convert.ReplicateConfigConverter;
-import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.meta.ReplicateConfig.Connection;
 import io.elanus.wire.proto.milvus.GetVersionRequest;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
-import io.elanus.wire.proto.milvus.UpdateReplicateConfigurationRequest;
 import io.elanus.wire.proto.replication.ManageRequest;
 import io.elanus.wire.proto.replication.ReplicationGrpc;
 import io.elanus.wire.service.CallContext;
@@ -39,8 +36,8 @@ import java.util.Base64;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
-/// A gRPC client of another cluster's client port, for replication links and for the command line.
-/// See [ReplicationConnector#connect] for its errors.
+/// A gRPC client of another cluster's client port, for replication links. See
+/// [ReplicationConnector#connect] for its errors.
 ///
 /// Thread-safe. No method blocks.
 public final class ReplicationClient implements ReplicationConnector.Peer {
@@ -87,19 +84,6 @@ public final class ReplicationClient implements ReplicationConnector.Peer {
           check(response.getStatus());
           return ReplicationCodec.decodeResponse(response.getBody().toByteArray());
         });
-  }
-
-  /// Calls UpdateReplicateConfiguration.
-  public CompletableFuture<Void> updateTopology(
-      CallContext context, ReplicateConfig topology, boolean forcePromote) {
-    UpdateReplicateConfigurationRequest request =
-        UpdateReplicateConfigurationRequest.newBuilder()
-            .setReplicateConfiguration(ReplicateConfigConverter.toProto(topology))
-            .setForcePromote(forcePromote)
-            .build();
-    return translateErrors(
-            unary(context, MilvusServiceGrpc.getUpdateReplicateConfigurationMethod(), request))
-        .thenAccept(ReplicationClient::check);
   }
 
   private static void check(io.elanus.wire.proto.common.Status status) {

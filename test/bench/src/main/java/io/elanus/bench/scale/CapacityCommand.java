@@ -134,7 +134,8 @@ public final class CapacityCommand {
       throw new IllegalArgumentException(e.getMessage(), e);
     }
     if (!line.getArgList().isEmpty()) {
-      throw new IllegalArgumentException("unexpected argument '" + line.getArgList().getFirst() + "'");
+      throw new IllegalArgumentException(
+          "unexpected argument '" + line.getArgList().getFirst() + "'");
     }
     return line;
   }

@@ -9,11 +9,14 @@ import com.google.gson.JsonObject;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.time.SystemClock;
+import io.elanus.cli.client.ApiClient;
+import io.elanus.cli.client.Endpoint;
+import io.elanus.cli.replication.ReplicationAdmin;
+import io.elanus.cli.replication.ReplicationAdmin.Joining;
 import io.elanus.frontend.grpc.client.ReplicationClient;
+import io.elanus.frontend.grpc.convert.ReplicateConfigConverter;
 import io.elanus.it.support.RestClient;
 import io.elanus.it.support.SdkCalls;
-import io.elanus.server.admin.ReplicationAdmin;
-import io.elanus.server.admin.ReplicationAdmin.Joining;
 import io.elanus.server.embedded.Elanus;
 import io.elanus.server.rpc.GrpcReplicationConnector;
 import io.elanus.server.rpc.ReplicationTlsConfig;
@@ -30,6 +33,7 @@ import io.elanus.wire.proto.milvus.AllocTimestampRequest;
 import io.elanus.wire.proto.milvus.DumpMessagesRequest;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc.MilvusServiceBlockingStub;
+import io.elanus.wire.proto.milvus.UpdateReplicateConfigurationRequest;
 import io.elanus.wire.proto.newer.CreateSnapshotRequest;
 import io.elanus.wire.proto.newer.RestoreSnapshotRequest;
 import io.elanus.wire.proto.newer.RestoreSnapshotResponse;
@@ -92,7 +96,7 @@ final class Site implements AutoCloseable {
 
   /// A call of the command line's client.
   interface Command {
-    boolean run(ReplicationAdmin admin) throws InterruptedException;
+    boolean run(ReplicationAdmin admin);
   }
 
   /// Starts a server, which keeps its data in memory if `directory` is null.
@@ -217,26 +221,36 @@ final class Site implements AutoCloseable {
   }
 
   void update(ReplicateConfig topology) {
-    withClient(client ->
-        client
-            .updateTopology(CallContext.background("test"), topology, /* forcePromote= */ false)
-            .thenApply(_ -> true));
+    UpdateReplicateConfigurationRequest request =
+        UpdateReplicateConfigurationRequest.newBuilder()
+            .setReplicateConfiguration(ReplicateConfigConverter.toProto(topology))
+            .build();
+    try (ApiClient client = apiClient()) {
+      client.call("default", stub -> stub.updateReplicateConfiguration(request));
+    }
+  }
+
+  private ApiClient apiClient() {
+    return new ApiClient(
+        new Endpoint(
+            Endpoint.parse(uri()),
+            token,
+            pathOrNull(tls.authorities()),
+            pathOrNull(tls.certificate()),
+            pathOrNull(tls.key())),
+        "--token");
+  }
+
+  private static @Nullable Path pathOrNull(String file) {
+    return file.isEmpty() ? null : Path.of(file);
   }
 
   /// Runs `command` against this cluster, and returns whether it succeeded.
   boolean admin(Command command) {
     output.reset();
-    try (ReplicationAdmin admin =
-        new ReplicationAdmin(
-            uri(),
-            token,
-            tls,
-            new PrintStream(output, /* autoFlush= */ true, UTF_8)::println,
-            _ -> {})) {
-      return command.run(admin);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new AssertionError(status().toString(), e);
+    PrintStream out = new PrintStream(output, /* autoFlush= */ true, UTF_8);
+    try (ApiClient client = apiClient()) {
+      return command.run(new ReplicationAdmin(client, out::println, _ -> {}));
     }
   }
 

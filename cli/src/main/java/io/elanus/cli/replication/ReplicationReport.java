@@ -1,4 +1,4 @@
-package io.elanus.server.admin;
+package io.elanus.cli.replication;
 
 import io.elanus.wire.meta.ReplicateConfig.Cluster;
 import io.elanus.wire.meta.ReplicationState;

@@ -1,54 +1,54 @@
-package io.elanus.server.admin;
+package io.elanus.cli.replication;
 
+import com.google.protobuf.ByteString;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.SystemClock;
-import io.elanus.frontend.grpc.client.ReplicationClient;
-import io.elanus.server.rpc.GrpcReplicationConnector;
-import io.elanus.server.rpc.ReplicationTlsConfig;
-import io.elanus.server.transport.EventLoops;
+import io.elanus.cli.client.ApiClient;
+import io.elanus.cli.client.CommandException;
+import io.elanus.frontend.grpc.convert.ReplicateConfigConverter;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.meta.ReplicateConfig.Cluster;
 import io.elanus.wire.meta.ReplicateConfig.Connection;
 import io.elanus.wire.meta.ReplicateConfig.Link;
-import io.elanus.wire.service.CallContext;
+import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
+import io.elanus.wire.proto.milvus.UpdateReplicateConfigurationRequest;
+import io.elanus.wire.proto.replication.ManageRequest;
+import io.elanus.wire.proto.replication.ReplicationGrpc;
+import io.elanus.wire.service.ReplicationCodec;
 import io.elanus.wire.service.ReplicationRequest;
 import io.elanus.wire.service.ReplicationRequest.ChangeTopology;
 import io.elanus.wire.service.ReplicationRequest.Describe;
 import io.elanus.wire.service.ReplicationRequest.FindStatus;
 import io.elanus.wire.service.ReplicationRequest.Resync;
 import io.elanus.wire.service.ReplicationRequest.Verify;
+import io.elanus.wire.service.ReplicationResponse;
 import io.elanus.wire.service.ReplicationResponse.ClusterState;
 import io.elanus.wire.service.ReplicationResponse.LinkState;
 import io.elanus.wire.service.ReplicationResponse.LinkStatus;
 import io.elanus.wire.service.ReplicationResponse.ReplicationStatus;
 import io.elanus.wire.service.ReplicationResponse.ResyncPlan;
 import io.elanus.wire.service.ReplicationResponse.Verification;
-import io.elanus.wire.status.WireStatus;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Manages the replication of a running cluster through its client port. Each operation returns
-/// whether it succeeded, or throws [DbException] with the server's reason.
+/// whether it succeeded, or throws [CommandException] with the reason.
 ///
 /// Not thread-safe. Methods block.
-public final class ReplicationAdmin implements AutoCloseable {
+public final class ReplicationAdmin {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final Duration CHANGE_TIMEOUT = Duration.ofMinutes(2);
   private static final Duration LONG_TIMEOUT = Duration.ofHours(6);
-  private static final long POLL_INTERVAL_MS = 100;
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
   private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(2);
 
   /// A secondary hears from its primary every second.
@@ -62,30 +62,15 @@ public final class ReplicationAdmin implements AutoCloseable {
   public record Joining(String targetToken, @Nullable String advertisedUri, boolean awaitCopy) {}
 
   private final Clock clock = SystemClock.INSTANCE;
-  private final EventLoops loops = new EventLoops("replication", /* threads= */ 1);
-  private final Connection connection;
-  private final ReplicationTlsConfig tls;
-  private final ReplicationClient client;
+  private final ApiClient client;
   private final Consumer<String> out;
   private final Consumer<String> progress;
 
-  /// Creates a client of the cluster at `uri` that passes results to `out` and reports long waits
-  /// to `progress`.
-  public ReplicationAdmin(
-      String uri,
-      String token,
-      ReplicationTlsConfig tls,
-      Consumer<String> out,
-      Consumer<String> progress) {
-    this.connection = new Connection(uri, token);
-    this.tls = tls;
+  /// Manages the cluster of `client`, passes results to `out` and reports long waits to `progress`.
+  public ReplicationAdmin(ApiClient client, Consumer<String> out, Consumer<String> progress) {
+    this.client = client;
     this.out = out;
     this.progress = progress;
-    this.client = connect(connection);
-  }
-
-  private ReplicationClient connect(Connection to) {
-    return new GrpcReplicationConnector(loops, clock, tls).connect(to);
   }
 
   /// Prints the status. Succeeds unless a link is unhealthy or a secondary has lost its primary.
@@ -102,8 +87,8 @@ public final class ReplicationAdmin implements AutoCloseable {
   }
 
   /// Adds the cluster at `uri` as a secondary, or updates its connection.
-  public boolean add(String uri, Joining joining) throws InterruptedException {
-    Cluster target = describe(new Connection(uri, joining.targetToken()));
+  public boolean add(String uri, Joining joining) {
+    Cluster target = describe(uri, joining);
     join(target, joining);
     return awaitLink(target.id(), joining);
   }
@@ -123,31 +108,31 @@ public final class ReplicationAdmin implements AutoCloseable {
   }
 
   /// Makes `target` the primary. It may be empty if there is only one secondary.
-  public boolean switchover(String target) throws InterruptedException {
+  public boolean switchover(String target) {
     ReplicationStatus status = requirePrimary();
     List<String> secondaries = secondaries(status);
     String next = target.isEmpty() && secondaries.size() == 1 ? secondaries.getFirst() : target;
     if (!secondaries.contains(next)) {
-      throw error("choose one of the secondaries " + secondaries + " with --target");
+      throw new CommandException("choose one of the secondaries " + secondaries + " with --target");
     }
     ReplicateConfig topology = star(next, status.state().config().clusters());
     change(status, topology);
     Deadline deadline = Deadline.after(clock, CHANGE_TIMEOUT);
     for (LinkStatus link = link(next); link != null; link = link(next)) {
       if (deadline.hasPassed(clock)) {
-        throw error(
+        throw new CommandException(
             "%s is read-only, but %s has not received its last messages yet (%s). The switchover continues; see 'elanus replication status'"
                 .formatted(status.id(), next, link.detail()));
       }
-      pause();
+      ApiClient.pause(POLL_INTERVAL);
     }
     String uri = Objects.requireNonNull(topology.cluster(next)).connection().uri();
     deadline = Deadline.after(clock, TIMEOUT);
-    try (ReplicationClient primary = connect(new Connection(uri, connection.token()))) {
+    try (ApiClient primary = client.connectTo(uri, client.token(), "--token")) {
       while (!isStreaming(status(primary), status.id()) && !deadline.hasPassed(clock)) {
-        pause();
+        ApiClient.pause(POLL_INTERVAL);
       }
-    } catch (DbException e) {
+    } catch (CommandException | DbException e) {
       progress.accept("cannot confirm the state of " + next + " from here: " + e.getMessage());
     }
     out.accept(next + " is the primary; send writes to " + uri);
@@ -183,26 +168,30 @@ public final class ReplicationAdmin implements AutoCloseable {
               + ", add --yes.");
       return false;
     }
-    await(
-        client.updateTopology(
-            context(CHANGE_TIMEOUT), ReplicateConfig.NONE, /* forcePromote= */ true));
+    client.call(
+        MilvusServiceGrpc.getUpdateReplicateConfigurationMethod(),
+        UpdateReplicateConfigurationRequest.newBuilder()
+            .setReplicateConfiguration(ReplicateConfigConverter.toProto(ReplicateConfig.NONE))
+            .setForcePromote(true)
+            .build(),
+        CHANGE_TIMEOUT);
     Cluster former = Objects.requireNonNull(status.state().config().cluster(source));
     out.accept(
         "%s is the primary. When %s returns, keep clients away from it and run:\n  elanus replication resync --uri %s --target %s"
-            .formatted(status.id(), source, connection.uri(), former.connection().uri()));
+            .formatted(status.id(), source, client.uri(), former.connection().uri()));
     return true;
   }
 
   /// Prints what a resync of `target`, a cluster id or a URI, discards, and runs it if `confirmed`.
-  public boolean resync(String target, Joining joining, boolean confirmed, boolean force)
-      throws InterruptedException {
+  public boolean resync(String target, Joining joining, boolean confirmed, boolean force) {
     ReplicationStatus status = requirePrimary();
     Cluster cluster =
         target.contains("://")
-            ? describe(new Connection(target, joining.targetToken()))
+            ? describe(target, joining)
             : status.state().config().cluster(target);
     if (cluster == null) {
-      throw error(status.id() + " has no secondary " + target + "; pass its URI with --target");
+      throw new CommandException(
+          status.id() + " has no secondary " + target + "; pass its URI with --target");
     }
     ReplicateConfig topology = topologyWith(status, cluster, joining);
     ResyncPlan plan =
@@ -233,7 +222,7 @@ public final class ReplicationAdmin implements AutoCloseable {
   public boolean remove(String target) {
     ReplicationStatus status = requirePrimary();
     if (!secondaries(status).contains(target)) {
-      throw error(status.id() + " has no secondary " + target);
+      throw new CommandException(status.id() + " has no secondary " + target);
     }
     boolean wasStreaming = isStreaming(status, target);
     List<Cluster> others =
@@ -254,7 +243,7 @@ public final class ReplicationAdmin implements AutoCloseable {
     String source = status.state().source();
     if (source != null) {
       Cluster primary = Objects.requireNonNull(status.state().config().cluster(source));
-      throw error(
+      throw new CommandException(
           "%s is a secondary; run the command on its primary %s with --uri %s"
               .formatted(status.id(), source, primary.connection().uri()));
     }
@@ -268,15 +257,15 @@ public final class ReplicationAdmin implements AutoCloseable {
             .map(Link::target)
             .toList();
     if (targets.isEmpty()) {
-      throw error(status.id() + " has no secondaries");
+      throw new CommandException(status.id() + " has no secondaries");
     }
     return targets;
   }
 
-  private Cluster describe(Connection to) {
-    try (ReplicationClient other = connect(to)) {
+  private Cluster describe(String uri, Joining joining) {
+    try (ApiClient other = client.connectTo(uri, joining.targetToken(), "--target-token")) {
       ClusterState state = call(other, TIMEOUT, new Describe(), ClusterState.class);
-      return new Cluster(state.id(), to, state.pchannels());
+      return new Cluster(state.id(), new Connection(uri, other.token()), state.pchannels());
     }
   }
 
@@ -287,8 +276,11 @@ public final class ReplicationAdmin implements AutoCloseable {
 
   /// Applies `topology`, unless another client has changed the topology since `seen`.
   private void change(ReplicationStatus seen, ReplicateConfig topology) {
-    await(
-        client.call(context(CHANGE_TIMEOUT), new ChangeTopology(seen.state().config(), topology)));
+    call(
+        client,
+        CHANGE_TIMEOUT,
+        new ChangeTopology(seen.state().config(), topology),
+        ReplicationResponse.class);
   }
 
   /// Returns the topology of `status` with `target` as a secondary. The server keeps the omitted
@@ -296,7 +288,7 @@ public final class ReplicationAdmin implements AutoCloseable {
   private ReplicateConfig topologyWith(ReplicationStatus status, Cluster target, Joining joining) {
     ReplicateConfig current = status.state().config();
     if (target.id().equals(status.id())) {
-      throw error(
+      throw new CommandException(
           "both clusters have the id "
               + target.id()
               + "; start the target with an empty data directory and --set msgChannel.chanNamePrefix.cluster=NAME");
@@ -305,11 +297,11 @@ public final class ReplicationAdmin implements AutoCloseable {
     String uri =
         joining.advertisedUri() != null
             ? joining.advertisedUri()
-            : known != null ? known.connection().uri() : connection.uri();
+            : known != null ? known.connection().uri() : client.uri().toString();
     if (joining.advertisedUri() == null
         && isLoopback(uri)
         && !isLoopback(target.connection().uri())) {
-      throw error(
+      throw new CommandException(
           target.id()
               + " could not reach this cluster at "
               + uri
@@ -319,8 +311,8 @@ public final class ReplicationAdmin implements AutoCloseable {
     clusters.add(
         new Cluster(
             status.id(),
-            new Connection(uri, connection.token()),
-            describe(connection).pchannels()));
+            new Connection(uri, client.token()),
+            call(client, TIMEOUT, new Describe(), ClusterState.class).pchannels()));
     current.clusters().stream()
         .filter(each ->
             status.id().equals(current.sourceOf(each.id())) && !each.id().equals(target.id()))
@@ -342,7 +334,7 @@ public final class ReplicationAdmin implements AutoCloseable {
             .toList());
   }
 
-  private boolean awaitLink(String target, Joining joining) throws InterruptedException {
+  private boolean awaitLink(String target, Joining joining) {
     long startNanos = clock.nanoTime();
     Deadline nextReport = Deadline.after(clock, Duration.ZERO);
     Deadline patience = Deadline.after(clock, CHANGE_TIMEOUT);
@@ -353,7 +345,8 @@ public final class ReplicationAdmin implements AutoCloseable {
       if (link.state() == LinkState.COPYING) {
         patience = Deadline.after(clock, CHANGE_TIMEOUT);
       } else if (link.state() == LinkState.NEEDS_RESYNC || patience.hasPassed(clock)) {
-        throw error("the link to " + target + " is " + link.state() + ": " + link.detail());
+        throw new CommandException(
+            "the link to " + target + " is " + link.state() + ": " + link.detail());
       }
       if (nextReport.hasPassed(clock)) {
         nextReport = Deadline.after(clock, PROGRESS_INTERVAL);
@@ -370,7 +363,7 @@ public final class ReplicationAdmin implements AutoCloseable {
                         : ", " + ReplicationReport.bytes(rate) + "/s")
                 : "waiting for " + target + ": " + link.detail());
       }
-      pause();
+      ApiClient.pause(POLL_INTERVAL);
     }
     if (link != null && link.state() == LinkState.STREAMING) {
       out.accept(target + " has a complete copy and receives the log");
@@ -386,46 +379,28 @@ public final class ReplicationAdmin implements AutoCloseable {
         .orElse(null);
   }
 
-  private ReplicationStatus status(ReplicationClient of) {
+  private static ReplicationStatus status(ApiClient of) {
     return call(of, TIMEOUT, new FindStatus(), ReplicationStatus.class);
   }
 
-  private <R> R call(
-      ReplicationClient to, Duration timeout, ReplicationRequest request, Class<R> type) {
-    return type.cast(await(to.call(context(timeout), request)));
-  }
-
-  private static void pause() throws InterruptedException {
-    // A plain sleep: the build forbids Thread.sleep in production code.
-    new CountDownLatch(1).await(POLL_INTERVAL_MS, TimeUnit.MILLISECONDS);
-  }
-
-  private CallContext context(Duration timeout) {
-    return new CallContext(Deadline.after(clock, timeout), "replication");
-  }
-
-  private static <T> T await(CompletableFuture<T> call) {
+  private static <R> R call(
+      ApiClient to, Duration timeout, ReplicationRequest request, Class<R> type) {
+    ManageRequest message =
+        ManageRequest.newBuilder()
+            .setVersion(ReplicationCodec.VERSION)
+            .setBody(ByteString.copyFrom(ReplicationCodec.encode(request)))
+            .build();
     try {
-      return call.join();
-    } catch (CompletionException e) {
-      DbException cause = WireStatus.classify(e);
-      throw error(
-              String.valueOf(cause.getMessage())
-                      .replace(": " + ErrorCode.PARAMETER_INVALID.text(), "")
-                  + (cause.code() == ErrorCode.NOT_AUTHENTICATED
-                      ? "; use --token or ELANUS_TOKEN, and --target-token for a target with other credentials"
-                      : ""))
-          .causedBy(cause);
+      ByteString body =
+          to.call(ReplicationGrpc.getManageReplicationMethod(), message, timeout).getBody();
+      return type.cast(ReplicationCodec.decodeResponse(body.toByteArray()));
+    } catch (CommandException e) {
+      throw new CommandException(
+          e.is(ErrorCode.UNIMPLEMENTED)
+              ? e.getMessage() + "; Elanus replicates only to Elanus, not to Milvus"
+              : String.valueOf(e.getMessage())
+                  .replace(": " + ErrorCode.PARAMETER_INVALID.text(), ""),
+          e);
     }
-  }
-
-  private static DbException error(String message) {
-    return DbException.withExactMessage(ErrorCode.PARAMETER_INVALID, message);
-  }
-
-  @Override
-  public void close() {
-    client.close();
-    loops.close();
   }
 }
