@@ -79,10 +79,12 @@ class OldDataDirectoryIT {
     try (Elanus db = start(data, /* authorization= */ true)) {
       replayReads(fixture, db);
     }
-    // An unreadable index is rebuilt without failing any read, so only the log shows it.
+    // An unreadable index is rebuilt without failing any read, so only the log shows it. That is
+    // expected of the retired kinds and the retired quantizer alone.
     assertThat(warnings.list)
         .map(event -> event.getFormattedMessage() + event.getKeyValuePairs())
-        .noneMatch(line -> line.contains("indexes/"));
+        .filteredOn(line -> line.contains("indexes/"))
+        .allMatch(line -> line.matches("(?s).*(unsupported kind (4|5|12)|quantizer 6)\\b.*"));
   }
 
   @ParameterizedTest

@@ -6,7 +6,7 @@ import io.elanus.base.schema.IndexParamKeys;
 import java.util.Locale;
 
 /// Declares the [version][SegmentIndexMeta#version] that a build gives an index file. A file with a
-/// lower version is *retired*: it stays readable until the coordinator has rebuilt it.
+/// lower version is *retired*: the coordinator rebuilds it in the background.
 ///
 /// Raise a version only if the new structure is worth rebuilding every existing index of its type.
 public final class IndexVersions {

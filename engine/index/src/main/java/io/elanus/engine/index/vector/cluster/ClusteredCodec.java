@@ -7,12 +7,9 @@ import io.elanus.engine.index.vector.dense.DenseSections;
 import io.elanus.engine.index.vector.dense.VectorRows;
 import io.elanus.engine.index.vector.kernel.RaBitQKernels;
 import io.elanus.engine.index.vector.rabitq.RaBitQSpace;
-import io.elanus.engine.index.vector.rabitq.ScanCodes;
-import io.elanus.engine.index.vector.rabitq.ScanIndex;
 import io.elanus.engine.index.vector.spi.IndexCodec;
 import io.elanus.engine.index.vector.spi.IndexFileReader;
 import io.elanus.engine.index.vector.spi.IndexFileWriter;
-import java.lang.foreign.MemorySegment;
 
 /// Stores a [ClusteredIndex] as kind 13. The header parameters are the numbers of lists and of
 /// groups, and the index type: 0 for AUTOINDEX and 1 for IVF_RABITQ.
@@ -26,13 +23,9 @@ import java.lang.foreign.MemorySegment;
 /// | 67 | the position of each row, as int32 |
 ///
 /// The norms and the outliers are stored by [DenseSections].
-///
-/// The retired kind 12 has [ScanCodes] in section 61 and a graph in the sections 62 and 63. It is
-/// opened without the graph.
 final class ClusteredCodec implements IndexCodec {
   private static final int KIND = 13;
   private static final int VERSION = 9;
-  private static final int QUANTIZED_GRAPH_KIND = 12;
 
   private static final int PARAM_LISTS = 0;
   private static final int PARAM_GROUPS = 1;
@@ -47,7 +40,7 @@ final class ClusteredCodec implements IndexCodec {
 
   @Override
   public boolean reads(int kind) {
-    return kind == KIND || kind == QUANTIZED_GRAPH_KIND;
+    return kind == KIND;
   }
 
   @Override
@@ -77,10 +70,6 @@ final class ClusteredCodec implements IndexCodec {
     int dim = rows.dim();
     RaBitQSpace space =
         RaBitQSpace.fromStored(file.section(SPACE, RaBitQSpace.storedBytes(dim)), dim);
-    if (file.kind() == QUANTIZED_GRAPH_KIND) {
-      MemorySegment codes = file.section(CODES, ScanCodes.sizeBytes(rows.count(), dim));
-      return new ScanIndex(rows, new ScanCodes(space, codes));
-    }
     long lists = file.param(PARAM_LISTS);
     long groups = file.param(PARAM_GROUPS);
     return new ClusteredIndex(

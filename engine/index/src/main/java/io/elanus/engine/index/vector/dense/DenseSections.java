@@ -46,7 +46,7 @@ public final class DenseSections {
           IndexType.HNSW_PRQ,
           IndexType.DISKANN);
 
-  /// Quantizers by persistent id.
+  /// Quantizers by persistent id. Id 6 is retired and must not be reused.
   private static final List<Quantization.Kind> QUANTIZERS =
       List.of(
           Quantization.Kind.SQ4U,
@@ -55,9 +55,6 @@ public final class DenseSections {
           Quantization.Kind.FP16,
           Quantization.Kind.BF16,
           Quantization.Kind.PQ);
-
-  /// The id after those of [#QUANTIZERS], which IVF_RABITQ used in earlier builds.
-  private static final int RETIRED_QUANTIZER = 6;
 
   private DenseSections() {}
 
@@ -105,11 +102,6 @@ public final class DenseSections {
     } else {
       file.addSection(CODES, vectors.codes);
     }
-  }
-
-  /// Returns whether the file has codes that can no longer be searched.
-  public static boolean hasRetiredQuantizer(IndexFileReader file) {
-    return file.section(QUANTIZATION, QUANTIZATION_BYTES).getAtIndex(INT, 1) == RETIRED_QUANTIZER;
   }
 
   /// Opens quantized vectors in place.

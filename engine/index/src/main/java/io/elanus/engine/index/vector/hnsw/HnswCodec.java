@@ -20,7 +20,6 @@ import java.lang.foreign.MemorySegment;
 /// | kind | version | index types | level 0 section | additional sections |
 /// | --- | --- | --- | --- | --- |
 /// | 2 | 1 | HNSW | 10, see [HnswGraph] | none |
-/// | 4 | 1 | AUTOINDEX of earlier builds | 14, see [#legacyStrideBytes] | 15, ignored |
 /// | 6 | 2 | HNSW_SQ, HNSW_PQ, HNSW_PRQ | 10 | see [DenseSections] |
 /// | 8 | 2 | DISKANN | 16, see [DiskNodeBlocks] | see [DenseSections] |
 ///
@@ -28,7 +27,6 @@ import java.lang.foreign.MemorySegment;
 /// [NearDuplicates] has their version.
 final class HnswCodec implements IndexCodec {
   private static final int KIND_PLAIN = 2;
-  private static final int KIND_LEGACY_AUTO = 4;
   private static final int KIND_QUANTIZED = 6;
   private static final int KIND_DISKANN = 8;
 
@@ -38,22 +36,18 @@ final class HnswCodec implements IndexCodec {
   private static final int PARAM_MAX_LEVEL = 3;
   private static final int PARAM_ENTRY_SLOT = 4;
 
-  /// 0 unless the index was built for AUTOINDEX. In kind 4, it is the dimension of a subspace.
+  /// 0 unless the index was built for AUTOINDEX.
   private static final int PARAM_AUTO = 5;
 
   private static final int LINKS_0 = 10;
   private static final int UPPER_ROWS = 11;
   private static final int UPPER_STARTS = 12;
   private static final int UPPER_LINKS = 13;
-  private static final int LEGACY_BLOCKS = 14;
   private static final int DISK_NODES = 16;
 
   @Override
   public boolean reads(int kind) {
-    return kind == KIND_PLAIN
-        || kind == KIND_LEGACY_AUTO
-        || kind == KIND_QUANTIZED
-        || kind == KIND_DISKANN;
+    return kind == KIND_PLAIN || kind == KIND_QUANTIZED || kind == KIND_DISKANN;
   }
 
   @Override
@@ -95,14 +89,6 @@ final class HnswCodec implements IndexCodec {
     return file;
   }
 
-  private static int level0Section(int kind) {
-    return switch (kind) {
-      case KIND_LEGACY_AUTO -> LEGACY_BLOCKS;
-      case KIND_DISKANN -> DISK_NODES;
-      default -> LINKS_0;
-    };
-  }
-
   @Override
   public VectorIndex decode(IndexFileReader file) {
     VectorRows rows = DenseSections.readRows(file);
@@ -119,8 +105,6 @@ final class HnswCodec implements IndexCodec {
         RowMatrix _ = rows.matrix();
         yield new HnswIndex(rows, readGraph(file, linkBytes), duplicates, isAuto);
       }
-      case KIND_LEGACY_AUTO ->
-          new HnswIndex(rows, readGraph(file, legacyStrideBytes(file, m)), duplicates, isAuto);
       case KIND_QUANTIZED ->
           new HnswIndex(
               rows,
@@ -142,18 +126,6 @@ final class HnswCodec implements IndexCodec {
     return DenseSections.readQuantized(file, rows, /* isFastScan= */ false);
   }
 
-  /// Returns the size of a node's block in kind 4. The block starts with the neighbor list. The
-  /// 4-bit product quantization codes of the neighbors that follow it are no longer read.
-  private static long legacyStrideBytes(IndexFileReader file, int m) {
-    int subDim = file.param(PARAM_AUTO);
-    if (subDim < 1) {
-      throw file.corrupt("invalid subspace dimension " + subDim);
-    }
-    long subspaces = 4L * Math.ceilDiv(Math.ceilDiv(file.vectors().dim(), subDim), 4);
-    long bytesPer16Neighbors = 16 * Integer.BYTES + 8 * subspaces;
-    return 64 * Math.ceilDiv(Math.ceilDiv(2 * m, 16) * bytesPer16Neighbors, 64);
-  }
-
   private static HnswGraph readGraph(IndexFileReader file, long linkStrideBytes) {
     int rows = file.vectors().rows();
     int upperCount = file.param(PARAM_UPPER_COUNT);
@@ -172,7 +144,8 @@ final class HnswCodec implements IndexCodec {
     long listCount = new IntArray(starts).get(upperCount);
     return new HnswGraph(
         shape,
-        file.pagedSection(level0Section(file.kind()), linkStrideBytes * rows),
+        file.pagedSection(
+            file.kind() == KIND_DISKANN ? DISK_NODES : LINKS_0, linkStrideBytes * rows),
         file.section(UPPER_ROWS, 4L * upperCount),
         starts,
         file.section(UPPER_LINKS, 4L * shape.m() * listCount),

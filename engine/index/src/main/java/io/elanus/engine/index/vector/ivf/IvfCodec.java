@@ -7,7 +7,6 @@ import io.elanus.engine.index.vector.dense.FastScanVectors;
 import io.elanus.engine.index.vector.dense.QuantizedVectors;
 import io.elanus.engine.index.vector.dense.RowMajorVectors;
 import io.elanus.engine.index.vector.dense.VectorRows;
-import io.elanus.engine.index.vector.flat.FlatIndex;
 import io.elanus.engine.index.vector.spi.IndexCodec;
 import io.elanus.engine.index.vector.spi.IndexFileReader;
 import io.elanus.engine.index.vector.spi.IndexFileWriter;
@@ -59,9 +58,6 @@ final class IvfCodec implements IndexCodec {
   @Override
   public VectorIndex decode(IndexFileReader file) {
     VectorRows rows = DenseSections.readRows(file);
-    if (file.kind() == KIND_FAST_SCAN && DenseSections.hasRetiredQuantizer(file)) {
-      return new FlatIndex(rows); // Serves searches until the index has been rebuilt.
-    }
     int nlist = file.param(0);
     if (nlist < 1) {
       throw file.corrupt("invalid nlist " + nlist);

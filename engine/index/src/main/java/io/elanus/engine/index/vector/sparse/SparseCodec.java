@@ -1,7 +1,6 @@
 package io.elanus.engine.index.vector.sparse;
 
 import io.elanus.base.memory.PagedMemory;
-import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.vector.VectorIndex;
@@ -15,16 +14,13 @@ import io.elanus.engine.index.vector.spi.IndexFileWriter;
 ///
 /// The *kind* is the number in the file header that identifies the layout; see [IndexCodec].
 final class SparseCodec implements IndexCodec {
-  /// Postings without skip data. No longer written; on open, they are rebuilt from the column.
-  private static final int KIND_LEGACY = 5;
-
   private static final int KIND = 11;
   private static final int VERSION = 5;
   private static final int FIRST_SECTION = 30;
 
   @Override
   public boolean reads(int kind) {
-    return kind == KIND || kind == KIND_LEGACY;
+    return kind == KIND;
   }
 
   @Override
@@ -53,12 +49,7 @@ final class SparseCodec implements IndexCodec {
     if (file.vectors().type() != DataType.SPARSE_FLOAT_VECTOR) {
       throw file.unsupportedKind();
     }
-    SparseRows rows = SparseRows.of(file.vectors());
-    SparsePostings postings =
-        file.kind() == KIND_LEGACY
-            ? SparsePostingsBuilder.build(rows, file.metric(), Workspace.UNTRACKED)
-            : readPostings(file);
-    return new SparseIndex(rows, file.metric(), postings);
+    return new SparseIndex(SparseRows.of(file.vectors()), file.metric(), readPostings(file));
   }
 
   private static SparsePostings readPostings(IndexFileReader file) {

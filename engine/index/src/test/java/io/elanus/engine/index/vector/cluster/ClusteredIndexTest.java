@@ -1,8 +1,11 @@
 package io.elanus.engine.index.vector.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.column.Column;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.memory.RemoteMemory;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
@@ -372,17 +375,27 @@ class ClusteredIndexTest {
     assertThat(recall(index, 10, SearchParams.DEFAULT, filter)).isEqualTo(1);
   }
 
+  @Test
+  void opensStoredIndex() throws IOException {
+    // With a larger ef, so few rows would be scanned and the codes never read.
+    assertThat(recall(openStored(13), 5, SearchParams.ofEf(8), null)).isGreaterThan(0.8);
+  }
+
   /// AUTOINDEX used to build a graph with product quantization codes (kind 4), and then one with
-  /// RaBitQ codes (kind 12).
+  /// RaBitQ codes (kind 12). DATA_INTEGRITY makes the coordinator rebuild the index.
   @ParameterizedTest
-  @ValueSource(ints = {4, 12, 13})
-  void opensStoredIndex(int kind) throws IOException {
+  @ValueSource(ints = {4, 12})
+  void rejectsRetiredKind(int kind) {
+    assertThatThrownBy(() -> openStored(kind))
+        .hasMessageContaining("unsupported kind " + kind)
+        .isInstanceOfSatisfying(
+            DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.DATA_INTEGRITY));
+  }
+
+  private static VectorIndex openStored(int kind) throws IOException {
     Column vectors =
         TestVectors.clustered(/* seed= */ 4, 160, /* dim= */ 33, /* clusters= */ 4).column();
     byte[] file = Files.readAllBytes(Path.of("src/test/golden/kind-" + kind + ".index"));
-    VectorIndex index = VectorIndexFormat.open("index", MemorySegment.ofArray(file), vectors);
-
-    // With a larger ef, so few rows would be scanned and the graph never read.
-    assertThat(recall(index, 5, SearchParams.ofEf(8), null)).isGreaterThan(0.8);
+    return VectorIndexFormat.open("index", MemorySegment.ofArray(file), vectors);
   }
 }

@@ -1,6 +1,7 @@
 package io.elanus.engine.index.vector.sparse;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import io.elanus.base.column.Column;
@@ -261,7 +262,7 @@ class SparseIndexProperties {
 
   /// Simulates a file of kind 5, which predates skip data.
   @Test
-  void rebuildsLegacyPostingsWithoutSkipData() throws IOException {
+  void rejectsRetiredPostingsWithoutSkipData() throws IOException {
     Column rows =
         SparseTestVectors.random(
             /* seed= */ 11,
@@ -269,13 +270,6 @@ class SparseIndexProperties {
             /* terms= */ 300,
             /* entries= */ 30,
             /* integerValues= */ true);
-    Column queries =
-        SparseTestVectors.random(
-            /* seed= */ 12,
-            /* rows= */ 20,
-            /* terms= */ 300,
-            /* entries= */ 20,
-            /* integerValues= */ false);
     VectorIndex built = build(rows, MetricType.BM25);
     ByteArrayOutputStream written = new ByteArrayOutputStream();
     VectorIndexFormat.write(built, written);
@@ -289,14 +283,8 @@ class SparseIndexProperties {
     crc.update(old, 0, checksumOffset);
     header.putInt(checksumOffset, (int) crc.getValue());
 
-    VectorIndex opened = VectorIndexFormat.open("index", MemorySegment.ofArray(old), rows);
-    TopK before = new TopK();
-    TopK after = new TopK();
-    for (int query = 0; query < queries.rows(); query++) {
-      built.search(queries, query, 10, params(BM25), null, before);
-      opened.search(queries, query, 10, params(BM25), null, after);
-      assertThat(TestVectors.rowsOf(after)).isEqualTo(TestVectors.rowsOf(before));
-    }
+    assertThatThrownBy(() -> VectorIndexFormat.open("index", MemorySegment.ofArray(old), rows))
+        .hasMessageContaining("unsupported kind 5");
   }
 
   @Test
