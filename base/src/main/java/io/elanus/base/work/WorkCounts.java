@@ -1,7 +1,6 @@
 package io.elanus.base.work;
 
 import java.util.function.ObjLongConsumer;
-import org.jspecify.annotations.Nullable;
 
 /// The work that a read has done, in terms that do not depend on the machine's speed. Rows are
 /// counted once per query vector.
@@ -12,11 +11,6 @@ import org.jspecify.annotations.Nullable;
 /// @param diskReadBytes the bytes that were read from storage devices, including read-ahead
 public record WorkCounts(long scannedCandidates, long rescoredRows, long diskReadBytes) {
   public static final WorkCounts NONE = new WorkCounts(0, 0, 0);
-
-  /// Returns [#NONE] for null, which is how a record without counts is decoded.
-  public static WorkCounts orNone(@Nullable WorkCounts counts) {
-    return counts == null ? NONE : counts;
-  }
 
   public WorkCounts plus(WorkCounts other) {
     return new WorkCounts(

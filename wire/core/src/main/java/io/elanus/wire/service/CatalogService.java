@@ -137,19 +137,16 @@ public interface CatalogService {
   ///
   /// @param meta its catalog record
   /// @param aliases the aliases that resolve to it
-  /// @param databaseQuotas the force-deny and disk quota properties of its database; null is read
-  ///   as none
+  /// @param databaseQuotas the force-deny and disk quota properties of its database
   /// @param writeDenial why the coordinator has no room for more of its segments, or null. Caches
   ///   are invalidated when it appears, but not when it ends.
   record CollectionView(
       CollectionMeta meta,
       List<String> aliases,
-      @Nullable Map<String, String> databaseQuotas,
+      Map<String, String> databaseQuotas,
       @Nullable String writeDenial) {
     public CollectionView {
       aliases = List.copyOf(aliases);
-      databaseQuotas =
-          databaseQuotas == null ? Map.of() : databaseQuotas; // Earlier builds omit it.
     }
 
     /// Describes a collection whose database has no quotas.

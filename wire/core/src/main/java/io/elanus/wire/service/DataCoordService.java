@@ -170,7 +170,7 @@ public interface DataCoordService {
   ///
   /// @param collectionId the collection to compact
   /// @param major whether to run a clustering compaction
-  /// @param targetSizeMb see [CompactionOptions]; earlier builds omit it, which is read as 0
+  /// @param targetSizeMb see [CompactionOptions]
   record CompactCollection(CollectionId collectionId, boolean major, long targetSizeMb) {
     public CompactCollection(CollectionId collectionId, CompactionOptions options) {
       this(collectionId, options.clustering(), options.targetSizeMb());

@@ -63,7 +63,7 @@ public interface DelegatorService {
       int replica) {}
 
   /// Requests that `replica` no longer serve the shard `vchannel`. Delayed watches of views below
-  /// `version` are rejected from then on; earlier builds omit it, which is read as 0.
+  /// `version` are rejected from then on.
   record UnwatchShard(VChannel vchannel, int replica, long version) {}
 
   /// The new state of a delegator.
@@ -111,7 +111,7 @@ public interface DelegatorService {
   /// @param growing the growing segments that the delegator holds
   /// @param shortOfMemory requests that flushed segments replace their growing copies without
   ///   waiting for their indexes
-  /// @param serving what the current view covers; null if the node is of an earlier build
+  /// @param serving what the current view covers
   /// @param waiting the reads that wait for their guarantee timestamp; null if there are none
   /// @param idleMs the time since the last read or write, or since the shard was watched
   record ShardStatus(
@@ -120,7 +120,7 @@ public interface DelegatorService {
       long viewVersion,
       List<GrowingStatus> growing,
       boolean shortOfMemory,
-      @Nullable Serving serving,
+      Serving serving,
       @Nullable WaitingReads waiting,
       long idleMs) {}
 

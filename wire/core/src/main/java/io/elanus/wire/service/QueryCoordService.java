@@ -7,7 +7,6 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -110,26 +109,17 @@ public interface QueryCoordService {
   /// @param loadedPartitions the partitions that can be read
   /// @param replicas all replicas in the order of their numbers, including those that cannot serve
   ///   at present
-  /// @param loadingPartitions the partitions that cannot be read yet; null is read as none
+  /// @param loadingPartitions the partitions that cannot be read yet
   record ShardList(
       List<Shard> shards,
       List<PartitionId> loadedPartitions,
       List<Replica> replicas,
-      @Nullable List<PartitionId> loadingPartitions) {
-    public ShardList {
-      // Earlier builds omit it.
-      loadingPartitions = loadingPartitions == null ? List.of() : loadingPartitions;
-    }
+      List<PartitionId> loadingPartitions) {
 
     /// Describes a collection of which no partition is loading.
     public ShardList(
         List<Shard> shards, List<PartitionId> loadedPartitions, List<Replica> replicas) {
       this(shards, loadedPartitions, replicas, List.of());
-    }
-
-    @Override
-    public List<PartitionId> loadingPartitions() {
-      return Objects.requireNonNull(loadingPartitions);
     }
   }
 
@@ -137,20 +127,12 @@ public interface QueryCoordService {
   ///
   /// @param resourceGroup the hosting group
   /// @param nodes the nodes assigned to the replica, which no other replica of the collection has
-  /// @param shards the shards that it can serve; null is read as none
-  record Replica(String resourceGroup, List<NodeId> nodes, @Nullable List<ReplicaShard> shards) {
-    public Replica {
-      shards = shards == null ? List.of() : shards; // Earlier builds omit it.
-    }
+  /// @param shards the shards that it can serve
+  record Replica(String resourceGroup, List<NodeId> nodes, List<ReplicaShard> shards) {
 
     /// Describes a replica that serves no shard.
     public Replica(String resourceGroup, List<NodeId> nodes) {
       this(resourceGroup, nodes, List.of());
-    }
-
-    @Override
-    public List<ReplicaShard> shards() {
-      return Objects.requireNonNull(shards);
     }
   }
 

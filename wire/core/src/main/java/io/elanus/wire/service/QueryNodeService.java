@@ -14,7 +14,6 @@ import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.LoadModes;
 import io.elanus.wire.meta.SegmentMeta;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -61,19 +60,11 @@ public interface QueryNodeService {
   ///
   /// @param segment the segment and the indexes to load
   /// @param deltas the delta logs to apply
-  /// @param modes the mmap and warm-up preferences; null is read as unspecified
-  record LoadSegment(SegmentMeta segment, List<DeltaLogMeta> deltas, @Nullable LoadModes modes) {
-    public LoadSegment {
-      modes = modes == null ? LoadModes.UNSPECIFIED : modes; // Earlier builds omit it.
-    }
+  /// @param modes the mmap and warm-up preferences
+  record LoadSegment(SegmentMeta segment, List<DeltaLogMeta> deltas, LoadModes modes) {
 
     public LoadSegment(SegmentMeta segment, List<DeltaLogMeta> deltas) {
       this(segment, deltas, LoadModes.UNSPECIFIED);
-    }
-
-    @Override
-    public LoadModes modes() {
-      return Objects.requireNonNull(modes);
     }
   }
 
@@ -82,12 +73,8 @@ public interface QueryNodeService {
 
   /// Requests that `segments` be unloaded; unknown ids are ignored.
   ///
-  /// @param epoch orders coordinators by their start. Earlier builds send 0, which is not checked.
-  record ReleaseSegments(List<SegmentId> segments, long epoch) {
-    public ReleaseSegments(List<SegmentId> segments) {
-      this(segments, /* epoch= */ 0);
-    }
-  }
+  /// @param epoch orders coordinators by their start
+  record ReleaseSegments(List<SegmentId> segments, long epoch) {}
 
   /// Requests the node's inventory of segments.
   ///
@@ -103,12 +90,7 @@ public interface QueryNodeService {
       SegmentId id,
       @JsonProperty("place") SegmentMeta.Location location,
       @Nullable SegmentState state,
-      List<String> corruptIndexes) {
-    public HeldSegment {
-      // Earlier builds omit it.
-      corruptIndexes = corruptIndexes == null ? List.of() : corruptIndexes;
-    }
-  }
+      List<String> corruptIndexes) {}
 
   /// The state of a loaded segment. A [#load] with the same indexes and no other delta logs would
   /// change nothing.
@@ -125,21 +107,12 @@ public interface QueryNodeService {
   /// A batch of deletes forwarded from the WAL.
   ///
   /// @param segments the candidate segments
-  /// @param partition restricts the deletes to one partition, unless it is null or
+  /// @param partition restricts the deletes to one partition, unless it is
   ///   [Message.Delete#ALL_PARTITIONS]
   /// @param keys the deleted primary keys
   /// @param ticks the delete timestamp of each key
   record ApplyDeletes(
-      List<SegmentId> segments, @Nullable PartitionId partition, PrimaryKeys keys, long[] ticks) {
-    public ApplyDeletes {
-      // Earlier builds omit it.
-      partition = partition == null ? Message.Delete.ALL_PARTITIONS : partition;
-    }
-
-    @Override
-    public PartitionId partition() {
-      return Objects.requireNonNull(partition);
-    }
+      List<SegmentId> segments, PartitionId partition, PrimaryKeys keys, long[] ticks) {
 
     public ApplyDeletes withSegments(List<SegmentId> newSegments) {
       return new ApplyDeletes(newSegments, partition, keys, ticks);
@@ -185,16 +158,7 @@ public interface QueryNodeService {
       RowRef[] rows,
       ColumnBatch groups,
       long searched,
-      @Nullable WorkCounts work) {
-    public SegmentHits {
-      work = WorkCounts.orNone(work);
-    }
-
-    @Override
-    public WorkCounts work() {
-      return Objects.requireNonNull(work);
-    }
-  }
+      WorkCounts work) {}
 
   /// The address of a row: its `segment` and its zero-based `offset` there.
   record RowRef(SegmentId segment, int offset) {}
@@ -222,35 +186,16 @@ public interface QueryNodeService {
   /// @param rows the address of each key, for [QueryNodeService#fetch]
   /// @param count the number of matching rows or, with a limit, of returned rows
   /// @param work the work that the node did
-  record SegmentRows(
-      PrimaryKeys keys, long[] rowTs, RowRef[] rows, long count, @Nullable WorkCounts work) {
-    public SegmentRows {
-      work = WorkCounts.orNone(work);
-    }
-
-    @Override
-    public WorkCounts work() {
-      return Objects.requireNonNull(work);
-    }
-  }
+  record SegmentRows(PrimaryKeys keys, long[] rowTs, RowRef[] rows, long count, WorkCounts work) {}
 
   /// Requests the BM25 statistics for `request` from `segments` as of `snapshot`.
   ///
-  /// @param filter excludes expired rows; empty or null to count all
+  /// @param filter excludes expired rows; empty to count all
   record CountSegmentTerms(
       List<SegmentId> segments,
       @JsonProperty("moment") ReadSnapshot snapshot,
       ReadRequest.CountTerms request,
-      @Nullable String filter) {
-    public CountSegmentTerms {
-      filter = filter == null ? "" : filter; // Earlier builds omit it.
-    }
-
-    @Override
-    public String filter() {
-      return Objects.requireNonNull(filter);
-    }
-  }
+      String filter) {}
 
   /// The BM25 statistics of some segments. The components are those of [ReadResponse.TermCounts].
   record SegmentTerms(long rows, long length, long[] rowsWithTerm) {}
@@ -259,27 +204,9 @@ public interface QueryNodeService {
   ///
   /// @param rows the addresses, in the order of the result
   /// @param fields the fields to read
-  /// @param limit bounds the result's size; null is read as [OutputLimit#LARGEST]
-  record FetchRows(RowRef[] rows, List<FieldSchema> fields, @Nullable OutputLimit limit) {
-    public FetchRows {
-      limit = limit == null ? OutputLimit.LARGEST : limit; // Earlier builds omit it.
-    }
-
-    @Override
-    public OutputLimit limit() {
-      return Objects.requireNonNull(limit);
-    }
-  }
+  /// @param limit bounds the result's size
+  record FetchRows(RowRef[] rows, List<FieldSchema> fields, OutputLimit limit) {}
 
   /// The requested `fields`, with one row per requested address, and the `work` of reading them.
-  record FetchedRows(ColumnBatch fields, @Nullable WorkCounts work) {
-    public FetchedRows {
-      work = WorkCounts.orNone(work);
-    }
-
-    @Override
-    public WorkCounts work() {
-      return Objects.requireNonNull(work);
-    }
-  }
+  record FetchedRows(ColumnBatch fields, WorkCounts work) {}
 }

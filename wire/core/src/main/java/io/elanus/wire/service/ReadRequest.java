@@ -13,7 +13,6 @@ import io.elanus.base.schema.MetricType;
 import io.elanus.base.time.HybridTs;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// A read of one shard, sent by a proxy to the shard's delegator. All variants share the components
@@ -108,7 +107,7 @@ public sealed interface ReadRequest {
   /// @param outputs the fields to fetch for the shard's final hits
   /// @param grouping null for an ungrouped search
   /// @param boosting null if scores are not adjusted
-  /// @param outputLimit bounds the size of the outputs; null is read as [OutputLimit#LARGEST]
+  /// @param outputLimit bounds the size of the outputs
   record Search(
       Scope scope,
       Guarantee guarantee,
@@ -117,7 +116,7 @@ public sealed interface ReadRequest {
       List<FieldId> outputs,
       @Nullable Grouping grouping,
       @Nullable Boosting boosting,
-      @Nullable OutputLimit outputLimit)
+      OutputLimit outputLimit)
       implements ReadRequest {
     /// Creates a search without grouping or boosting.
     public Search(
@@ -148,12 +147,6 @@ public sealed interface ReadRequest {
 
     public Search {
       outputs = List.copyOf(outputs);
-      outputLimit = orLargest(outputLimit);
-    }
-
-    @Override
-    public OutputLimit outputLimit() {
-      return Objects.requireNonNull(outputLimit);
     }
 
     public Search withFilter(String newFilter) {
@@ -224,14 +217,14 @@ public sealed interface ReadRequest {
   ///
   /// @param outputs the fields to fetch for the returned rows
   /// @param limit returns at most this many rows, those with the lowest keys; -1 for no limit
-  /// @param outputLimit bounds the size of the outputs; null is read as [OutputLimit#LARGEST]
+  /// @param outputLimit bounds the size of the outputs
   record Query(
       Scope scope,
       Guarantee guarantee,
       String filter,
       List<FieldId> outputs,
       long limit,
-      @Nullable OutputLimit outputLimit)
+      OutputLimit outputLimit)
       implements ReadRequest {
     public Query(
         Scope scope, Guarantee guarantee, String filter, List<FieldId> outputs, long limit) {
@@ -240,12 +233,6 @@ public sealed interface ReadRequest {
 
     public Query {
       outputs = List.copyOf(outputs);
-      outputLimit = orLargest(outputLimit);
-    }
-
-    @Override
-    public OutputLimit outputLimit() {
-      return Objects.requireNonNull(outputLimit);
     }
 
     /// Returns a copy whose output fields are limited to `outputBytes`.
@@ -253,11 +240,6 @@ public sealed interface ReadRequest {
       OutputLimit outputLimit = new OutputLimit("query", outputBytes);
       return new Query(scope, guarantee, filter, outputs, limit, outputLimit);
     }
-  }
-
-  /// Supplies the default for proxies of earlier builds, which omit the limit.
-  private static OutputLimit orLargest(@Nullable OutputLimit limit) {
-    return limit == null ? OutputLimit.LARGEST : limit;
   }
 
   /// A request for BM25 corpus statistics, which returns [ReadResponse.TermCounts].

@@ -7,8 +7,6 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.base.work.WorkCounts;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /// The response of one shard to a [ReadRequest].
 ///
@@ -42,16 +40,7 @@ public sealed interface ReadResponse {
   /// @param waited the wait for the guarantee timestamp
   /// @param queued the number of tasks queued in the node's read pool
   /// @param work the work of the delegator and of the QueryNodes that it called
-  record Cost(HybridTs readTs, long serviceUs, Wait waited, int queued, @Nullable WorkCounts work) {
-    public Cost {
-      work = WorkCounts.orNone(work);
-    }
-
-    @Override
-    public WorkCounts work() {
-      return Objects.requireNonNull(work);
-    }
-  }
+  record Cost(HybridTs readTs, long serviceUs, Wait waited, int queued, WorkCounts work) {}
 
   /// The time that a read waited for a shard's ServiceTime (rule P-04).
   ///

@@ -253,7 +253,11 @@ public final class RecallSampler {
     var _ =
         work.whenComplete((counts, failure) -> {
           reservation.close();
-          finish(step, clock.nanoTime() - startNanos, WorkCounts.orNone(counts), failure);
+          finish(
+              step,
+              clock.nanoTime() - startNanos,
+              counts == null ? WorkCounts.NONE : counts,
+              failure);
         });
   }
 

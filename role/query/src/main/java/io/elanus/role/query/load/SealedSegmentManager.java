@@ -82,7 +82,7 @@ final class SealedSegmentManager implements AutoCloseable {
   /// Unloads segments, unless a later coordinator has listed them. Idempotent.
   CompletableFuture<Done> release(ReleaseSegments request) {
     synchronized (this) {
-      if (request.epoch() != 0 && request.epoch() < listedEpoch) {
+      if (request.epoch() < listedEpoch) {
         return CompletableFuture.failedFuture(
             DbException.withMessageSuffix(
                 ErrorCode.SERVICE_UNAVAILABLE, "a later coordinator has taken over this node"));

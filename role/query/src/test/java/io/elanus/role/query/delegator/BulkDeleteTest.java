@@ -183,7 +183,8 @@ class BulkDeleteTest {
             new UnwatchShard(TestShard.VCHANNEL, DelegatorService.ALL_REPLICAS, /* version= */ 0)));
     threads.await(
         shard.node.release(
-            context, new ReleaseSegments(List.of(shard.viewSegments.getFirst().segment()))));
+            context,
+            new ReleaseSegments(List.of(shard.viewSegments.getFirst().segment()), /* epoch= */ 0)));
     assertThat(shard.memory.mappings().used()).isOne();
     runWorkers();
 

@@ -326,7 +326,7 @@ class RemoteSegmentsTest {
     threads.await(
         node.release(
             CallContext.background("release"),
-            new QueryNodeService.ReleaseSegments(List.of(meta.id()))));
+            new QueryNodeService.ReleaseSegments(List.of(meta.id()), /* epoch= */ 0)));
     assertThat(node.isIdle()).isTrue();
   }
 

@@ -83,7 +83,7 @@ class CorruptIndexLoadTest {
           assertThat(fixture.indexOf(VECTOR_FIELD_B)).isNull();
           fixture.assertBothFieldsSearchable();
           fixture.threads.await(
-              fixture.node.release(CONTEXT, new ReleaseSegments(List.of(SEGMENT))));
+              fixture.node.release(CONTEXT, new ReleaseSegments(List.of(SEGMENT), /* epoch= */ 0)));
         });
   }
 

@@ -61,7 +61,8 @@ class LoadedDataTest {
   }
 
   private static void release(QueryNodeFixture fixture) {
-    fixture.threads.await(fixture.node.release(CONTEXT, new ReleaseSegments(List.of(SEGMENT))));
+    fixture.threads.await(
+        fixture.node.release(CONTEXT, new ReleaseSegments(List.of(SEGMENT), /* epoch= */ 0)));
   }
 
   private static long residentBytes(QueryNodeFixture fixture) {
