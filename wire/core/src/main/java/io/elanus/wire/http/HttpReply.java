@@ -1,11 +1,7 @@
 package io.elanus.wire.http;
 
-import java.io.ByteArrayInputStream;
-import java.io.InputStream;
-import java.io.SequenceInputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Collections;
-import java.util.Enumeration;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.TreeMap;
@@ -35,25 +31,6 @@ public record HttpReply(
     Map<String, String> all = new TreeMap<>(headers);
     all.putAll(added);
     return new HttpReply(status, contentType, all, body, remainingChunks);
-  }
-
-  /// Returns the body as a stream, which consumes [#remainingChunks].
-  @SuppressWarnings("JdkObsolete") // SequenceInputStream takes no Iterator.
-  public InputStream openBody() {
-    return new SequenceInputStream(
-        new ByteArrayInputStream(body),
-        new SequenceInputStream(
-            new Enumeration<InputStream>() {
-              @Override
-              public boolean hasMoreElements() {
-                return remainingChunks.hasNext();
-              }
-
-              @Override
-              public InputStream nextElement() {
-                return new ByteArrayInputStream(remainingChunks.next());
-              }
-            }));
   }
 
   /// Creates a response from UTF-8 JSON.
