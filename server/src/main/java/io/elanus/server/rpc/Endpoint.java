@@ -5,16 +5,18 @@ import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.ReadResponse;
 import io.grpc.MethodDescriptor;
+import java.lang.reflect.Method;
+import java.lang.reflect.ParameterizedType;
 import java.nio.ByteBuffer;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/// One internal RPC of service `S`, with request type `Q` and response type `R`.
-record Endpoint<S, Q, R>(
+/// One internal RPC with request type `Q` and response type `R`.
+record Endpoint<Q, R>(
     MethodDescriptor<ByteBuffer, ByteBuffer> descriptor,
     Class<Q> request,
     Class<R> response,
-    Call<S, Q, R> call) {
+    Method method) {
   static final String PREFIX = "elanus.internal.";
 
   private static final Set<Class<?>> READ_RESPONSES =
@@ -25,26 +27,43 @@ record Endpoint<S, Q, R>(
           QueryNodeService.SegmentTerms.class,
           QueryNodeService.FetchedRows.class);
 
-  /// Invokes the service method.
-  @FunctionalInterface
-  interface Call<S, Q, R> {
-    CompletableFuture<R> invoke(S service, CallContext context, Q request);
-  }
-
-  /// Creates a unary endpoint.
+  /// Returns the unary RPC for `method`, named like `TsoService/allocTimestamp`.
   ///
-  /// @param name the interface and method name, such as `TsoService/allocTimestamp`
-  Endpoint(String name, Class<Q> request, Class<R> response, Call<S, Q, R> call) {
-    this(
+  /// @throws IllegalArgumentException unless the method has the form `CompletableFuture<R>
+  ///   name(CallContext, Q)`
+  static Endpoint<?, ?> of(Class<?> service, Method method) {
+    Class<?>[] parameters = method.getParameterTypes();
+    if (parameters.length != 2
+        || parameters[0] != CallContext.class
+        || !(method.getGenericReturnType() instanceof ParameterizedType future)
+        || future.getRawType() != CompletableFuture.class
+        || !(future.getActualTypeArguments()[0] instanceof Class<?> response)) {
+      throw new IllegalArgumentException(method + " does not have the signature of an RPC");
+    }
+    return new Endpoint<>(
         MethodDescriptor.<ByteBuffer, ByteBuffer>newBuilder()
             .setType(MethodDescriptor.MethodType.UNARY)
-            .setFullMethodName(PREFIX + name)
+            .setFullMethodName(PREFIX + service.getSimpleName() + "/" + method.getName())
             .setRequestMarshaller(new FrameMarshaller())
             .setResponseMarshaller(new FrameMarshaller())
             .build(),
-        request,
+        parameters[1],
         response,
-        call);
+        method);
+  }
+
+  /// Calls the method on `service`. What the method throws is rethrown unwrapped.
+  @SuppressWarnings("unchecked") // R is taken from the method's return type.
+  CompletableFuture<R> invoke(Object service, CallContext context, Q body) {
+    try {
+      return (CompletableFuture<R>) method.invoke(service, context, body);
+    } catch (ReflectiveOperationException e) {
+      switch (e.getCause()) {
+        case RuntimeException thrown -> throw thrown;
+        case Error thrown -> throw thrown;
+        case null, default -> throw new IllegalStateException("cannot call " + name(), e);
+      }
+    }
   }
 
   String name() {

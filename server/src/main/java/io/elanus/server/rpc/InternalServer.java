@@ -58,17 +58,17 @@ public final class InternalServer {
 
   /// Returns the gRPC definition of `service`, which implements the `wire.service` interface
   /// `contract`.
-  public <S> ServerServiceDefinition serve(Class<S> contract, Object service) {
+  public ServerServiceDefinition serve(Class<?> contract, Object service) {
     ServerServiceDefinition.Builder out =
         ServerServiceDefinition.builder(Endpoint.PREFIX + contract.getSimpleName());
-    for (Endpoint<S, ?, ?> endpoint : Endpoints.of(contract)) {
+    for (Endpoint<?, ?> endpoint : Endpoints.of(contract)) {
       out.addMethod(endpoint.descriptor(), handler(endpoint, contract.cast(service)));
     }
     return out.build();
   }
 
-  private <S, Q, R> ServerCallHandler<ByteBuffer, ByteBuffer> handler(
-      Endpoint<S, Q, R> endpoint, S service) {
+  private <Q, R> ServerCallHandler<ByteBuffer, ByteBuffer> handler(
+      Endpoint<Q, R> endpoint, Object service) {
     return (call, _) -> {
       call.request(1);
       return new CallListener<>(endpoint, service, call);
@@ -76,9 +76,9 @@ public final class InternalServer {
   }
 
   /// One call. gRPC invokes the listener's methods one at a time.
-  private final class CallListener<S, Q, R> extends ServerCall.Listener<ByteBuffer> {
-    private final Endpoint<S, Q, R> endpoint;
-    private final S service;
+  private final class CallListener<Q, R> extends ServerCall.Listener<ByteBuffer> {
+    private final Endpoint<Q, R> endpoint;
+    private final Object service;
     private final ServerCall<ByteBuffer, ByteBuffer> call;
     private final Cancellation cancellation = new Cancellation();
     private final Reservation memory = requests.open("the request");
@@ -89,7 +89,7 @@ public final class InternalServer {
 
     private @Nullable ByteBuffer frame;
 
-    CallListener(Endpoint<S, Q, R> endpoint, S service, ServerCall<ByteBuffer, ByteBuffer> call) {
+    CallListener(Endpoint<Q, R> endpoint, Object service, ServerCall<ByteBuffer, ByteBuffer> call) {
       this.endpoint = endpoint;
       this.service = service;
       this.call = call;
@@ -146,7 +146,7 @@ public final class InternalServer {
         }
         Q body = request.body().decode(endpoint.request());
         CallContext context = request.context().withCancellation(cancellation).withMemory(memory);
-        CompletableFuture<R> result = endpoint.call().invoke(service, context, body);
+        CompletableFuture<R> result = endpoint.invoke(service, context, body);
         if (!endpoint.isRead()) {
           return result;
         }
@@ -184,7 +184,7 @@ public final class InternalServer {
   /// Encodes the response or the failure. Never throws, because a caller without a deadline would
   /// then wait forever.
   private static <R> ByteBuffer encodeResponse(
-      Endpoint<?, ?, R> endpoint, @Nullable R response, @Nullable Throwable fault) {
+      Endpoint<?, R> endpoint, @Nullable R response, @Nullable Throwable fault) {
     if (fault != null) {
       return InternalFrames.writeFailure(fault);
     }

@@ -93,7 +93,7 @@ public final class RpcConnection implements AutoCloseable {
 
   /// Returns a client for the remote implementation of a `wire.service` interface.
   public <S> S client(Class<S> service) {
-    Map<String, Endpoint<S, ?, ?>> calls = new HashMap<>();
+    Map<String, Endpoint<?, ?>> calls = new HashMap<>();
     Endpoints.of(service).forEach(each -> calls.put(each.descriptor().getBareMethodName(), each));
     Object client =
         Proxy.newProxyInstance(
@@ -106,11 +106,11 @@ public final class RpcConnection implements AutoCloseable {
     return service.cast(client);
   }
 
-  private <Q, R> CompletableFuture<R> call(Endpoint<?, Q, R> endpoint, Object[] arguments) {
+  private <Q, R> CompletableFuture<R> call(Endpoint<Q, R> endpoint, Object[] arguments) {
     return call(endpoint, (CallContext) arguments[0], endpoint.request().cast(arguments[1]));
   }
 
-  <Q, R> CompletableFuture<R> call(Endpoint<?, Q, R> endpoint, CallContext context, Q request) {
+  <Q, R> CompletableFuture<R> call(Endpoint<Q, R> endpoint, CallContext context, Q request) {
     ByteBuffer frame;
     try {
       frame = InternalFrames.writeRequest(context, request, endpoint.request(), clock);
@@ -176,7 +176,7 @@ public final class RpcConnection implements AutoCloseable {
   /// Decodes the result of a read once memory for decoding is available. Afterwards, only the size
   /// of the result stays in the request's reservation.
   private <R> void reserveAndDecode(
-      Endpoint<?, ?, R> endpoint,
+      Endpoint<?, R> endpoint,
       CallContext context,
       int frameBytes,
       InternalBody body,
@@ -209,8 +209,7 @@ public final class RpcConnection implements AutoCloseable {
 
   /// Creates the call in the root gRPC context. The current context is cancelled when its client
   /// request ends, but other requests may share this call.
-  private ClientCall<ByteBuffer, ByteBuffer> newCall(
-      Endpoint<?, ?, ?> endpoint, CallOptions options) {
+  private ClientCall<ByteBuffer, ByteBuffer> newCall(Endpoint<?, ?> endpoint, CallOptions options) {
     Context caller = Context.ROOT.attach();
     try {
       return channel.newCall(endpoint.descriptor(), options);
@@ -236,15 +235,13 @@ public final class RpcConnection implements AutoCloseable {
   }
 
   private static final class ResponseListener extends ClientCall.Listener<ByteBuffer> {
-    private final Endpoint<?, ?, ?> endpoint;
+    private final Endpoint<?, ?> endpoint;
     private final SendTracker tracker;
     private final CompletableFuture<ByteBuffer> responseFrame;
     private @Nullable ByteBuffer frame;
 
     ResponseListener(
-        Endpoint<?, ?, ?> endpoint,
-        SendTracker tracker,
-        CompletableFuture<ByteBuffer> responseFrame) {
+        Endpoint<?, ?> endpoint, SendTracker tracker, CompletableFuture<ByteBuffer> responseFrame) {
       this.endpoint = endpoint;
       this.tracker = tracker;
       this.responseFrame = responseFrame;

@@ -1,6 +1,7 @@
 package io.elanus.server.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.memory.Reservation;
@@ -125,9 +126,28 @@ class EndpointsTest {
     });
   }
 
+  interface Malformed {
+    CompletableFuture<String> withoutContext(String first, String second);
+
+    CompletableFuture<String> withoutRequest(CallContext context);
+
+    List<String> blocking(CallContext context, String request);
+
+    CompletableFuture<List<String>> withGenericResponse(CallContext context, String request);
+  }
+
+  @Test
+  void rejectsMethodsWithOtherSignatures() {
+    assertThat(Malformed.class.getMethods())
+        .hasSize(4)
+        .allSatisfy(method ->
+            assertThatIllegalArgumentException()
+                .isThrownBy(() -> Endpoint.of(Malformed.class, method)));
+  }
+
   @ParameterizedTest
   @MethodSource("calls")
-  void roundTripsRequestAndResponse(Endpoint<?, ?, ?> endpoint, Class<?> service) throws Exception {
+  void roundTripsRequestAndResponse(Endpoint<?, ?> endpoint, Class<?> service) throws Exception {
     String name = endpoint.name().substring(endpoint.name().indexOf('/') + 1);
     Method method = service.getMethod(name, CallContext.class, endpoint.request());
     Object client = CONNECTION.client(service);

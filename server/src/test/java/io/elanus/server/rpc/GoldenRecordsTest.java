@@ -176,8 +176,8 @@ class GoldenRecordsTest {
 
   private static Map<String, Format> internalCalls() {
     Map<String, Format> formats = new HashMap<>();
-    for (List<? extends Endpoint<?, ?, ?>> service : Endpoints.ALL.values()) {
-      for (Endpoint<?, ?, ?> call : service) {
+    for (List<? extends Endpoint<?, ?>> service : Endpoints.ALL.values()) {
+      for (Endpoint<?, ?> call : service) {
         addInternal(formats, call.name() + " request", call.request());
         addInternal(formats, call.name() + " response", call.response());
       }
