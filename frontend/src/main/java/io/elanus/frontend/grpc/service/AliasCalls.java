@@ -6,12 +6,14 @@ import io.elanus.wire.proto.milvus.DescribeAliasRequest;
 import io.elanus.wire.proto.milvus.DescribeAliasResponse;
 import io.elanus.wire.proto.milvus.ListAliasesRequest;
 import io.elanus.wire.proto.milvus.ListAliasesResponse;
+import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
+import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
 
-/// Handles the RPCs that read aliases.
+/// Handles the RPCs for aliases.
 ///
 /// Thread-safe.
 final class AliasCalls {
@@ -21,7 +23,32 @@ final class AliasCalls {
     this.proxy = proxy;
   }
 
-  void describeAlias(DescribeAliasRequest request, StreamObserver<DescribeAliasResponse> observer) {
+  void register(RpcRegistry rpcs) {
+    rpcs.ddl(
+        MilvusServiceGrpc.getCreateAliasMethod(),
+        request ->
+            new DdlRequest.CreateAlias(
+                CallContextInterceptor.database(request.getDbName()),
+                request.getCollectionName(),
+                request.getAlias()));
+    rpcs.ddl(
+        MilvusServiceGrpc.getAlterAliasMethod(),
+        request ->
+            new DdlRequest.AlterAlias(
+                CallContextInterceptor.database(request.getDbName()),
+                request.getCollectionName(),
+                request.getAlias()));
+    rpcs.ddl(
+        MilvusServiceGrpc.getDropAliasMethod(),
+        request ->
+            new DdlRequest.DropAlias(
+                CallContextInterceptor.database(request.getDbName()), request.getAlias()));
+    rpcs.unary(MilvusServiceGrpc.getDescribeAliasMethod(), this::describeAlias);
+    rpcs.unary(MilvusServiceGrpc.getListAliasesMethod(), this::listAliases);
+  }
+
+  private void describeAlias(
+      DescribeAliasRequest request, StreamObserver<DescribeAliasResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
     GrpcResponses.respond(
@@ -37,7 +64,8 @@ final class AliasCalls {
         status -> DescribeAliasResponse.newBuilder().setStatus(status).build());
   }
 
-  void listAliases(ListAliasesRequest request, StreamObserver<ListAliasesResponse> observer) {
+  private void listAliases(
+      ListAliasesRequest request, StreamObserver<ListAliasesResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
     String collection = request.getCollectionName();

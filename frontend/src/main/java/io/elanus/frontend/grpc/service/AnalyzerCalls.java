@@ -10,6 +10,7 @@ import io.elanus.role.proxy.api.AnalyzerRequest;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.proto.milvus.AnalyzerResult;
 import io.elanus.wire.proto.milvus.AnalyzerToken;
+import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.proto.milvus.RunAnalyzerRequest;
 import io.elanus.wire.proto.milvus.RunAnalyzerResponse;
 import io.elanus.wire.service.CallContext;
@@ -28,7 +29,11 @@ final class AnalyzerCalls {
     this.proxy = proxy;
   }
 
-  void run(RunAnalyzerRequest request, StreamObserver<RunAnalyzerResponse> observer) {
+  void register(RpcRegistry rpcs) {
+    rpcs.unary(MilvusServiceGrpc.getRunAnalyzerMethod(), this::run);
+  }
+
+  private void run(RunAnalyzerRequest request, StreamObserver<RunAnalyzerResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
     GrpcResponses.respond(

@@ -26,6 +26,8 @@ import io.elanus.wire.proto.milvus.DescribeCollectionResponse;
 import io.elanus.wire.proto.milvus.GetCollectionStatisticsRequest;
 import io.elanus.wire.proto.milvus.GetCollectionStatisticsResponse;
 import io.elanus.wire.proto.milvus.HasCollectionRequest;
+import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
+import io.elanus.wire.proto.milvus.RenameCollectionRequest;
 import io.elanus.wire.proto.milvus.ShowCollectionsRequest;
 import io.elanus.wire.proto.milvus.ShowCollectionsResponse;
 import io.elanus.wire.proto.milvus.ShowType;
@@ -48,7 +50,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/// Handles the RPCs that create, alter, describe and list collections.
+/// Handles the RPCs for collections.
 ///
 /// Thread-safe.
 @SuppressWarnings("deprecation") // Old clients still read the deprecated fields.
@@ -59,7 +61,63 @@ final class CollectionCalls {
     this.proxy = proxy;
   }
 
-  void truncateCollection(
+  void register(RpcRegistry rpcs) {
+    rpcs.unary(MilvusServiceGrpc.getCreateCollectionMethod(), this::createCollection);
+    rpcs.ddl(
+        MilvusServiceGrpc.getDropCollectionMethod(),
+        request ->
+            new DdlRequest.DropCollection(
+                CallContextInterceptor.database(request.getDbName()), request.getCollectionName()));
+    rpcs.unary(MilvusServiceGrpc.getTruncateCollectionMethod(), this::truncateCollection);
+    rpcs.unary(MilvusServiceGrpc.getHasCollectionMethod(), this::hasCollection);
+    rpcs.unary(MilvusServiceGrpc.getDescribeCollectionMethod(), this::describeCollection);
+    rpcs.unary(MilvusServiceGrpc.getBatchDescribeCollectionMethod(), this::batchDescribe);
+    rpcs.unary(MilvusServiceGrpc.getShowCollectionsMethod(), this::showCollections);
+    rpcs.ddl(
+        MilvusServiceGrpc.getAlterCollectionMethod(),
+        request ->
+            new DdlRequest.AlterCollection(
+                CallContextInterceptor.database(request.getDbName()),
+                request.getCollectionName(),
+                KeyValuePairs.toMap(request.getPropertiesList()),
+                List.copyOf(request.getDeleteKeysList())));
+    rpcs.ddl(
+        MilvusServiceGrpc.getAlterCollectionFieldMethod(),
+        request ->
+            new DdlRequest.AlterField(
+                CallContextInterceptor.database(request.getDbName()),
+                request.getCollectionName(),
+                request.getFieldName(),
+                KeyValuePairs.toMap(request.getPropertiesList()),
+                request.getDeleteKeysList()));
+    rpcs.unary(MilvusServiceGrpc.getAddCollectionFieldMethod(), this::addCollectionField);
+    rpcs.ddl(
+        MilvusServiceGrpc.getAddCollectionFunctionMethod(),
+        request ->
+            new DdlRequest.AddFunction(
+                CallContextInterceptor.database(request.getDbName()),
+                request.getCollectionName(),
+                SchemaConverter.readFunction(request.getFunctionSchema())));
+    rpcs.unary(MilvusServiceGrpc.getAlterCollectionFunctionMethod(), this::alterFunction);
+    rpcs.ddl(
+        MilvusServiceGrpc.getDropCollectionFunctionMethod(),
+        request ->
+            new DdlRequest.DropFunction(
+                CallContextInterceptor.database(request.getDbName()),
+                request.getCollectionName(),
+                request.getFunctionName()));
+    rpcs.ddl(MilvusServiceGrpc.getRenameCollectionMethod(), CollectionCalls::toRename);
+    rpcs.unary(MilvusServiceGrpc.getGetCollectionStatisticsMethod(), this::collectionStatistics);
+  }
+
+  private static DdlRequest toRename(RenameCollectionRequest request) {
+    String database = CallContextInterceptor.database(request.getDbName());
+    String target = request.getNewDBName().isEmpty() ? database : request.getNewDBName();
+    return new DdlRequest.RenameCollection(
+        database, request.getOldName(), target, request.getNewName());
+  }
+
+  private void truncateCollection(
       TruncateCollectionRequest request, StreamObserver<TruncateCollectionResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
@@ -72,7 +130,7 @@ final class CollectionCalls {
         status -> TruncateCollectionResponse.newBuilder().setStatus(status).build());
   }
 
-  void createCollection(CreateCollectionRequest request, StreamObserver<Status> observer) {
+  private void createCollection(CreateCollectionRequest request, StreamObserver<Status> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
     GrpcResponses.respondWithStatus(
@@ -93,7 +151,8 @@ final class CollectionCalls {
         });
   }
 
-  void alterFunction(AlterCollectionFunctionRequest request, StreamObserver<Status> observer) {
+  private void alterFunction(
+      AlterCollectionFunctionRequest request, StreamObserver<Status> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
     GrpcResponses.respondWithStatus(
@@ -109,7 +168,7 @@ final class CollectionCalls {
         });
   }
 
-  void hasCollection(HasCollectionRequest request, StreamObserver<BoolResponse> observer) {
+  private void hasCollection(HasCollectionRequest request, StreamObserver<BoolResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
     GrpcResponses.respond(
@@ -122,7 +181,7 @@ final class CollectionCalls {
         status -> BoolResponse.newBuilder().setStatus(status).build());
   }
 
-  void describeCollection(
+  private void describeCollection(
       DescribeCollectionRequest request, StreamObserver<DescribeCollectionResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
@@ -188,7 +247,7 @@ final class CollectionCalls {
     return out.build();
   }
 
-  void batchDescribe(
+  private void batchDescribe(
       BatchDescribeCollectionRequest request,
       StreamObserver<BatchDescribeCollectionResponse> observer) {
     CallContext context = CallContextInterceptor.current();
@@ -245,7 +304,7 @@ final class CollectionCalls {
             : describeFailure(WireStatus.of(failure, context.requestId()), database, name));
   }
 
-  void showCollections(
+  private void showCollections(
       ShowCollectionsRequest request, StreamObserver<ShowCollectionsResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
@@ -318,7 +377,7 @@ final class CollectionCalls {
     return out.build();
   }
 
-  void collectionStatistics(
+  private void collectionStatistics(
       GetCollectionStatisticsRequest request,
       StreamObserver<GetCollectionStatisticsResponse> observer) {
     CallContext context = CallContextInterceptor.current();
@@ -338,7 +397,8 @@ final class CollectionCalls {
         status -> GetCollectionStatisticsResponse.newBuilder().setStatus(status).build());
   }
 
-  void addCollectionField(AddCollectionFieldRequest request, StreamObserver<Status> observer) {
+  private void addCollectionField(
+      AddCollectionFieldRequest request, StreamObserver<Status> observer) {
     var context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
     GrpcResponses.respondWithStatus(

@@ -9,6 +9,7 @@ import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.proto.milvus.DeleteRequest;
 import io.elanus.wire.proto.milvus.HybridSearchRequest;
 import io.elanus.wire.proto.milvus.InsertRequest;
+import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.proto.milvus.MutationResult;
 import io.elanus.wire.proto.milvus.QueryRequest;
 import io.elanus.wire.proto.milvus.QueryResults;
@@ -28,7 +29,16 @@ final class DataCalls {
     this.proxy = proxy;
   }
 
-  void insert(BulkRequest<InsertRequest> bulk, StreamObserver<MutationResult> observer) {
+  void register(RpcRegistry rpcs) {
+    rpcs.bulk(MilvusServiceGrpc.getInsertMethod(), InsertRequest.parser(), this::insert);
+    rpcs.bulk(MilvusServiceGrpc.getUpsertMethod(), UpsertRequest.parser(), this::upsert);
+    rpcs.unary(MilvusServiceGrpc.getDeleteMethod(), this::delete);
+    rpcs.unary(MilvusServiceGrpc.getSearchMethod(), this::search);
+    rpcs.unary(MilvusServiceGrpc.getHybridSearchMethod(), this::hybridSearch);
+    rpcs.unary(MilvusServiceGrpc.getQueryMethod(), this::query);
+  }
+
+  private void insert(BulkRequest<InsertRequest> bulk, StreamObserver<MutationResult> observer) {
     InsertRequest request = bulk.message();
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
@@ -40,7 +50,7 @@ final class DataCalls {
         status -> ResultWriter.toFailedMutation(status, bulk.errorIndexCount(rows)));
   }
 
-  void upsert(BulkRequest<UpsertRequest> bulk, StreamObserver<MutationResult> observer) {
+  private void upsert(BulkRequest<UpsertRequest> bulk, StreamObserver<MutationResult> observer) {
     UpsertRequest request = bulk.message();
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
@@ -52,7 +62,7 @@ final class DataCalls {
         status -> ResultWriter.toFailedMutation(status, bulk.errorIndexCount(rows)));
   }
 
-  void delete(DeleteRequest request, StreamObserver<MutationResult> observer) {
+  private void delete(DeleteRequest request, StreamObserver<MutationResult> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
     GrpcResponses.respond(
@@ -62,7 +72,7 @@ final class DataCalls {
         status -> ResultWriter.toFailedMutation(status, /* rows= */ 0));
   }
 
-  void search(SearchRequest request, StreamObserver<SearchResults> observer) {
+  private void search(SearchRequest request, StreamObserver<SearchResults> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
     GrpcResponses.respond(
@@ -76,7 +86,7 @@ final class DataCalls {
         status -> SearchResults.newBuilder().setStatus(status).build());
   }
 
-  void hybridSearch(HybridSearchRequest request, StreamObserver<SearchResults> observer) {
+  private void hybridSearch(HybridSearchRequest request, StreamObserver<SearchResults> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
     GrpcResponses.respond(

@@ -7,12 +7,14 @@ import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.proto.milvus.DescribeDatabaseRequest;
 import io.elanus.wire.proto.milvus.DescribeDatabaseResponse;
 import io.elanus.wire.proto.milvus.ListDatabasesResponse;
+import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.TimeUnit;
 
-/// Handles the RPCs that read databases.
+/// Handles the RPCs for databases.
 ///
 /// Thread-safe.
 final class DatabaseCalls {
@@ -22,7 +24,28 @@ final class DatabaseCalls {
     this.proxy = proxy;
   }
 
-  void listDatabases(StreamObserver<ListDatabasesResponse> observer) {
+  void register(RpcRegistry rpcs) {
+    rpcs.ddl(
+        MilvusServiceGrpc.getCreateDatabaseMethod(),
+        request ->
+            new DdlRequest.CreateDatabase(
+                request.getDbName(), KeyValuePairs.toMap(request.getPropertiesList())));
+    rpcs.ddl(
+        MilvusServiceGrpc.getDropDatabaseMethod(),
+        request -> new DdlRequest.DropDatabase(request.getDbName()));
+    rpcs.ddl(
+        MilvusServiceGrpc.getAlterDatabaseMethod(),
+        request ->
+            new DdlRequest.AlterDatabase(
+                CallContextInterceptor.database(request.getDbName()),
+                KeyValuePairs.toMap(request.getPropertiesList()),
+                request.getDeleteKeysList()));
+    rpcs.unary(
+        MilvusServiceGrpc.getListDatabasesMethod(), (_, observer) -> listDatabases(observer));
+    rpcs.unary(MilvusServiceGrpc.getDescribeDatabaseMethod(), this::describeDatabase);
+  }
+
+  private void listDatabases(StreamObserver<ListDatabasesResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     GrpcResponses.respond(
         observer,
@@ -40,7 +63,7 @@ final class DatabaseCalls {
         status -> ListDatabasesResponse.newBuilder().setStatus(status).build());
   }
 
-  void describeDatabase(
+  private void describeDatabase(
       DescribeDatabaseRequest request, StreamObserver<DescribeDatabaseResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     String name = CallContextInterceptor.database(request.getDbName());

@@ -2,6 +2,7 @@ package io.elanus.frontend.grpc.service;
 
 import io.elanus.wire.proto.milvus.DummyRequest;
 import io.elanus.wire.proto.milvus.DummyResponse;
+import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.proto.milvus.QueryRequest;
 import io.elanus.wire.proto.milvus.QueryResults;
 import io.grpc.stub.StreamObserver;
@@ -24,7 +25,11 @@ final class DummyCalls {
     this.data = data;
   }
 
-  void run(DummyRequest request, StreamObserver<DummyResponse> observer) {
+  void register(RpcRegistry rpcs) {
+    rpcs.unary(MilvusServiceGrpc.getDummyMethod(), this::run);
+  }
+
+  private void run(DummyRequest request, StreamObserver<DummyResponse> observer) {
     QueryRequest query = parseQuery(request.getRequestType());
     if (query == null) {
       GrpcResponses.send(observer, response(/* succeeded= */ false));

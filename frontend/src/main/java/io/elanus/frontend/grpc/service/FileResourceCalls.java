@@ -6,6 +6,7 @@ import io.elanus.wire.proto.common.Status;
 import io.elanus.wire.proto.milvus.AddFileResourceRequest;
 import io.elanus.wire.proto.milvus.FileResourceInfo;
 import io.elanus.wire.proto.milvus.ListFileResourcesResponse;
+import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.proto.milvus.RemoveFileResourceRequest;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DdlRequest;
@@ -22,11 +23,17 @@ final class FileResourceCalls {
     this.proxy = proxy;
   }
 
-  void add(AddFileResourceRequest request, StreamObserver<Status> observer) {
+  void register(RpcRegistry rpcs) {
+    rpcs.unary(MilvusServiceGrpc.getAddFileResourceMethod(), this::add);
+    rpcs.unary(MilvusServiceGrpc.getRemoveFileResourceMethod(), this::remove);
+    rpcs.unary(MilvusServiceGrpc.getListFileResourcesMethod(), (_, observer) -> list(observer));
+  }
+
+  private void add(AddFileResourceRequest request, StreamObserver<Status> observer) {
     ddl(new DdlRequest.AddFileResource(request.getName(), request.getPath()), observer);
   }
 
-  void remove(RemoveFileResourceRequest request, StreamObserver<Status> observer) {
+  private void remove(RemoveFileResourceRequest request, StreamObserver<Status> observer) {
     ddl(new DdlRequest.RemoveFileResource(request.getName()), observer);
   }
 
@@ -35,7 +42,7 @@ final class FileResourceCalls {
     GrpcResponses.respondWithStatus(observer, () -> proxy.ddl(context, request));
   }
 
-  void list(StreamObserver<ListFileResourcesResponse> observer) {
+  private void list(StreamObserver<ListFileResourcesResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     GrpcResponses.respond(
         observer,

@@ -19,6 +19,7 @@ import io.elanus.wire.proto.milvus.GetFlushAllStateRequest;
 import io.elanus.wire.proto.milvus.GetFlushAllStateResponse;
 import io.elanus.wire.proto.milvus.GetFlushStateRequest;
 import io.elanus.wire.proto.milvus.GetFlushStateResponse;
+import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.proto.schema.LongArray;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
@@ -46,7 +47,14 @@ final class FlushCalls {
     this.proxy = proxy;
   }
 
-  void flushAll(StreamObserver<FlushAllResponse> observer) {
+  void register(RpcRegistry rpcs) {
+    rpcs.unary(MilvusServiceGrpc.getFlushMethod(), this::flush);
+    rpcs.unary(MilvusServiceGrpc.getFlushAllMethod(), (_, observer) -> flushAll(observer));
+    rpcs.unary(MilvusServiceGrpc.getGetFlushAllStateMethod(), this::flushAllState);
+    rpcs.unary(MilvusServiceGrpc.getGetFlushStateMethod(), this::flushState);
+  }
+
+  private void flushAll(StreamObserver<FlushAllResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     GrpcResponses.respond(
         observer,
@@ -84,7 +92,7 @@ final class FlushCalls {
         .build();
   }
 
-  void flushAllState(
+  private void flushAllState(
       GetFlushAllStateRequest request, StreamObserver<GetFlushAllStateResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     HybridTs flushTs =
@@ -142,7 +150,7 @@ final class FlushCalls {
 
   private record FlushedCollection(String collection, DataCoordService.FlushResponse response) {}
 
-  void flush(FlushRequest request, StreamObserver<FlushResponse> observer) {
+  private void flush(FlushRequest request, StreamObserver<FlushResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
     GrpcResponses.respond(
@@ -200,7 +208,8 @@ final class FlushCalls {
     return out.build();
   }
 
-  void flushState(GetFlushStateRequest request, StreamObserver<GetFlushStateResponse> observer) {
+  private void flushState(
+      GetFlushStateRequest request, StreamObserver<GetFlushStateResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
     String name = request.getCollectionName();

@@ -11,6 +11,7 @@ import io.elanus.wire.proto.common.ErrorCode;
 import io.elanus.wire.proto.common.Status;
 import io.elanus.wire.proto.milvus.GrantEntity;
 import io.elanus.wire.proto.milvus.GrantorEntity;
+import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.proto.milvus.ObjectEntity;
 import io.elanus.wire.proto.milvus.OperatePrivilegeRequest;
 import io.elanus.wire.proto.milvus.OperatePrivilegeType;
@@ -35,8 +36,14 @@ final class GrantCalls {
     this.proxy = proxy;
   }
 
+  void register(RpcRegistry rpcs) {
+    rpcs.unary(MilvusServiceGrpc.getOperatePrivilegeMethod(), this::operate);
+    rpcs.unary(MilvusServiceGrpc.getOperatePrivilegeV2Method(), this::operate);
+    rpcs.unary(MilvusServiceGrpc.getSelectGrantMethod(), this::select);
+  }
+
   /// Grants or revokes a privilege on an object of an explicit type (version 1 of the API).
-  void operate(OperatePrivilegeRequest request, StreamObserver<Status> observer) {
+  private void operate(OperatePrivilegeRequest request, StreamObserver<Status> observer) {
     var context = CallContextInterceptor.current();
     String grantor = AuthenticationInterceptor.user();
     GrantEntity entity = request.getEntity();
@@ -64,7 +71,7 @@ final class GrantCalls {
   }
 
   /// Grants or revokes a privilege or privilege group on a database or collection (version 2).
-  void operate(OperatePrivilegeV2Request request, StreamObserver<Status> observer) {
+  private void operate(OperatePrivilegeV2Request request, StreamObserver<Status> observer) {
     var context = CallContextInterceptor.current();
     String privilege = request.getGrantor().getPrivilege().getName();
     GrantMeta grant =
@@ -89,7 +96,7 @@ final class GrantCalls {
                         == OperatePrivilegeType.Revoke)));
   }
 
-  void select(SelectGrantRequest request, StreamObserver<SelectGrantResponse> observer) {
+  private void select(SelectGrantRequest request, StreamObserver<SelectGrantResponse> observer) {
     var context = CallContextInterceptor.current();
     GrantEntity entity = request.getEntity();
     String database = CallContextInterceptor.database(entity.getDbName());

@@ -12,6 +12,7 @@ import io.elanus.wire.proto.milvus.ImportRequest;
 import io.elanus.wire.proto.milvus.ImportResponse;
 import io.elanus.wire.proto.milvus.ListImportTasksRequest;
 import io.elanus.wire.proto.milvus.ListImportTasksResponse;
+import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
@@ -29,7 +30,13 @@ final class ImportCalls {
     this.proxy = proxy;
   }
 
-  void start(ImportRequest request, StreamObserver<ImportResponse> observer) {
+  void register(RpcRegistry rpcs) {
+    rpcs.unary(MilvusServiceGrpc.getImportMethod(), this::start);
+    rpcs.unary(MilvusServiceGrpc.getGetImportStateMethod(), this::state);
+    rpcs.unary(MilvusServiceGrpc.getListImportTasksMethod(), this::list);
+  }
+
+  private void start(ImportRequest request, StreamObserver<ImportResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     DdlRequest.Import ddl =
         new DdlRequest.Import(
@@ -58,7 +65,8 @@ final class ImportCalls {
     return columnar ? List.of(files) : files.stream().map(List::of).toList();
   }
 
-  void state(GetImportStateRequest request, StreamObserver<GetImportStateResponse> observer) {
+  private void state(
+      GetImportStateRequest request, StreamObserver<GetImportStateResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     GrpcResponses.respond(
         observer,
@@ -67,7 +75,8 @@ final class ImportCalls {
         status -> GetImportStateResponse.newBuilder().setStatus(status).build());
   }
 
-  void list(ListImportTasksRequest request, StreamObserver<ListImportTasksResponse> observer) {
+  private void list(
+      ListImportTasksRequest request, StreamObserver<ListImportTasksResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
     long limit = request.getLimit() > 0 ? request.getLimit() : Long.MAX_VALUE;

@@ -22,6 +22,7 @@ import io.elanus.wire.proto.milvus.GetIndexStateResponse;
 import io.elanus.wire.proto.milvus.GetIndexStatisticsRequest;
 import io.elanus.wire.proto.milvus.GetIndexStatisticsResponse;
 import io.elanus.wire.proto.milvus.IndexDescription;
+import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.CatalogService.FindCollection;
@@ -35,7 +36,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/// Handles the RPCs that create and describe indexes.
+/// Handles the RPCs for indexes.
 ///
 /// Thread-safe.
 final class IndexCalls {
@@ -45,7 +46,25 @@ final class IndexCalls {
     this.proxy = proxy;
   }
 
-  void createIndex(CreateIndexRequest request, StreamObserver<Status> observer) {
+  void register(RpcRegistry rpcs) {
+    rpcs.unary(MilvusServiceGrpc.getCreateIndexMethod(), this::createIndex);
+    rpcs.ddl(
+        MilvusServiceGrpc.getAlterIndexMethod(),
+        request ->
+            new DdlRequest.AlterIndex(
+                CallContextInterceptor.database(request.getDbName()),
+                request.getCollectionName(),
+                request.getIndexName(),
+                KeyValuePairs.toMap(request.getExtraParamsList()),
+                request.getDeleteKeysList()));
+    rpcs.unary(MilvusServiceGrpc.getDropIndexMethod(), this::dropIndex);
+    rpcs.unary(MilvusServiceGrpc.getDescribeIndexMethod(), this::describeIndex);
+    rpcs.unary(MilvusServiceGrpc.getGetIndexStatisticsMethod(), this::indexStatistics);
+    rpcs.unary(MilvusServiceGrpc.getGetIndexStateMethod(), this::indexState);
+    rpcs.unary(MilvusServiceGrpc.getGetIndexBuildProgressMethod(), this::indexBuildProgress);
+  }
+
+  private void createIndex(CreateIndexRequest request, StreamObserver<Status> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
     GrpcResponses.respondWithStatus(
@@ -105,7 +124,8 @@ final class IndexCalls {
     return path.substring(1, end < 0 ? path.length() : end).replace("~1", "/").replace("~0", "~");
   }
 
-  void describeIndex(DescribeIndexRequest request, StreamObserver<DescribeIndexResponse> observer) {
+  private void describeIndex(
+      DescribeIndexRequest request, StreamObserver<DescribeIndexResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
     GrpcResponses.respond(
@@ -123,7 +143,7 @@ final class IndexCalls {
         status -> DescribeIndexResponse.newBuilder().setStatus(status).build());
   }
 
-  void indexStatistics(
+  private void indexStatistics(
       GetIndexStatisticsRequest request, StreamObserver<GetIndexStatisticsResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
@@ -163,7 +183,7 @@ final class IndexCalls {
     return matching.getFirst();
   }
 
-  void dropIndex(DropIndexRequest request, StreamObserver<Status> observer) {
+  private void dropIndex(DropIndexRequest request, StreamObserver<Status> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
     String collection = request.getCollectionName();
@@ -185,7 +205,8 @@ final class IndexCalls {
             status.getCode() == ErrorCode.INDEX_NOT_FOUND.number() ? WireStatus.success() : status);
   }
 
-  void indexState(GetIndexStateRequest request, StreamObserver<GetIndexStateResponse> observer) {
+  private void indexState(
+      GetIndexStateRequest request, StreamObserver<GetIndexStateResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
     GrpcResponses.respond(
@@ -207,7 +228,7 @@ final class IndexCalls {
                 .build());
   }
 
-  void indexBuildProgress(
+  private void indexBuildProgress(
       GetIndexBuildProgressRequest request,
       StreamObserver<GetIndexBuildProgressResponse> observer) {
     CallContext context = CallContextInterceptor.current();

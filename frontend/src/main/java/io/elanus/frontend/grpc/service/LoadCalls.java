@@ -20,6 +20,7 @@ import io.elanus.wire.proto.milvus.GetReplicasRequest;
 import io.elanus.wire.proto.milvus.GetReplicasResponse;
 import io.elanus.wire.proto.milvus.LoadCollectionRequest;
 import io.elanus.wire.proto.milvus.LoadPartitionsRequest;
+import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.proto.milvus.ReplicaInfo;
 import io.elanus.wire.proto.milvus.ShardReplica;
 import io.elanus.wire.service.CallContext;
@@ -30,7 +31,7 @@ import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 
-/// Handles the RPCs that load collections and report their load state and replicas.
+/// Handles the RPCs that load and release collections and report their load state and replicas.
 ///
 /// Thread-safe.
 final class LoadCalls {
@@ -42,7 +43,23 @@ final class LoadCalls {
     this.localNode = localNode;
   }
 
-  void loadCollection(LoadCollectionRequest request, StreamObserver<Status> observer) {
+  void register(RpcRegistry rpcs) {
+    rpcs.unary(MilvusServiceGrpc.getLoadCollectionMethod(), this::loadCollection);
+    rpcs.unary(MilvusServiceGrpc.getLoadPartitionsMethod(), this::loadPartitions);
+    rpcs.ddl(
+        MilvusServiceGrpc.getReleaseCollectionMethod(),
+        request ->
+            new DdlRequest.Release(
+                CallContextInterceptor.database(request.getDbName()),
+                request.getCollectionName(),
+                /* partitions= */ List.of()));
+    rpcs.unary(MilvusServiceGrpc.getReleasePartitionsMethod(), this::releasePartitions);
+    rpcs.unary(MilvusServiceGrpc.getGetLoadingProgressMethod(), this::loadingProgress);
+    rpcs.unary(MilvusServiceGrpc.getGetLoadStateMethod(), this::loadState);
+    rpcs.unary(MilvusServiceGrpc.getGetReplicasMethod(), this::replicas);
+  }
+
+  private void loadCollection(LoadCollectionRequest request, StreamObserver<Status> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
     GrpcResponses.respondWithStatus(
@@ -59,7 +76,7 @@ final class LoadCalls {
                     List.copyOf(request.getLoadFieldsList()))));
   }
 
-  void loadPartitions(LoadPartitionsRequest request, StreamObserver<Status> observer) {
+  private void loadPartitions(LoadPartitionsRequest request, StreamObserver<Status> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
     GrpcResponses.respondWithStatus(
@@ -80,7 +97,7 @@ final class LoadCalls {
         });
   }
 
-  void loadingProgress(
+  private void loadingProgress(
       GetLoadingProgressRequest request, StreamObserver<GetLoadingProgressResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
@@ -116,7 +133,8 @@ final class LoadCalls {
         status -> GetLoadingProgressResponse.newBuilder().setStatus(status).build());
   }
 
-  void loadState(GetLoadStateRequest request, StreamObserver<GetLoadStateResponse> observer) {
+  private void loadState(
+      GetLoadStateRequest request, StreamObserver<GetLoadStateResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     CollectionTarget target =
         new CollectionTarget(
@@ -148,7 +166,7 @@ final class LoadCalls {
     };
   }
 
-  void replicas(GetReplicasRequest request, StreamObserver<GetReplicasResponse> observer) {
+  private void replicas(GetReplicasRequest request, StreamObserver<GetReplicasResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
     String name = request.getCollectionName();
@@ -206,7 +224,8 @@ final class LoadCalls {
         .build();
   }
 
-  void releasePartitions(ReleasePartitionsRequest request, StreamObserver<Status> observer) {
+  private void releasePartitions(
+      ReleasePartitionsRequest request, StreamObserver<Status> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
     GrpcResponses.respondWithStatus(

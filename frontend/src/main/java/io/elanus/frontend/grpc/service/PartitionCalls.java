@@ -11,11 +11,13 @@ import io.elanus.wire.proto.milvus.BoolResponse;
 import io.elanus.wire.proto.milvus.GetPartitionStatisticsRequest;
 import io.elanus.wire.proto.milvus.GetPartitionStatisticsResponse;
 import io.elanus.wire.proto.milvus.HasPartitionRequest;
+import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.proto.milvus.ShowPartitionsRequest;
 import io.elanus.wire.proto.milvus.ShowPartitionsResponse;
 import io.elanus.wire.proto.milvus.ShowType;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.FindCollection;
+import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
 import java.util.HashSet;
@@ -23,7 +25,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/// Handles the RPCs that read partitions.
+/// Handles the RPCs for partitions.
 ///
 /// Thread-safe.
 @SuppressWarnings("deprecation") // Old clients still read the deprecated fields.
@@ -34,7 +36,27 @@ final class PartitionCalls {
     this.proxy = proxy;
   }
 
-  void hasPartition(HasPartitionRequest request, StreamObserver<BoolResponse> observer) {
+  void register(RpcRegistry rpcs) {
+    rpcs.ddl(
+        MilvusServiceGrpc.getCreatePartitionMethod(),
+        request ->
+            new DdlRequest.CreatePartition(
+                CallContextInterceptor.database(request.getDbName()),
+                request.getCollectionName(),
+                request.getPartitionName()));
+    rpcs.ddl(
+        MilvusServiceGrpc.getDropPartitionMethod(),
+        request ->
+            new DdlRequest.DropPartition(
+                CallContextInterceptor.database(request.getDbName()),
+                request.getCollectionName(),
+                request.getPartitionName()));
+    rpcs.unary(MilvusServiceGrpc.getHasPartitionMethod(), this::hasPartition);
+    rpcs.unary(MilvusServiceGrpc.getShowPartitionsMethod(), this::showPartitions);
+    rpcs.unary(MilvusServiceGrpc.getGetPartitionStatisticsMethod(), this::partitionStatistics);
+  }
+
+  private void hasPartition(HasPartitionRequest request, StreamObserver<BoolResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
     GrpcResponses.respond(
@@ -46,7 +68,7 @@ final class PartitionCalls {
         status -> BoolResponse.newBuilder().setStatus(status).build());
   }
 
-  void showPartitions(
+  private void showPartitions(
       ShowPartitionsRequest request, StreamObserver<ShowPartitionsResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
@@ -104,7 +126,7 @@ final class PartitionCalls {
     return out.build();
   }
 
-  void partitionStatistics(
+  private void partitionStatistics(
       GetPartitionStatisticsRequest request,
       StreamObserver<GetPartitionStatisticsResponse> observer) {
     CallContext context = CallContextInterceptor.current();

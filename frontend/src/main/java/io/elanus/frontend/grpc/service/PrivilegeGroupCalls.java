@@ -9,6 +9,7 @@ import io.elanus.wire.proto.common.Status;
 import io.elanus.wire.proto.milvus.CreatePrivilegeGroupRequest;
 import io.elanus.wire.proto.milvus.DropPrivilegeGroupRequest;
 import io.elanus.wire.proto.milvus.ListPrivilegeGroupsResponse;
+import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.proto.milvus.OperatePrivilegeGroupRequest;
 import io.elanus.wire.proto.milvus.OperatePrivilegeGroupType;
 import io.elanus.wire.proto.milvus.PrivilegeEntity;
@@ -28,26 +29,33 @@ final class PrivilegeGroupCalls {
     this.proxy = proxy;
   }
 
+  void register(RpcRegistry rpcs) {
+    rpcs.unary(MilvusServiceGrpc.getCreatePrivilegeGroupMethod(), this::create);
+    rpcs.unary(MilvusServiceGrpc.getDropPrivilegeGroupMethod(), this::drop);
+    rpcs.unary(MilvusServiceGrpc.getOperatePrivilegeGroupMethod(), this::operate);
+    rpcs.unary(MilvusServiceGrpc.getListPrivilegeGroupsMethod(), (_, observer) -> list(observer));
+  }
+
   private void runDdl(DdlRequest request, ErrorCode legacyCode, StreamObserver<Status> observer) {
     var context = CallContextInterceptor.current();
     GrpcResponses.respondWithStatus(observer, legacyCode, () -> proxy.ddl(context, request));
   }
 
-  void create(CreatePrivilegeGroupRequest request, StreamObserver<Status> observer) {
+  private void create(CreatePrivilegeGroupRequest request, StreamObserver<Status> observer) {
     runDdl(
         new DdlRequest.CreatePrivilegeGroup(request.getGroupName()),
         ErrorCode.CreatePrivilegeGroupFailure,
         observer);
   }
 
-  void drop(DropPrivilegeGroupRequest request, StreamObserver<Status> observer) {
+  private void drop(DropPrivilegeGroupRequest request, StreamObserver<Status> observer) {
     runDdl(
         new DdlRequest.DropPrivilegeGroup(request.getGroupName()),
         ErrorCode.DropPrivilegeGroupFailure,
         observer);
   }
 
-  void operate(OperatePrivilegeGroupRequest request, StreamObserver<Status> observer) {
+  private void operate(OperatePrivilegeGroupRequest request, StreamObserver<Status> observer) {
     var context = CallContextInterceptor.current();
     GrpcResponses.respondWithStatus(
         observer,
@@ -62,7 +70,7 @@ final class PrivilegeGroupCalls {
                         == OperatePrivilegeGroupType.AddPrivilegesToGroup)));
   }
 
-  void list(StreamObserver<ListPrivilegeGroupsResponse> observer) {
+  private void list(StreamObserver<ListPrivilegeGroupsResponse> observer) {
     var context = CallContextInterceptor.current();
     GrpcResponses.respond(
         observer,

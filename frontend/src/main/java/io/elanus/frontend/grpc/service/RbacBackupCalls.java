@@ -13,6 +13,7 @@ import io.elanus.wire.proto.common.ErrorCode;
 import io.elanus.wire.proto.common.Status;
 import io.elanus.wire.proto.milvus.BackupRBACMetaResponse;
 import io.elanus.wire.proto.milvus.GrantEntity;
+import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.proto.milvus.PrivilegeEntity;
 import io.elanus.wire.proto.milvus.RBACMeta;
 import io.elanus.wire.proto.milvus.RestoreRBACMetaRequest;
@@ -34,7 +35,12 @@ final class RbacBackupCalls {
     this.proxy = proxy;
   }
 
-  void backup(StreamObserver<BackupRBACMetaResponse> observer) {
+  void register(RpcRegistry rpcs) {
+    rpcs.unary(MilvusServiceGrpc.getBackupRBACMethod(), (_, observer) -> backup(observer));
+    rpcs.unary(MilvusServiceGrpc.getRestoreRBACMethod(), this::restore);
+  }
+
+  private void backup(StreamObserver<BackupRBACMetaResponse> observer) {
     var context = CallContextInterceptor.current();
     GrpcResponses.respond(
         observer,
@@ -70,7 +76,7 @@ final class RbacBackupCalls {
     return backup.build();
   }
 
-  void restore(RestoreRBACMetaRequest request, StreamObserver<Status> observer) {
+  private void restore(RestoreRBACMetaRequest request, StreamObserver<Status> observer) {
     var context = CallContextInterceptor.current();
     RBACMeta backup = request.getRBACMeta();
     GrpcResponses.respondWithStatus(

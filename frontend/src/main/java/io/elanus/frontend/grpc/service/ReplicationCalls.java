@@ -5,6 +5,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.ErrorType;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
+import io.elanus.base.time.Clock;
 import io.elanus.frontend.grpc.convert.ReplicateConfigConverter;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
 import io.elanus.frontend.grpc.interceptor.CallerInterceptor;
@@ -16,6 +17,7 @@ import io.elanus.wire.proto.common.Status;
 import io.elanus.wire.proto.milvus.GetReplicateConfigurationResponse;
 import io.elanus.wire.proto.milvus.GetReplicateInfoRequest;
 import io.elanus.wire.proto.milvus.GetReplicateInfoResponse;
+import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.proto.milvus.UpdateReplicateConfigurationRequest;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DdlRequest;
@@ -24,21 +26,40 @@ import io.elanus.wire.service.ReplicationResponse.ClusterState;
 import io.elanus.wire.service.StreamingService.LogState;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 
-/// Handles the RPCs that read and update the cross-cluster replication topology, and read its
-/// checkpoints.
+/// Handles the RPCs that read and update the cross-cluster replication topology, read its
+/// checkpoints, and exchange logs between clusters.
 ///
 /// Thread-safe.
 final class ReplicationCalls {
   private final ProxyApi proxy;
+  private final Clock clock;
 
-  ReplicationCalls(ProxyApi proxy) {
+  ReplicationCalls(ProxyApi proxy, Clock clock) {
     this.proxy = proxy;
+    this.clock = clock;
   }
 
-  void update(UpdateReplicateConfigurationRequest request, StreamObserver<Status> observer) {
+  void register(RpcRegistry rpcs) {
+    rpcs.unary(MilvusServiceGrpc.getUpdateReplicateConfigurationMethod(), this::update);
+    rpcs.unary(
+        MilvusServiceGrpc.getGetReplicateConfigurationMethod(), (_, observer) -> get(observer));
+    rpcs.unary(MilvusServiceGrpc.getGetReplicateInfoMethod(), this::info);
+    rpcs.add(
+        MilvusServiceGrpc.getCreateReplicateStreamMethod(),
+        ServerCalls.asyncBidiStreamingCall(
+            responses -> new ReplicationStream(proxy, clock, responses)));
+    rpcs.add(
+        MilvusServiceGrpc.getDumpMessagesMethod(),
+        ServerCalls.asyncServerStreamingCall(
+            (request, responses) -> new MessageDump(proxy, clock, request, responses).start()));
+  }
+
+  private void update(
+      UpdateReplicateConfigurationRequest request, StreamObserver<Status> observer) {
     CallContext context = CallContextInterceptor.current();
     GrpcResponses.respondWithStatus(
         observer,
@@ -50,7 +71,7 @@ final class ReplicationCalls {
                     request.getForcePromote())));
   }
 
-  void get(StreamObserver<GetReplicateConfigurationResponse> observer) {
+  private void get(StreamObserver<GetReplicateConfigurationResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     GrpcResponses.respond(
         observer,
@@ -65,7 +86,8 @@ final class ReplicationCalls {
 
   /// Returns the checkpoints of one PChannel. The response has no status field, so errors end the
   /// call.
-  void info(GetReplicateInfoRequest request, StreamObserver<GetReplicateInfoResponse> observer) {
+  private void info(
+      GetReplicateInfoRequest request, StreamObserver<GetReplicateInfoResponse> observer) {
     proxy
         .replicate(CallContextInterceptor.current(), new Describe())
         .thenApply(response -> info(request, (ClusterState) response))

@@ -16,6 +16,7 @@ import io.elanus.wire.proto.milvus.DescribeResourceGroupRequest;
 import io.elanus.wire.proto.milvus.DescribeResourceGroupResponse;
 import io.elanus.wire.proto.milvus.ListResourceGroupsResponse;
 import io.elanus.wire.proto.milvus.LoadBalanceRequest;
+import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.proto.milvus.ResourceGroup;
 import io.elanus.wire.proto.milvus.TransferReplicaRequest;
 import io.elanus.wire.proto.milvus.UpdateResourceGroupsRequest;
@@ -44,7 +45,26 @@ final class ResourceGroupCalls {
     this.localNode = localNode;
   }
 
-  void create(CreateResourceGroupRequest request, StreamObserver<Status> observer) {
+  void register(RpcRegistry rpcs) {
+    rpcs.unary(MilvusServiceGrpc.getCreateResourceGroupMethod(), this::create);
+    rpcs.unary(MilvusServiceGrpc.getUpdateResourceGroupsMethod(), this::update);
+    rpcs.ddl(
+        MilvusServiceGrpc.getDropResourceGroupMethod(),
+        request -> new DdlRequest.DropResourceGroup(request.getResourceGroup()));
+    rpcs.unary(MilvusServiceGrpc.getListResourceGroupsMethod(), (_, observer) -> list(observer));
+    rpcs.unary(MilvusServiceGrpc.getDescribeResourceGroupMethod(), this::describe);
+    rpcs.ddl(
+        MilvusServiceGrpc.getTransferNodeMethod(),
+        request ->
+            new DdlRequest.TransferNode(
+                request.getSourceResourceGroup(),
+                request.getTargetResourceGroup(),
+                request.getNumNode()));
+    rpcs.unary(MilvusServiceGrpc.getTransferReplicaMethod(), this::transferReplica);
+    rpcs.unary(MilvusServiceGrpc.getLoadBalanceMethod(), this::balance);
+  }
+
+  private void create(CreateResourceGroupRequest request, StreamObserver<Status> observer) {
     CallContext context = CallContextInterceptor.current();
     String name = request.getResourceGroup();
     GrpcResponses.respondWithStatus(
@@ -59,7 +79,7 @@ final class ResourceGroupCalls {
                         : ResourceGroupMeta.Config.EMPTY)));
   }
 
-  void update(UpdateResourceGroupsRequest request, StreamObserver<Status> observer) {
+  private void update(UpdateResourceGroupsRequest request, StreamObserver<Status> observer) {
     CallContext context = CallContextInterceptor.current();
     GrpcResponses.respondWithStatus(
         observer,
@@ -87,7 +107,7 @@ final class ResourceGroupCalls {
         KeyValuePairs.toMap(message.getNodeFilter().getNodeLabelsList()));
   }
 
-  void list(StreamObserver<ListResourceGroupsResponse> observer) {
+  private void list(StreamObserver<ListResourceGroupsResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     GrpcResponses.respond(
         observer,
@@ -101,7 +121,7 @@ final class ResourceGroupCalls {
         status -> ListResourceGroupsResponse.newBuilder().setStatus(status).build());
   }
 
-  void describe(
+  private void describe(
       DescribeResourceGroupRequest request,
       StreamObserver<DescribeResourceGroupResponse> observer) {
     CallContext context = CallContextInterceptor.current();
@@ -165,7 +185,7 @@ final class ResourceGroupCalls {
         .build();
   }
 
-  void transferReplica(TransferReplicaRequest request, StreamObserver<Status> observer) {
+  private void transferReplica(TransferReplicaRequest request, StreamObserver<Status> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
     GrpcResponses.respondWithStatus(
@@ -182,7 +202,7 @@ final class ResourceGroupCalls {
                     Math.clamp(request.getNumReplica(), -1, Integer.MAX_VALUE))));
   }
 
-  void balance(LoadBalanceRequest request, StreamObserver<Status> observer) {
+  private void balance(LoadBalanceRequest request, StreamObserver<Status> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
     GrpcResponses.respondWithStatus(

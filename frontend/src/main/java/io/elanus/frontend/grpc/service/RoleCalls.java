@@ -11,6 +11,7 @@ import io.elanus.wire.proto.common.Status;
 import io.elanus.wire.proto.milvus.AlterRoleRequest;
 import io.elanus.wire.proto.milvus.CreateRoleRequest;
 import io.elanus.wire.proto.milvus.DropRoleRequest;
+import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.proto.milvus.OperateUserRoleRequest;
 import io.elanus.wire.proto.milvus.OperateUserRoleType;
 import io.elanus.wire.proto.milvus.RoleEntity;
@@ -39,12 +40,21 @@ final class RoleCalls {
     this.proxy = proxy;
   }
 
+  void register(RpcRegistry rpcs) {
+    rpcs.unary(MilvusServiceGrpc.getSelectUserMethod(), this::selectUser);
+    rpcs.unary(MilvusServiceGrpc.getCreateRoleMethod(), this::create);
+    rpcs.unary(MilvusServiceGrpc.getAlterRoleMethod(), this::alter);
+    rpcs.unary(MilvusServiceGrpc.getDropRoleMethod(), this::drop);
+    rpcs.unary(MilvusServiceGrpc.getOperateUserRoleMethod(), this::operateUserRole);
+    rpcs.unary(MilvusServiceGrpc.getSelectRoleMethod(), this::select);
+  }
+
   private void runDdl(DdlRequest request, ErrorCode legacyCode, StreamObserver<Status> observer) {
     var context = CallContextInterceptor.current();
     GrpcResponses.respondWithStatus(observer, legacyCode, () -> proxy.ddl(context, request));
   }
 
-  void create(CreateRoleRequest request, StreamObserver<Status> observer) {
+  private void create(CreateRoleRequest request, StreamObserver<Status> observer) {
     RoleEntity role = request.getEntity();
     runDdl(
         new DdlRequest.CreateRole(role.getName().strip(), role.getDescription()),
@@ -52,7 +62,7 @@ final class RoleCalls {
         observer);
   }
 
-  void alter(AlterRoleRequest request, StreamObserver<Status> observer) {
+  private void alter(AlterRoleRequest request, StreamObserver<Status> observer) {
     var context = CallContextInterceptor.current();
     GrpcResponses.respondWithStatus(
         observer,
@@ -62,14 +72,14 @@ final class RoleCalls {
                 new DdlRequest.AlterRole(request.getRoleName().strip(), request.getDescription())));
   }
 
-  void drop(DropRoleRequest request, StreamObserver<Status> observer) {
+  private void drop(DropRoleRequest request, StreamObserver<Status> observer) {
     runDdl(
         new DdlRequest.DropRole(request.getRoleName().strip(), request.getForceDrop()),
         ErrorCode.DropRoleFailure,
         observer);
   }
 
-  void operateUserRole(OperateUserRoleRequest request, StreamObserver<Status> observer) {
+  private void operateUserRole(OperateUserRoleRequest request, StreamObserver<Status> observer) {
     var context = CallContextInterceptor.current();
     GrpcResponses.respondWithStatus(
         observer,
@@ -94,7 +104,7 @@ final class RoleCalls {
     return found == null ? List.of() : List.of(found);
   }
 
-  void select(SelectRoleRequest request, StreamObserver<SelectRoleResponse> observer) {
+  private void select(SelectRoleRequest request, StreamObserver<SelectRoleResponse> observer) {
     var context = CallContextInterceptor.current();
     GrpcResponses.respond(
         observer,
@@ -129,7 +139,7 @@ final class RoleCalls {
     return RoleEntity.newBuilder().setName(role.name()).setDescription(role.description()).build();
   }
 
-  void selectUser(SelectUserRequest request, StreamObserver<SelectUserResponse> observer) {
+  private void selectUser(SelectUserRequest request, StreamObserver<SelectUserResponse> observer) {
     var context = CallContextInterceptor.current();
     GrpcResponses.respond(
         observer,

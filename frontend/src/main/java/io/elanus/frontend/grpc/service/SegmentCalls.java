@@ -23,6 +23,7 @@ import io.elanus.wire.proto.milvus.GetQuerySegmentInfoRequest;
 import io.elanus.wire.proto.milvus.GetQuerySegmentInfoResponse;
 import io.elanus.wire.proto.milvus.ManualCompactionRequest;
 import io.elanus.wire.proto.milvus.ManualCompactionResponse;
+import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.proto.milvus.PersistentSegmentInfo;
 import io.elanus.wire.proto.milvus.QuerySegmentInfo;
 import io.elanus.wire.service.CallContext;
@@ -55,7 +56,15 @@ final class SegmentCalls {
     this.proxy = proxy;
   }
 
-  void persistentSegments(
+  void register(RpcRegistry rpcs) {
+    rpcs.unary(MilvusServiceGrpc.getGetPersistentSegmentInfoMethod(), this::persistentSegments);
+    rpcs.unary(MilvusServiceGrpc.getGetQuerySegmentInfoMethod(), this::querySegments);
+    rpcs.unary(MilvusServiceGrpc.getManualCompactionMethod(), this::compact);
+    rpcs.unary(MilvusServiceGrpc.getGetCompactionStateMethod(), this::compactionState);
+    rpcs.unary(MilvusServiceGrpc.getGetCompactionStateWithPlansMethod(), this::compactionPlans);
+  }
+
+  private void persistentSegments(
       GetPersistentSegmentInfoRequest request,
       StreamObserver<GetPersistentSegmentInfoResponse> observer) {
     CallContext context = CallContextInterceptor.current();
@@ -106,7 +115,7 @@ final class SegmentCalls {
     return states;
   }
 
-  void querySegments(
+  private void querySegments(
       GetQuerySegmentInfoRequest request, StreamObserver<GetQuerySegmentInfoResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
@@ -150,7 +159,8 @@ final class SegmentCalls {
     return out.build();
   }
 
-  void compact(ManualCompactionRequest request, StreamObserver<ManualCompactionResponse> observer) {
+  private void compact(
+      ManualCompactionRequest request, StreamObserver<ManualCompactionResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
     var options =
@@ -182,7 +192,7 @@ final class SegmentCalls {
     return status.completed() ? CompactionState.Completed : CompactionState.Executing;
   }
 
-  void compactionState(
+  private void compactionState(
       GetCompactionStateRequest request, StreamObserver<GetCompactionStateResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     GrpcResponses.respond(
@@ -199,7 +209,7 @@ final class SegmentCalls {
         status -> GetCompactionStateResponse.newBuilder().setStatus(status).build());
   }
 
-  void compactionPlans(
+  private void compactionPlans(
       GetCompactionPlansRequest request, StreamObserver<GetCompactionPlansResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     GrpcResponses.respond(

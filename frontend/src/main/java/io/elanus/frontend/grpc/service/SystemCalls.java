@@ -16,6 +16,7 @@ import io.elanus.wire.proto.milvus.ConnectResponse;
 import io.elanus.wire.proto.milvus.GetMetricsRequest;
 import io.elanus.wire.proto.milvus.GetMetricsResponse;
 import io.elanus.wire.proto.milvus.GetVersionResponse;
+import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
@@ -40,7 +41,19 @@ final class SystemCalls {
     this.localNode = localNode;
   }
 
-  void connect(ConnectRequest request, StreamObserver<ConnectResponse> observer) {
+  void register(RpcRegistry rpcs) {
+    rpcs.unary(MilvusServiceGrpc.getConnectMethod(), this::connect);
+    rpcs.unary(MilvusServiceGrpc.getGetVersionMethod(), (_, observer) -> version(observer));
+    rpcs.unary(MilvusServiceGrpc.getCheckHealthMethod(), (_, observer) -> checkHealth(observer));
+    rpcs.unary(
+        MilvusServiceGrpc.getGetComponentStatesMethod(),
+        (_, observer) -> componentStates(observer));
+    rpcs.unary(MilvusServiceGrpc.getGetMetricsMethod(), this::metrics);
+    rpcs.unary(
+        MilvusServiceGrpc.getAllocTimestampMethod(), (_, observer) -> allocTimestamp(observer));
+  }
+
+  private void connect(ConnectRequest request, StreamObserver<ConnectResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database("");
     String sdkType = request.getClientInfo().getSdkType();
@@ -64,7 +77,7 @@ final class SystemCalls {
   }
 
   /// Returns the same version as Connect, although Milvus leaves this field empty.
-  void version(StreamObserver<GetVersionResponse> observer) {
+  private void version(StreamObserver<GetVersionResponse> observer) {
     GrpcResponses.send(
         observer,
         GetVersionResponse.newBuilder()
@@ -73,7 +86,7 @@ final class SystemCalls {
             .build());
   }
 
-  void checkHealth(StreamObserver<CheckHealthResponse> observer) {
+  private void checkHealth(StreamObserver<CheckHealthResponse> observer) {
     GrpcResponses.respond(
         observer,
         () ->
@@ -87,7 +100,7 @@ final class SystemCalls {
         status -> CheckHealthResponse.newBuilder().setStatus(status).build());
   }
 
-  void componentStates(StreamObserver<ComponentStates> observer) {
+  private void componentStates(StreamObserver<ComponentStates> observer) {
     StateCode code = localNode.problems().get().isEmpty() ? StateCode.Healthy : StateCode.Abnormal;
     GrpcResponses.send(
         observer,
@@ -101,7 +114,7 @@ final class SystemCalls {
             .build());
   }
 
-  void metrics(GetMetricsRequest request, StreamObserver<GetMetricsResponse> observer) {
+  private void metrics(GetMetricsRequest request, StreamObserver<GetMetricsResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     GrpcResponses.respond(
         observer,
@@ -138,7 +151,7 @@ final class SystemCalls {
     }
   }
 
-  void allocTimestamp(StreamObserver<AllocTimestampResponse> observer) {
+  private void allocTimestamp(StreamObserver<AllocTimestampResponse> observer) {
     var context = CallContextInterceptor.current();
     GrpcResponses.respond(
         observer,

@@ -10,6 +10,7 @@ import io.elanus.wire.proto.common.Status;
 import io.elanus.wire.proto.milvus.CreateCredentialRequest;
 import io.elanus.wire.proto.milvus.DeleteCredentialRequest;
 import io.elanus.wire.proto.milvus.ListCredUsersResponse;
+import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.proto.milvus.UpdateCredentialRequest;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DdlRequest;
@@ -30,7 +31,14 @@ final class UserCalls {
     this.proxy = proxy;
   }
 
-  void create(CreateCredentialRequest request, StreamObserver<Status> observer) {
+  void register(RpcRegistry rpcs) {
+    rpcs.unary(MilvusServiceGrpc.getCreateCredentialMethod(), this::create);
+    rpcs.unary(MilvusServiceGrpc.getUpdateCredentialMethod(), this::update);
+    rpcs.unary(MilvusServiceGrpc.getDeleteCredentialMethod(), this::delete);
+    rpcs.unary(MilvusServiceGrpc.getListCredUsersMethod(), (_, observer) -> list(observer));
+  }
+
+  private void create(CreateCredentialRequest request, StreamObserver<Status> observer) {
     CallContext context = CallContextInterceptor.current();
     GrpcResponses.respondWithStatus(
         observer,
@@ -44,7 +52,7 @@ final class UserCalls {
                 request.getDescription()));
   }
 
-  void update(UpdateCredentialRequest request, StreamObserver<Status> observer) {
+  private void update(UpdateCredentialRequest request, StreamObserver<Status> observer) {
     CallContext context = CallContextInterceptor.current();
 
     GrpcResponses.respondWithStatus(
@@ -65,7 +73,7 @@ final class UserCalls {
         });
   }
 
-  void delete(DeleteCredentialRequest request, StreamObserver<Status> observer) {
+  private void delete(DeleteCredentialRequest request, StreamObserver<Status> observer) {
     CallContext context = CallContextInterceptor.current();
     GrpcResponses.respondWithStatus(
         observer,
@@ -73,7 +81,7 @@ final class UserCalls {
         () -> proxy.ddl(context, new DdlRequest.DeleteCredential(request.getUsername().strip())));
   }
 
-  void list(StreamObserver<ListCredUsersResponse> observer) {
+  private void list(StreamObserver<ListCredUsersResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     GrpcResponses.respond(
         observer,

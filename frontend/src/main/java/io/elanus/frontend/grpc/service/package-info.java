@@ -1,7 +1,8 @@
 /// The Milvus gRPC service, implemented on the proxy API.
 ///
-/// [MilvusServiceHandler] is the entry point. [MilvusCalls] dispatches each RPC to the class for
-/// its resource, such as [CollectionCalls] or [DataCalls], and [GrpcResponses] completes the call.
+/// [MilvusServiceHandler] is the entry point. The class for each resource, such as
+/// [CollectionCalls] or [DataCalls], lists its RPCs in an [RpcRegistry], and [GrpcResponses]
+/// completes the calls.
 ///
 /// Handlers only translate messages: authorization, quotas and retries belong to the proxy. They
 /// run on event loops and never block. The gRPC context is thread-local, so a handler reads it
