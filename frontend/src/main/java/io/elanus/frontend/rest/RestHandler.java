@@ -218,12 +218,11 @@ public final class RestHandler implements HttpHandler.Admitting {
   }
 
   /// Wraps `handler` so that the context carries the user and `operation` for the proxy to
-  /// authorize.
+  /// authorize and count.
   private RouteHandler withCaller(Operation operation, RouteHandler handler) {
     if (!proxy.authenticator().isAuthenticationRequired()) {
-      return handler;
+      return call -> handler.handle(call.withOperation(operation));
     }
-
     return call -> {
       RestCall identified = call.withOperation(operation);
       return precheck(identified).thenCompose(_ -> handler.handle(identified));

@@ -14,6 +14,7 @@ import io.elanus.wire.service.ReplicationService;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.TsoService;
 import io.elanus.wire.service.WalRetention;
+import java.lang.reflect.Modifier;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
@@ -21,8 +22,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// The table of internal RPCs, from which both servers and clients are built. Every method of a
-/// service interface is an RPC, so renaming either changes the wire format.
+/// The table of internal RPCs, from which both servers and clients are built. Every instance method
+/// of a service interface is an RPC, so renaming either changes the wire format.
 final class Endpoints {
   /// The endpoints of each `wire.service` interface, ordered by name.
   static final Map<Class<?>, List<Endpoint<?, ?>>> ALL =
@@ -56,6 +57,7 @@ final class Endpoints {
 
   private static List<Endpoint<?, ?>> derive(Class<?> service) {
     return Arrays.stream(service.getMethods())
+        .filter(method -> !Modifier.isStatic(method.getModifiers()))
         .<Endpoint<?, ?>>map(method -> Endpoint.of(service, method))
         .sorted(Comparator.comparing(Endpoint::name))
         .toList();

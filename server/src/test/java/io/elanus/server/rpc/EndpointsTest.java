@@ -25,6 +25,7 @@ import io.elanus.wire.service.TsoService;
 import io.elanus.wire.service.WalRetention;
 import io.grpc.ServerServiceDefinition;
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.Arrays;
@@ -119,6 +120,7 @@ class EndpointsTest {
     Endpoints.ALL.forEach((service, calls) -> {
       List<String> methods =
           Arrays.stream(service.getMethods())
+              .filter(method -> !Modifier.isStatic(method.getModifiers()))
               .map(method -> service.getSimpleName() + "/" + method.getName())
               .toList();
 

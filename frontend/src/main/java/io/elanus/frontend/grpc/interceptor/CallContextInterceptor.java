@@ -7,6 +7,7 @@ import io.elanus.base.trace.Span;
 import io.elanus.base.trace.Tracer;
 import io.elanus.frontend.grpc.CallResources;
 import io.elanus.wire.access.Caller;
+import io.elanus.wire.access.Operation;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.service.CallContext;
 import io.grpc.Context;
@@ -69,12 +70,11 @@ public final class CallContextInterceptor implements ServerInterceptor {
       requestId = Long.toHexString(rng.nextLong());
     }
     String key = headers.get(IDEMPOTENCY_KEY);
+    String method = String.valueOf(call.getMethodDescriptor().getBareMethodName());
     Span span =
         tracer.equals(Tracer.NONE)
             ? Span.NONE
-            : tracer.begin(
-                "Proxy-" + call.getMethodDescriptor().getBareMethodName(),
-                headers.get(TRACE_PARENT));
+            : tracer.begin("Proxy-" + method, headers.get(TRACE_PARENT));
     CallContext callContext =
         new CallContext(
             Deadline.after(clock, timeout),
@@ -83,7 +83,7 @@ public final class CallContextInterceptor implements ServerInterceptor {
             span,
             resources.cancellation(),
             resources.heap(),
-            Caller.NONE);
+            Caller.anonymous(Operation.of(method)));
     String database = headers.get(DB_NAME);
     Context context =
         current.withValues(

@@ -37,8 +37,7 @@ public final class CallerInterceptor implements ServerInterceptor {
       gate.admit("");
       return next.startCall(call, headers);
     }
-    Operation operation =
-        Operation.of(String.valueOf(call.getMethodDescriptor().getBareMethodName()));
+    Operation operation = CallContextInterceptor.current().caller().operation();
     Caller caller =
         new Caller(
             AuthenticationInterceptor.user(), operation, CallContextInterceptor.database(""));

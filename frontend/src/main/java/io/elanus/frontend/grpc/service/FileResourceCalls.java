@@ -9,6 +9,7 @@ import io.elanus.wire.proto.milvus.ListFileResourcesResponse;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.proto.milvus.RemoveFileResourceRequest;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
@@ -46,7 +47,7 @@ final class FileResourceCalls {
     CallContext context = CallContextInterceptor.current();
     GrpcResponses.respond(
         observer,
-        () -> proxy.listFileResources(context),
+        () -> proxy.read(context, CatalogService.listFileResources()),
         found -> {
           ListFileResourcesResponse.Builder out =
               ListFileResourcesResponse.newBuilder().setStatus(WireStatus.success());

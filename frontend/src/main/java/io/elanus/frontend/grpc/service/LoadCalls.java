@@ -181,7 +181,10 @@ final class LoadCalls {
                 .describeCollection(context, find)
                 .thenCompose(view ->
                     proxy
-                        .listShards(context, view.meta().owner().databaseName(), view.meta().name())
+                        .read(
+                            context,
+                            QueryCoordService.listShards(
+                                view.meta().owner().databaseName(), view.meta().name()))
                         .thenApply(shards ->
                             replicas(view.meta().id(), shards, view.meta().partitions()))),
         response -> response,

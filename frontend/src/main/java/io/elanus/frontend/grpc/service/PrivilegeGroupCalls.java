@@ -14,6 +14,7 @@ import io.elanus.wire.proto.milvus.OperatePrivilegeGroupRequest;
 import io.elanus.wire.proto.milvus.OperatePrivilegeGroupType;
 import io.elanus.wire.proto.milvus.PrivilegeEntity;
 import io.elanus.wire.proto.milvus.PrivilegeGroupInfo;
+import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
@@ -74,7 +75,7 @@ final class PrivilegeGroupCalls {
     var context = CallContextInterceptor.current();
     GrpcResponses.respond(
         observer,
-        () -> proxy.describeRbac(context),
+        () -> proxy.read(context, CatalogService.describeRbac()),
         access -> {
           ListPrivilegeGroupsResponse.Builder response = ListPrivilegeGroupsResponse.newBuilder();
           access.groups().values().forEach(group -> response.addPrivilegeGroups(toInfo(group)));

@@ -19,6 +19,7 @@ import io.elanus.wire.proto.milvus.RBACMeta;
 import io.elanus.wire.proto.milvus.RestoreRBACMetaRequest;
 import io.elanus.wire.proto.milvus.RoleEntity;
 import io.elanus.wire.proto.milvus.UserInfo;
+import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
@@ -44,7 +45,7 @@ final class RbacBackupCalls {
     var context = CallContextInterceptor.current();
     GrpcResponses.respond(
         observer,
-        () -> proxy.describeRbac(context),
+        () -> proxy.read(context, CatalogService.describeRbac()),
         access ->
             BackupRBACMetaResponse.newBuilder()
                 .setStatus(WireStatus.success())

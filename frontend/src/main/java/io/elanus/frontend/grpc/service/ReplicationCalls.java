@@ -20,6 +20,7 @@ import io.elanus.wire.proto.milvus.GetReplicateInfoResponse;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.proto.milvus.UpdateReplicateConfigurationRequest;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.ReplicationRequest.Describe;
 import io.elanus.wire.service.ReplicationResponse.ClusterState;
@@ -75,7 +76,7 @@ final class ReplicationCalls {
     CallContext context = CallContextInterceptor.current();
     GrpcResponses.respond(
         observer,
-        () -> proxy.describeReplication(context),
+        () -> proxy.read(context, CatalogService.describeReplication()),
         config ->
             GetReplicateConfigurationResponse.newBuilder()
                 .setStatus(WireStatus.success())

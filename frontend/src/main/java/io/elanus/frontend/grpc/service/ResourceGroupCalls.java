@@ -25,6 +25,7 @@ import io.elanus.wire.proto.rg.ResourceGroupLimit;
 import io.elanus.wire.proto.rg.ResourceGroupNodeFilter;
 import io.elanus.wire.proto.rg.ResourceGroupTransfer;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.CatalogService.ResourceGroupView;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
@@ -111,7 +112,7 @@ final class ResourceGroupCalls {
     CallContext context = CallContextInterceptor.current();
     GrpcResponses.respond(
         observer,
-        () -> proxy.listResourceGroups(context, ""),
+        () -> proxy.read(context, CatalogService.listResourceGroups("")),
         list -> {
           ListResourceGroupsResponse.Builder out =
               ListResourceGroupsResponse.newBuilder().setStatus(WireStatus.success());
@@ -132,7 +133,7 @@ final class ResourceGroupCalls {
           if (name.isEmpty()) { // An empty name would list all groups.
             throw DbException.withFields(ErrorCode.RESOURCE_GROUP_NOT_FOUND, "rg", name);
           }
-          return proxy.listResourceGroups(context, name);
+          return proxy.read(context, CatalogService.listResourceGroups(name));
         },
         found ->
             DescribeResourceGroupResponse.newBuilder()

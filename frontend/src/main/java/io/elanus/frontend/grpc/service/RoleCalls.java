@@ -22,6 +22,7 @@ import io.elanus.wire.proto.milvus.SelectUserRequest;
 import io.elanus.wire.proto.milvus.SelectUserResponse;
 import io.elanus.wire.proto.milvus.UserEntity;
 import io.elanus.wire.proto.milvus.UserResult;
+import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
@@ -108,7 +109,7 @@ final class RoleCalls {
     var context = CallContextInterceptor.current();
     GrpcResponses.respond(
         observer,
-        () -> proxy.describeRbac(context),
+        () -> proxy.read(context, CatalogService.describeRbac()),
         access -> {
           SelectRoleResponse.Builder response = SelectRoleResponse.newBuilder();
           for (RoleMeta role :
@@ -148,7 +149,9 @@ final class RoleCalls {
                 ? proxy
                     .findUser(context, request.getUser().getName())
                     .thenApply(user -> user.stream().toList())
-                : proxy.describeRbac(context).thenApply(all -> List.copyOf(all.users().values())),
+                : proxy
+                    .read(context, CatalogService.describeRbac())
+                    .thenApply(all -> List.copyOf(all.users().values())),
         users -> {
           SelectUserResponse.Builder response = SelectUserResponse.newBuilder();
           for (UserMeta user : users) {

@@ -77,7 +77,8 @@ final class SegmentCalls {
           if (!Collections.disjoint(states, UNLISTED_STATES)) {
             throw UnsupportedFeature.SEGMENT_HISTORY.rejection("states");
           }
-          return proxy.listSegments(context, database, request.getCollectionName());
+          return proxy.read(
+              context, DataCoordService.listSegments(database, request.getCollectionName()));
         },
         list -> {
           GetPersistentSegmentInfoResponse.Builder out =
@@ -124,7 +125,7 @@ final class SegmentCalls {
         observer,
         () ->
             proxy
-                .listLoadedSegments(context, database, name)
+                .read(context, QueryCoordService.listLoadedSegments(database, name))
                 .thenCombine(
                     proxy.describeCollection(context, FindCollection.byName(database, name)),
                     (list, view) -> toQuerySegments(list, view.meta().id())),

@@ -31,6 +31,7 @@ import io.elanus.wire.proto.newer.RestoreSnapshotState;
 import io.elanus.wire.proto.newer.SnapshotsGrpc;
 import io.elanus.wire.proto.newer.UnpinSnapshotDataRequest;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.CatalogService.RestoreStatus;
 import io.elanus.wire.service.CatalogService.SnapshotView;
 import io.elanus.wire.service.DdlRequest;
@@ -91,7 +92,9 @@ final class SnapshotCalls extends SnapshotsGrpc.SnapshotsImplBase {
     String database = CallContextInterceptor.database(request.getDbName());
     GrpcResponses.respond(
         observer,
-        () -> proxy.listSnapshots(context, database, request.getCollectionName(), ""),
+        () ->
+            proxy.read(
+                context, CatalogService.listSnapshots(database, request.getCollectionName(), "")),
         found ->
             ListSnapshotsResponse.newBuilder()
                 .setStatus(WireStatus.success())
@@ -109,8 +112,10 @@ final class SnapshotCalls extends SnapshotsGrpc.SnapshotsImplBase {
         observer,
         () -> {
           NameValidator.checkIdentifier(request.getName(), NameValidator.SNAPSHOT);
-          return proxy.listSnapshots(
-              context, database, request.getCollectionName(), request.getName());
+          return proxy.read(
+              context,
+              CatalogService.listSnapshots(
+                  database, request.getCollectionName(), request.getName()));
         },
         found -> toDescription(found.snapshots().getFirst()),
         status -> DescribeSnapshotResponse.newBuilder().setStatus(status).build());

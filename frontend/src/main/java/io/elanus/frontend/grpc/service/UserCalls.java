@@ -13,6 +13,7 @@ import io.elanus.wire.proto.milvus.ListCredUsersResponse;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.proto.milvus.UpdateCredentialRequest;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
@@ -85,7 +86,7 @@ final class UserCalls {
     CallContext context = CallContextInterceptor.current();
     GrpcResponses.respond(
         observer,
-        () -> proxy.describeRbac(context),
+        () -> proxy.read(context, CatalogService.describeRbac()),
         access ->
             ListCredUsersResponse.newBuilder()
                 .setStatus(WireStatus.success())

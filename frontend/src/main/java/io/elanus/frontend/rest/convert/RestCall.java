@@ -24,7 +24,7 @@ import tools.jackson.databind.node.ObjectNode;
 public record RestCall(
     JsonNode body, String database, boolean int64AsNumber, String user, CallContext context) {
 
-  /// Returns a copy whose context carries the user and `operation`, for authorization.
+  /// Returns a copy whose context carries the user and `operation`.
   public RestCall withOperation(Operation operation) {
     // In a cluster-wide request, `dbName` is an argument, not the client's current database.
     String connected =

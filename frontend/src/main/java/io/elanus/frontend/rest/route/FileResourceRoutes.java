@@ -7,6 +7,7 @@ import io.elanus.frontend.rest.convert.RestCall;
 import io.elanus.frontend.rest.convert.RestJson;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.access.Operation;
+import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -48,7 +49,7 @@ final class FileResourceRoutes {
 
   private CompletableFuture<ObjectNode> list(RestCall call) {
     return proxy
-        .listFileResources(call.context())
+        .read(call.context(), CatalogService.listFileResources())
         .thenApply(found -> {
           ArrayNode resources = NODES.arrayNode();
           found

@@ -7,6 +7,7 @@ import io.elanus.frontend.rest.convert.RestJson;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.access.Operation;
 import io.elanus.wire.meta.PrivilegeGroupMeta;
+import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,7 +62,7 @@ final class PrivilegeGroupRoutes {
 
   private CompletableFuture<ObjectNode> listGroups(RestCall call) {
     return proxy
-        .describeRbac(call.context())
+        .read(call.context(), CatalogService.describeRbac())
         .thenApply(access -> {
           ObjectNode data = RestJson.NODES.objectNode();
           ArrayNode list = data.putArray("privilegeGroups");

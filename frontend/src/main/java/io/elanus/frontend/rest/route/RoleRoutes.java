@@ -10,6 +10,7 @@ import io.elanus.wire.access.Privileges;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.RoleMeta;
+import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -106,7 +107,7 @@ final class RoleRoutes {
 
   private CompletableFuture<ObjectNode> list(RestCall call) {
     return proxy
-        .describeRbac(call.context())
+        .read(call.context(), CatalogService.describeRbac())
         .thenApply(access -> {
           ArrayNode names = RestJson.NODES.arrayNode();
           access.roles().keySet().forEach(names::add);

@@ -10,6 +10,7 @@ import io.elanus.wire.access.Operation;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.CatalogService.FindCollection;
+import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DataCoordService.CompactionOptions;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -54,7 +55,9 @@ final class SegmentRoutes {
         .describeCollection(call.context(), FindCollection.byId(id))
         .thenCompose(view -> {
           CollectionMeta meta = view.meta();
-          return proxy.listSegments(call.context(), meta.owner().databaseName(), meta.name());
+          return proxy.read(
+              call.context(),
+              DataCoordService.listSegments(meta.owner().databaseName(), meta.name()));
         })
         .thenApply(found -> {
           ObjectNode data = RestJson.NODES.objectNode();

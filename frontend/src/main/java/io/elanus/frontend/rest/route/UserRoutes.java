@@ -9,6 +9,7 @@ import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.api.UserUpdate;
 import io.elanus.wire.access.Operation;
 import io.elanus.wire.meta.UserMeta;
+import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -60,7 +61,7 @@ final class UserRoutes {
 
   private CompletableFuture<ObjectNode> list(RestCall call) {
     return proxy
-        .describeRbac(call.context())
+        .read(call.context(), CatalogService.describeRbac())
         .thenApply(access -> {
           ArrayNode names = RestJson.NODES.arrayNode();
           access.users().keySet().forEach(names::add);

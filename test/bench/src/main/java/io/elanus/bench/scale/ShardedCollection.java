@@ -70,7 +70,7 @@ final class ShardedCollection {
   int segments() {
     return cluster
         .proxy(0)
-        .listLoadedSegments(cluster.context(), Requests.DB, name)
+        .read(cluster.context(), QueryCoordService.listLoadedSegments(Requests.DB, name))
         .join()
         .segments()
         .size();

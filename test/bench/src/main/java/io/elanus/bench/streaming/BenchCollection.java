@@ -17,6 +17,7 @@ import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.role.proxy.api.WriteResponse;
 import io.elanus.wire.service.DataCoordService.IndexStatus;
 import io.elanus.wire.service.DdlRequest;
+import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.QueryCoordService.LoadState;
 import io.elanus.wire.service.QueryCoordService.LoadedSegment;
 import java.nio.ByteBuffer;
@@ -138,7 +139,12 @@ final class BenchCollection {
             .indexes()
             .getFirst();
     long loaded =
-        cluster.proxy().listLoadedSegments(cluster.context(), DB, name).join().segments().stream()
+        cluster
+            .proxy()
+            .read(cluster.context(), QueryCoordService.listLoadedSegments(DB, name))
+            .join()
+            .segments()
+            .stream()
             .mapToLong(LoadedSegment::rows)
             .sum();
     return index.pendingRows() == 0 && loaded == index.totalRows();

@@ -13,9 +13,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 public final class Caller {
-  /// The caller of internal work, and of all requests while authorization is disabled. It has no
-  /// privileges.
-  public static final Caller NONE = new Caller("", Operation.UNKNOWN, "");
+  /// The caller of internal work. It has no privileges.
+  public static final Caller NONE = anonymous(Operation.UNKNOWN);
 
   /// The id bound to a name that resolved to nothing.
   public static final long ABSENT = -1;
@@ -37,7 +36,12 @@ public final class Caller {
     this.database = database;
   }
 
-  /// Returns the user name; empty for [#NONE].
+  /// Returns a caller without a user, and therefore without privileges.
+  public static Caller anonymous(Operation operation) {
+    return new Caller("", operation, "");
+  }
+
+  /// Returns the user name; empty for internal work and while authorization is disabled.
   public String user() {
     return user;
   }

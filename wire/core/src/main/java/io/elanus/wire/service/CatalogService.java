@@ -54,16 +54,40 @@ public interface CatalogService {
   /// Returns all RBAC metadata, including password hashes.
   CompletableFuture<RbacMeta> access(CallContext context, FindAccess request);
 
+  /// Returns a client's read of [#access], which includes the password hashes.
+  static MetadataRead<RbacMeta> describeRbac() {
+    return new MetadataRead.OfCluster<>(
+        (services, context) -> services.catalog().access(context, new FindAccess()));
+  }
+
   /// Returns the replication topology without credentials.
   CompletableFuture<ReplicateConfig> replication(CallContext context, FindReplication request);
+
+  /// Returns a client's read of [#replication].
+  static MetadataRead<ReplicateConfig> describeReplication() {
+    return new MetadataRead.OfCluster<>(
+        (services, context) -> services.catalog().replication(context, new FindReplication()));
+  }
 
   /// Returns one or all resource groups. Fails with `RESOURCE_GROUP_NOT_FOUND` if the named group
   /// does not exist.
   CompletableFuture<ResourceGroupList> resourceGroups(
       CallContext context, FindResourceGroups request);
 
+  /// Returns a client's read of [#resourceGroups]. An empty `name` selects all groups.
+  static MetadataRead<ResourceGroupList> listResourceGroups(String name) {
+    return new MetadataRead.OfCluster<>((services, context) ->
+        services.catalog().resourceGroups(context, new FindResourceGroups(name)));
+  }
+
   /// Lists the analyzer file resources.
   CompletableFuture<FileResourceList> fileResources(CallContext context, ListFileResources request);
+
+  /// Returns a client's read of [#fileResources].
+  static MetadataRead<FileResourceList> listFileResources() {
+    return new MetadataRead.OfCluster<>(
+        (services, context) -> services.catalog().fileResources(context, new ListFileResources()));
+  }
 
   /// Reads a chunk of a file resource, for callers without access to the object store. Fails with
   /// `IO_KEY_NOT_FOUND` if there is no such file.
@@ -76,6 +100,15 @@ public interface CatalogService {
   /// Returns one or all snapshots of a collection. Fails with `SNAPSHOT_NOT_FOUND` if the named
   /// snapshot does not exist.
   CompletableFuture<SnapshotList> snapshots(CallContext context, FindSnapshots request);
+
+  /// Returns a client's read of [#snapshots]. An empty `name` selects all snapshots.
+  static MetadataRead<SnapshotList> listSnapshots(String database, String collection, String name) {
+    return new MetadataRead.OfCollection<>(
+        database,
+        collection,
+        (services, context, id) ->
+            services.catalog().snapshots(context, new FindSnapshots(id, name)));
+  }
 
   /// Copies a snapshot and all its files to a directory of the object store. A retry resumes an
   /// interrupted export.

@@ -37,6 +37,14 @@ public interface DataCoordService {
   /// not exist.
   CompletableFuture<SegmentList> segments(CallContext context, ListSegments request);
 
+  /// Returns a client's read of [#segments].
+  static MetadataRead<SegmentList> listSegments(String database, String collection) {
+    return new MetadataRead.OfCollection<>(
+        database,
+        collection,
+        (services, context, id) -> services.data().segments(context, new ListSegments(id)));
+  }
+
   /// Returns the size of the flushed segments per partition, for disk quotas.
   CompletableFuture<StoredSizes> storedSizes(CallContext context, ListStoredSizes request);
 

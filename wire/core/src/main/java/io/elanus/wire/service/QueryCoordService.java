@@ -24,10 +24,28 @@ public interface QueryCoordService {
   /// because it was idle is reopened first, unless the request is only for its placement.
   CompletableFuture<ShardList> shards(CallContext context, FindShards request);
 
+  /// Returns a client's read of [#shards], with the placement of the replicas.
+  static MetadataRead<ShardList> listShards(String database, String collection) {
+    return new MetadataRead.OfCollection<>(
+        database,
+        collection,
+        (services, context, id) ->
+            services.query().shards(context, new FindShards(id, /* withPlacement= */ true)));
+  }
+
   /// Lists a collection's loaded segments and their nodes. Fails with `COLLECTION_NOT_LOADED` if it
   /// is not loaded.
   CompletableFuture<LoadedSegmentList> loadedSegments(
       CallContext context, ListLoadedSegments request);
+
+  /// Returns a client's read of [#loadedSegments].
+  static MetadataRead<LoadedSegmentList> listLoadedSegments(String database, String collection) {
+    return new MetadataRead.OfCollection<>(
+        database,
+        collection,
+        (services, context, id) ->
+            services.query().loadedSegments(context, new ListLoadedSegments(id)));
+  }
 
   /// Moves segments to other nodes of their replica, and suspends the replica's automatic balancing
   /// for ten minutes or until its nodes change.

@@ -7,7 +7,6 @@ import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.Credentials;
 import io.elanus.role.proxy.api.ManagementAccess;
 import io.elanus.role.proxy.api.Peer;
-import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.api.UserUpdate;
 import io.elanus.role.proxy.cache.CollectionCache;
 import io.elanus.role.proxy.validation.NameValidator;
@@ -64,11 +63,9 @@ public final class AccessManager implements Authenticator, AutoCloseable {
             snapshot -> passwords.verify(credentials, snapshot.user(credentials.user()), peer));
   }
 
-  /// Returns `proxy` behind the authorization checks, or itself if authorization is disabled.
-  public ProxyApi authorizing(ProxyApi proxy, CollectionCache collections) {
-    return isAuthenticationRequired()
-        ? new AuthorizingProxy(proxy, new Authorizer(config, users, collections, catalog))
-        : proxy;
+  /// Returns an authorizer that shares this manager's cache of users and grants.
+  public Authorizer authorizer(CollectionCache collections) {
+    return new Authorizer(config, users, collections, catalog);
   }
 
   /// Discards the cached users and grants, so that later requests reload them.

@@ -32,7 +32,7 @@ import java.util.function.Supplier;
 /// even if the name is reassigned. Administrators need neither a resolution nor a binding.
 ///
 /// Thread-safe.
-final class Authorizer {
+public final class Authorizer {
   /// The wildcard `*`, which stands for all databases or all objects.
   private static final String ANY = GrantMeta.ANY;
 
@@ -46,6 +46,12 @@ final class Authorizer {
   /// The result of a lookup, and the privileges that the caller held throughout it.
   record Lookup<T>(EffectivePrivileges privileges, T found) {}
 
+  /// Returns the part of a lookup's result that the caller may see, or throws a denial.
+  @FunctionalInterface
+  interface Filter<T> {
+    T apply(CallContext context, EffectivePrivileges privileges, T found);
+  }
+
   Authorizer(
       AccessConfig config,
       AccessCache rbacCache,
@@ -55,6 +61,16 @@ final class Authorizer {
     this.rbacCache = rbacCache;
     this.collections = collections;
     this.catalog = catalog;
+  }
+
+  /// Runs `work` under `rule`, or directly if authorization is disabled.
+  public <T> CompletableFuture<T> enforce(
+      CallContext context, AccessRule<T> rule, Supplier<CompletableFuture<T>> work) {
+    return isEnabled() ? rule.apply(this, context, work) : work.get();
+  }
+
+  boolean isEnabled() {
+    return config.authorizationEnabled();
   }
 
   private boolean isRoot(Caller caller) {

@@ -3,27 +3,38 @@ package io.elanus.role.proxy.access;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.role.proxy.api.DdlDescriptor;
-import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.access.Privileges;
 import io.elanus.wire.meta.GrantMeta;
+import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 
 /// Authorizes the objects of a DDL and runs it. The coordinator verifies under its locks that the
 /// names still resolve to the authorized ids; if one moved, the DDL is authorized again.
-record DdlAuthorizer(Authorizer authorizer, ProxyApi proxy) {
+///
+/// @param ddl runs a request without authorizing it
+/// @param importJobs finds an import job by its id, without authorizing it
+public record DdlAuthorizer(
+    Authorizer authorizer,
+    BiFunction<CallContext, DdlRequest, CompletableFuture<DdlResponse>> ddl,
+    BiFunction<CallContext, Long, CompletableFuture<ImportStatus>> importJobs) {
   private static final int MAX_ATTEMPTS = 8;
   private static final String CREATE_COLLECTION = "CreateCollection";
 
-  CompletableFuture<DdlResponse> run(CallContext context, DdlRequest request) {
+  /// Runs `request` if the caller may, or if authorization is disabled.
+  public CompletableFuture<DdlResponse> run(CallContext context, DdlRequest request) {
+    if (!authorizer.isEnabled()) {
+      return ddl.apply(context, request);
+    }
     return authorizer
         .privileges(context)
         .thenCompose(privileges ->
             privileges.isAdmin()
-                ? proxy.ddl(context, request)
+                ? ddl.apply(context, request)
                 : run(context, request, /* attempt= */ 1));
   }
 
@@ -32,7 +43,7 @@ record DdlAuthorizer(Authorizer authorizer, ProxyApi proxy) {
     // Each attempt starts without name-to-id bindings, so that it resolves the names again.
     CallContext context = original.withCaller(original.caller().unbound());
     return authorize(context, request)
-        .thenCompose(_ -> proxy.ddl(context, request))
+        .thenCompose(_ -> ddl.apply(context, request))
         .exceptionallyCompose(failure -> {
           DbException error = WireStatus.classify(failure);
           // The coordinator reports a reassigned name with this code.
@@ -67,15 +78,16 @@ record DdlAuthorizer(Authorizer authorizer, ProxyApi proxy) {
       case DdlRequest.DropAlias r ->
           authorizer.requireAliasTarget(context, r.database(), r.alias());
       case DdlRequest.RestoreSnapshot r ->
-          requireCollection(context, r.database(), r.collection())
+          authorizer
+              .requireCollection(context, r.database(), r.collection())
               .thenCompose(_ -> requireCreateIn(context, r.targetDatabase()));
       case DdlRequest.RestoreExternalSnapshot r ->
           authorizer
               .requireCluster(context)
               .thenCompose(_ -> requireCreateIn(context, r.targetDatabase()));
       case DdlRequest.EndImport r ->
-          proxy
-              .importStatus(context, r.jobId())
+          importJobs
+              .apply(context, r.jobId())
               .thenCompose(
                   job -> authorizer.requireCollectionById(context, job.target().collectionId()));
       default -> authorizeTarget(context, DdlDescriptor.of(request));
@@ -86,12 +98,7 @@ record DdlAuthorizer(Authorizer authorizer, ProxyApi proxy) {
     String name = target.collection();
     return name == null
         ? authorizer.requireCluster(context)
-        : requireCollection(context, target.database(), name);
-  }
-
-  private CompletableFuture<Void> requireCollection(
-      CallContext context, String database, String name) {
-    return authorizer.requireCollection(context, database, name);
+        : authorizer.requireCollection(context, target.database(), name);
   }
 
   private CompletableFuture<Void> requireCreateIn(CallContext context, String database) {
@@ -100,7 +107,8 @@ record DdlAuthorizer(Authorizer authorizer, ProxyApi proxy) {
 
   private CompletableFuture<Void> authorizeAlias(
       CallContext context, String database, String alias, String target) {
-    return requireCollection(context, database, target)
+    return authorizer
+        .requireCollection(context, database, target)
         .thenCompose(_ -> authorizer.requireAliasTarget(context, database, alias));
   }
 
@@ -108,7 +116,7 @@ record DdlAuthorizer(Authorizer authorizer, ProxyApi proxy) {
   private CompletableFuture<Void> authorizeRename(
       CallContext context, DdlRequest.RenameCollection request) {
     return request.newDatabase().isEmpty() || request.newDatabase().equals(request.database())
-        ? requireCollection(context, request.database(), request.name())
+        ? authorizer.requireCollection(context, request.database(), request.name())
         : authorizer.require(
             context,
             GrantMeta.ANY,

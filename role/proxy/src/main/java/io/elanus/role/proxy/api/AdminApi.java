@@ -3,8 +3,6 @@ package io.elanus.role.proxy.api;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.wire.meta.GrantMeta;
-import io.elanus.wire.meta.RbacMeta;
-import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.meta.RoleMeta;
 import io.elanus.wire.meta.UserMeta;
 import io.elanus.wire.service.CallContext;
@@ -19,9 +17,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/// Manages passwords and describes users, grants, resource groups, replication and segment
-/// placement. Changes that involve no password are made through [CatalogApi#ddl]. See [ProxyApi]
-/// for the conventions and errors common to all methods.
+/// Manages passwords, models, replication and segment placement, and describes users and grants.
+/// Other changes are made through [CatalogApi#ddl], and other reads through [CatalogApi#read]. See
+/// [ProxyApi] for the conventions and errors common to all methods.
 ///
 /// Thread-safe. No method blocks the calling thread.
 public interface AdminApi {
@@ -40,20 +38,13 @@ public interface AdminApi {
   /// An invalid new password or description is rejected as in [#createUser].
   CompletableFuture<CatalogService.DdlResponse> updateUser(CallContext context, UserUpdate update);
 
-  /// Returns all users, roles, grants and privilege groups. The result includes password hashes.
-  CompletableFuture<RbacMeta> describeRbac(CallContext context);
-
   /// Returns a user, or an empty result if it does not exist. Callers may always read their own
   /// account.
-  default CompletableFuture<Optional<UserMeta>> findUser(CallContext context, String name) {
-    return describeRbac(context).thenApply(access -> Optional.ofNullable(access.users().get(name)));
-  }
+  CompletableFuture<Optional<UserMeta>> findUser(CallContext context, String name);
 
   /// Returns a role, or an empty result if it does not exist. Callers may always read their own
   /// roles.
-  default CompletableFuture<Optional<RoleMeta>> findRole(CallContext context, String name) {
-    return describeRbac(context).thenApply(access -> Optional.ofNullable(access.roles().get(name)));
-  }
+  CompletableFuture<Optional<RoleMeta>> findRole(CallContext context, String name);
 
   /// Returns the grants of a role. Fails with PARAMETER_INVALID if the role does not exist.
   ///
@@ -62,17 +53,8 @@ public interface AdminApi {
   CompletableFuture<Collection<GrantMeta>> listGrants(
       CallContext context, String role, GrantMeta.Scope scope);
 
-  /// Returns resource groups with their nodes and replicas, ordered by name.
-  ///
-  /// @param name the group to describe; empty for all. An unknown name fails with
-  ///   RESOURCE_GROUP_NOT_FOUND.
-  CompletableFuture<CatalogService.ResourceGroupList> listResourceGroups(
-      CallContext context, String name);
-
   /// Checks that the caller may see the processes of the deployment.
-  default CompletableFuture<Void> authorizeMonitoring(CallContext context) {
-    return CompletableFuture.completedFuture(null);
-  }
+  CompletableFuture<Void> authorizeMonitoring(CallContext context);
 
   /// Returns the state of the local model `name` on this proxy.
   CompletableFuture<LocalModel> describeModel(CallContext context, String name);
@@ -85,25 +67,8 @@ public interface AdminApi {
   /// `dimension`.
   record LocalModel(String state, long downloadedBytes, long totalBytes, int dimension) {}
 
-  /// Returns the cross-cluster replication topology without its access tokens.
-  CompletableFuture<ReplicateConfig> describeReplication(CallContext context);
-
   /// Runs a replication request of an operator or of another cluster. Requires an administrator.
   CompletableFuture<ReplicationResponse> replicate(CallContext context, ReplicationRequest request);
-
-  /// Returns the persisted segments of a collection.
-  CompletableFuture<DataCoordService.SegmentList> listSegments(
-      CallContext context, String database, String collection);
-
-  /// Returns the loaded segments of a collection and their QueryNodes. Fails with
-  /// COLLECTION_NOT_LOADED if the collection is not loaded.
-  CompletableFuture<QueryCoordService.LoadedSegmentList> listLoadedSegments(
-      CallContext context, String database, String collection);
-
-  /// Returns the shard leaders and replicas of a collection. Fails with COLLECTION_NOT_LOADED if
-  /// the collection is not loaded, or with COLLECTION_NOT_FULLY_LOADED while it is loading.
-  CompletableFuture<QueryCoordService.ShardList> listShards(
-      CallContext context, String database, String collection);
 
   /// Moves loaded segments between the nodes of a replica; see [QueryCoordService#balance].
   ///

@@ -8,6 +8,7 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DdlRequest;
+import io.elanus.wire.service.MetadataRead;
 import io.elanus.wire.status.WireStatus;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -28,19 +29,15 @@ public interface CatalogApi {
   ///   index building may still be running; see [JobApi].
   CompletableFuture<CatalogService.DdlResponse> ddl(CallContext context, DdlRequest request);
 
+  /// Authorizes a read and forwards it to the coordinator. It fails like the service method that it
+  /// calls.
+  <R> CompletableFuture<R> read(CallContext context, MetadataRead<R> read);
+
   /// Returns all databases with their properties.
   CompletableFuture<CatalogService.DatabaseList> listDatabases(CallContext context);
 
   /// Returns one database. Fails with DATABASE_NOT_FOUND if it does not exist.
-  default CompletableFuture<DatabaseMeta> describeDatabase(CallContext context, String name) {
-    return listDatabases(context)
-        .thenApply(list ->
-            list.databases().stream()
-                .filter(database -> database.name().equals(name))
-                .findFirst()
-                .orElseThrow(
-                    () -> DbException.withFields(ErrorCode.DATABASE_NOT_FOUND, "database", name)));
-  }
+  CompletableFuture<DatabaseMeta> describeDatabase(CallContext context, String name);
 
   /// Returns the collections of a database, ordered by name.
   CompletableFuture<CatalogService.CollectionList> listCollections(
@@ -116,14 +113,4 @@ public interface CatalogApi {
   /// partition.
   CompletableFuture<DataCoordService.RowCount> countRows(
       CallContext context, CollectionTarget target);
-
-  /// Returns the snapshots of a collection, ordered by name.
-  ///
-  /// @param name the snapshot to describe; empty for all. An unknown name fails with
-  ///   SNAPSHOT_NOT_FOUND.
-  CompletableFuture<CatalogService.SnapshotList> listSnapshots(
-      CallContext context, String database, String collection, String name);
-
-  /// Returns the file resources that analyzers can use, ordered by name.
-  CompletableFuture<CatalogService.FileResourceList> listFileResources(CallContext context);
 }

@@ -32,14 +32,10 @@ public interface ProxyApi extends DataApi, CatalogApi, JobApi, AdminApi {
   ///
   /// @param database the database of the request, used only in the error message
   /// @return a future that fails with [PermissionDenied] if the caller is rejected
-  default CompletableFuture<?> precheck(CallContext context, String database) {
-    return CompletableFuture.completedFuture(true);
-  }
+  CompletableFuture<?> precheck(CallContext context, String database);
 
   /// Verifies that the database of a new client connection exists.
   ///
   /// @return a newly allocated timestamp, which serves as the identifier of the connection
-  default CompletableFuture<HybridTs> connect(CallContext context, String database) {
-    return describeDatabase(context, database).thenCompose(_ -> allocTimestamp(context));
-  }
+  CompletableFuture<HybridTs> connect(CallContext context, String database);
 }

@@ -11,6 +11,7 @@ import io.elanus.base.work.FairPool;
 import io.elanus.common.inference.InferenceRuntime;
 import io.elanus.engine.text.file.FileResourceCache;
 import io.elanus.role.proxy.access.AccessManager;
+import io.elanus.role.proxy.access.Authorizer;
 import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.api.SampledRecall;
@@ -43,6 +44,7 @@ import io.elanus.role.proxy.write.WalWriter;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataCoordService;
+import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.Done;
 import io.elanus.wire.service.ProxyCacheService;
 import io.elanus.wire.service.ProxyCacheService.InvalidateCache;
@@ -66,6 +68,8 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
   private final RecallSampler recall;
   private final AccessManager access;
   private final QuotaManager quotas;
+  private final DdlTask ddl;
+  private final RequestPipeline pipeline;
   private final RequestDispatcher dispatcher;
   private final FileResourceCache.Registration fileSourceRegistration;
 
@@ -136,15 +140,16 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
                 environment.quotaPeers()),
             threads,
             environment.metrics());
-    RequestPipeline pipeline = new RequestPipeline(deps, metrics, quotas);
-    DdlTask ddl = new DdlTask(deps);
+    this.ddl = new DdlTask(deps);
     this.access =
         new AccessManager(
             services.catalog(),
             threads,
             environment.metrics(),
             config.access(),
-            (context, request) -> pipeline.runDdl(context, request, ddl));
+            this::runAuthorizedDdl);
+    Authorizer authorizer = access.authorizer(deps.caches().collections());
+    this.pipeline = new RequestPipeline(deps, authorizer, metrics, quotas);
     var tasks =
         new RequestDispatcher.Tasks(
             new InsertTask(deps, writer),
@@ -154,7 +159,13 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
             new HybridSearchTask(deps, shardReader, planner),
             new QueryTask(deps, shardReader),
             new AnalyzerTask(deps, readSteps));
-    this.dispatcher = new RequestDispatcher(deps, pipeline, metrics, tasks, ddl, access);
+    this.dispatcher =
+        new RequestDispatcher(deps, pipeline, metrics, tasks, ddl, access, authorizer);
+  }
+
+  private CompletableFuture<CatalogService.DdlResponse> runAuthorizedDdl(
+      CallContext context, DdlRequest request) {
+    return pipeline.runAuthorizedDdl(context, request, ddl);
   }
 
   private static ProxyDeps.Caches createCaches(
@@ -173,7 +184,7 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
 
   /// Returns the API to serve to clients, which authorizes every call if authorization is enabled.
   public ProxyApi clientApi() {
-    return access.authorizing(dispatcher, deps.caches().collections());
+    return dispatcher;
   }
 
   /// Returns the authenticator, whose cache the coordinator invalidates through this node.

@@ -1,6 +1,7 @@
 package io.elanus.role.proxy.node;
 
 import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
@@ -8,6 +9,9 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.common.inference.ModelStatus;
 import io.elanus.engine.text.token.Token;
 import io.elanus.role.proxy.access.AccessManager;
+import io.elanus.role.proxy.access.AccessRule;
+import io.elanus.role.proxy.access.Authorizer;
+import io.elanus.role.proxy.access.DdlAuthorizer;
 import io.elanus.role.proxy.api.AnalyzerRequest;
 import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.CollectionTarget;
@@ -35,26 +39,34 @@ import io.elanus.role.proxy.write.InsertTask;
 import io.elanus.role.proxy.write.UpsertTask;
 import io.elanus.role.proxy.write.WriteSteps;
 import io.elanus.wire.access.Operation;
+import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.meta.RbacMeta;
-import io.elanus.wire.meta.ReplicateConfig;
+import io.elanus.wire.meta.RoleMeta;
+import io.elanus.wire.meta.UserMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
+import io.elanus.wire.service.CatalogService.FindImports;
+import io.elanus.wire.service.CatalogService.RestoreStatus;
 import io.elanus.wire.service.DataCoordService;
+import io.elanus.wire.service.DataCoordService.StoredSize;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.Done;
+import io.elanus.wire.service.MetadataRead;
 import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.ReplicationRequest;
 import io.elanus.wire.service.ReplicationResponse;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Implements [ProxyApi] by sending each call through the [RequestPipeline] to the task or the
-/// coordinator service that handles it. It performs no authorization.
+/// coordinator service that handles it. Each method states its [AccessRule], without which the
+/// pipeline runs nothing; a write or a read of rows is authorized on its collection.
 ///
 /// Thread-safe.
 final class RequestDispatcher implements ProxyApi {
@@ -70,10 +82,11 @@ final class RequestDispatcher implements ProxyApi {
 
   private final ProxyDeps deps;
   private final ProxyServices services;
+  private final MetadataRead.Services coordinator;
   private final RequestPipeline pipeline;
   private final ProxyMetrics metrics;
   private final Tasks tasks;
-  private final DdlTask ddl;
+  private final DdlAuthorizer ddl;
   private final AccessManager access;
   private final CollectionLookup collectionLookup;
   private final GrantLookup grantLookup;
@@ -84,13 +97,20 @@ final class RequestDispatcher implements ProxyApi {
       ProxyMetrics metrics,
       Tasks tasks,
       DdlTask ddl,
-      AccessManager access) {
+      AccessManager access,
+      Authorizer authorizer) {
     this.deps = deps;
     this.services = deps.services();
+    this.coordinator =
+        new MetadataRead.Services(services.catalog(), services.data(), services.query());
     this.pipeline = pipeline;
     this.metrics = metrics;
     this.tasks = tasks;
-    this.ddl = ddl;
+    this.ddl =
+        new DdlAuthorizer(
+            authorizer,
+            (context, request) -> pipeline.runAuthorizedDdl(context, request, ddl),
+            (context, jobId) -> importStatus(context, AccessRule.none(), jobId));
     this.access = access;
     this.collectionLookup = new CollectionLookup(deps);
     this.grantLookup = new GrantLookup(deps);
@@ -99,7 +119,44 @@ final class RequestDispatcher implements ProxyApi {
   @Override
   public CompletableFuture<CatalogService.DdlResponse> ddl(
       CallContext context, DdlRequest request) {
-    return pipeline.runDdl(context, request, ddl);
+    return ddl.run(context, request);
+  }
+
+  @Override
+  public <R> CompletableFuture<R> read(CallContext context, MetadataRead<R> read) {
+    Operation operation = context.caller().operation();
+    return switch (read) {
+      case MetadataRead.OfCluster<R>(var call) ->
+          pipeline.run(
+              operation, context, AccessRule.cluster(), () -> call.apply(coordinator, context));
+      case MetadataRead.OfCollection<R>(var database, var collection, var call) ->
+          onCollection(
+              operation, context, database, collection, id -> call.apply(coordinator, context, id));
+    };
+  }
+
+  @Override
+  public CompletableFuture<?> precheck(CallContext context, String database) {
+    return check(context, AccessRule.anyObject(database));
+  }
+
+  @Override
+  public CompletableFuture<Void> authorizeMonitoring(CallContext context) {
+    return check(context, AccessRule.cluster());
+  }
+
+  private CompletableFuture<Void> check(CallContext context, AccessRule<Void> rule) {
+    return pipeline.authorize(context, rule, () -> CompletableFuture.completedFuture(null));
+  }
+
+  @Override
+  public CompletableFuture<HybridTs> connect(CallContext context, String database) {
+    return pipeline.authorize(
+        context,
+        AccessRule.anyObject(database),
+        () ->
+            findDatabase(context, database)
+                .thenCompose(_ -> allocTimestamp(context, AccessRule.none())));
   }
 
   @Override
@@ -108,6 +165,7 @@ final class RequestDispatcher implements ProxyApi {
     return pipeline.run(
         Operation.DESCRIBE_COLLECTION,
         context,
+        AccessRule.collection(request),
         () -> collectionLookup.collection(context, request));
   }
 
@@ -117,6 +175,7 @@ final class RequestDispatcher implements ProxyApi {
     return pipeline.run(
         Operation.SHOW_COLLECTIONS,
         context,
+        AccessRule.visibleCollections(),
         () ->
             collectionLookup.markUnknownNamesAsInput(
                 services
@@ -126,10 +185,32 @@ final class RequestDispatcher implements ProxyApi {
 
   @Override
   public CompletableFuture<CatalogService.DatabaseList> listDatabases(CallContext context) {
+    return listDatabases(context, AccessRule.visibleDatabases());
+  }
+
+  private CompletableFuture<CatalogService.DatabaseList> listDatabases(
+      CallContext context, AccessRule<CatalogService.DatabaseList> rule) {
     return pipeline.run(
         Operation.LIST_DATABASES,
         context,
+        rule,
         () -> services.catalog().databases(context, new CatalogService.ListDatabases()));
+  }
+
+  @Override
+  public CompletableFuture<DatabaseMeta> describeDatabase(CallContext context, String name) {
+    return pipeline.authorize(
+        context, AccessRule.database(name), () -> findDatabase(context, name));
+  }
+
+  private CompletableFuture<DatabaseMeta> findDatabase(CallContext context, String name) {
+    return listDatabases(context, AccessRule.none())
+        .thenApply(list ->
+            list.databases().stream()
+                .filter(database -> database.name().equals(name))
+                .findFirst()
+                .orElseThrow(
+                    () -> DbException.withFields(ErrorCode.DATABASE_NOT_FOUND, "database", name)));
   }
 
   @Override
@@ -138,6 +219,7 @@ final class RequestDispatcher implements ProxyApi {
     return pipeline.run(
         Operation.DESCRIBE_ALIAS,
         context,
+        AccessRule.alias(database, alias),
         () -> {
           NameValidator.checkAlias(alias);
           return collectionLookup.markUnknownNamesAsInput(
@@ -151,6 +233,7 @@ final class RequestDispatcher implements ProxyApi {
     return pipeline.run(
         Operation.LIST_ALIASES,
         context,
+        AccessRule.visibleAliases(request),
         () ->
             collectionLookup.markUnknownNamesAsInput(services.catalog().aliases(context, request)));
   }
@@ -163,37 +246,50 @@ final class RequestDispatcher implements ProxyApi {
   @Override
   public CompletableFuture<CatalogService.DdlResponse> createUser(
       CallContext context, Credentials user, String description) {
-    // AccessManager sends the resulting DDL through the pipeline.
-    return access.createUser(context, user, description);
+    // AccessManager sends the resulting DDL through the remaining stages of the pipeline.
+    return pipeline.authorize(
+        context, AccessRule.cluster(), () -> access.createUser(context, user, description));
   }
 
   @Override
   public CompletableFuture<CatalogService.DdlResponse> updateUser(
       CallContext context, UserUpdate update) {
-    return access.updateUser(context, update);
+    return pipeline.authorize(
+        context,
+        AccessRule.user(update.current().user().strip()),
+        () -> access.updateUser(context, update));
   }
 
   @Override
-  public CompletableFuture<RbacMeta> describeRbac(CallContext context) {
+  public CompletableFuture<Optional<UserMeta>> findUser(CallContext context, String name) {
     return pipeline.run(
-        Operation.LIST_CRED_USERS,
+        Operation.SELECT_USER,
         context,
-        () -> services.catalog().access(context, new CatalogService.FindAccess()));
+        AccessRule.user(name),
+        () -> rbac(context).thenApply(all -> Optional.ofNullable(all.users().get(name))));
+  }
+
+  @Override
+  public CompletableFuture<Optional<RoleMeta>> findRole(CallContext context, String name) {
+    return pipeline.run(
+        Operation.SELECT_ROLE,
+        context,
+        AccessRule.role(name),
+        () -> rbac(context).thenApply(all -> Optional.ofNullable(all.roles().get(name))));
+  }
+
+  private CompletableFuture<RbacMeta> rbac(CallContext context) {
+    return services.catalog().access(context, new CatalogService.FindAccess());
   }
 
   @Override
   public CompletableFuture<Collection<GrantMeta>> listGrants(
       CallContext context, String role, GrantMeta.Scope scope) {
     return pipeline.run(
-        Operation.SELECT_GRANT, context, () -> grantLookup.find(context, role, scope));
-  }
-
-  @Override
-  public CompletableFuture<ReplicateConfig> describeReplication(CallContext context) {
-    return pipeline.run(
-        Operation.GET_REPLICATE_CONFIGURATION,
+        Operation.SELECT_GRANT,
         context,
-        () -> services.catalog().replication(context, new CatalogService.FindReplication()));
+        AccessRule.role(role),
+        () -> grantLookup.find(context, role, scope));
   }
 
   @Override
@@ -202,19 +298,8 @@ final class RequestDispatcher implements ProxyApi {
     return pipeline.run(
         ReplicationRouter.operationOf(request),
         context,
+        AccessRule.replication(),
         () -> ReplicationRouter.call(services, context, request));
-  }
-
-  @Override
-  public CompletableFuture<CatalogService.ResourceGroupList> listResourceGroups(
-      CallContext context, String name) {
-    return pipeline.run(
-        name.isEmpty() ? Operation.LIST_RESOURCE_GROUPS : Operation.DESCRIBE_RESOURCE_GROUP,
-        context,
-        () ->
-            services
-                .catalog()
-                .resourceGroups(context, new CatalogService.FindResourceGroups(name)));
   }
 
   @Override
@@ -223,6 +308,7 @@ final class RequestDispatcher implements ProxyApi {
         .run(
             Operation.DESCRIBE_MODEL,
             context,
+            AccessRule.none(),
             () -> deps.models().installer().describe(name, context.deadline()))
         .thenApply(RequestDispatcher::toLocalModel);
   }
@@ -233,6 +319,7 @@ final class RequestDispatcher implements ProxyApi {
         .run(
             Operation.INSTALL_MODEL,
             context,
+            AccessRule.admin(),
             () -> deps.models().installer().install(name, context.deadline()))
         .thenApply(RequestDispatcher::toLocalModel);
   }
@@ -248,125 +335,111 @@ final class RequestDispatcher implements ProxyApi {
   }
 
   @Override
-  public CompletableFuture<CatalogService.FileResourceList> listFileResources(CallContext context) {
-    return pipeline.run(
-        Operation.LIST_FILE_RESOURCES,
-        context,
-        () -> services.catalog().fileResources(context, new CatalogService.ListFileResources()));
-  }
-
-  @Override
   public CompletableFuture<CatalogService.ImportList> listImports(
       CallContext context, String database, String collection) {
-    return pipeline.run(
-        Operation.LIST_IMPORT_TASKS,
-        context,
-        () ->
-            collection.isEmpty()
-                ? services
-                    .catalog()
-                    .imports(
+    AccessRule<List<ImportStatus>> named = AccessRule.collectionIfNamed(database, collection);
+    return pipeline
+        .run(
+            Operation.LIST_IMPORT_TASKS,
+            context,
+            named.and(AccessRule.visibleItems(_ -> database, job -> job.target().collectionId())),
+            () ->
+                collection.isEmpty()
+                    ? imports(
                         context,
-                        new CatalogService.FindImports(
-                            /* jobId= */ 0, /* collectionId= */ null, database))
-                : collectionLookup.withCollection(
-                    context,
-                    database,
-                    collection,
-                    cached -> listImports(context, /* jobId= */ 0, cached.id())));
+                        new FindImports(/* jobId= */ 0, /* collectionId= */ null, database))
+                    : collectionLookup.withCollection(
+                        context,
+                        database,
+                        collection,
+                        cached -> imports(context, new FindImports(/* jobId= */ 0, cached.id()))))
+        .thenApply(CatalogService.ImportList::new);
   }
 
-  /// Lists import jobs. A `jobId` of 0 and a null `collection` each match any job.
-  private CompletableFuture<CatalogService.ImportList> listImports(
-      CallContext context, long jobId, @Nullable CollectionId collection) {
-    return services.catalog().imports(context, new CatalogService.FindImports(jobId, collection));
+  private CompletableFuture<List<ImportStatus>> imports(CallContext context, FindImports request) {
+    return services
+        .catalog()
+        .imports(context, request)
+        .thenApply(CatalogService.ImportList::imports);
   }
 
   @Override
   public CompletableFuture<ImportStatus> importStatus(CallContext context, long jobId) {
+    return importStatus(context, AccessRule.owner(job -> job.target().collectionId()), jobId);
+  }
+
+  private CompletableFuture<ImportStatus> importStatus(
+      CallContext context, AccessRule<ImportStatus> rule, long jobId) {
     return pipeline.run(
         Operation.GET_IMPORT_STATE,
         context,
+        rule,
         () -> {
           if (jobId <= 0) {
             throw DbException.invalid("import job id", "above 0", jobId);
           }
-          return listImports(context, jobId, /* collection= */ null)
-              .thenApply(found -> found.imports().getFirst());
+          return imports(context, new FindImports(jobId, /* collectionId= */ null))
+              .thenApply(List::getFirst);
         });
   }
 
   @Override
   public CompletableFuture<CatalogService.SnapshotExported> exportSnapshot(
       CallContext context, CollectionTarget target, String name, String directory) {
-    return pipeline.run(
+    return onCollection(
         Operation.EXPORT_SNAPSHOT,
         context,
-        () ->
-            collectionLookup.withCollection(
-                context,
-                target.database(),
-                target.collection(),
-                cached ->
-                    services
-                        .catalog()
-                        .exportSnapshot(
-                            context,
-                            new CatalogService.ExportSnapshot(cached.id(), name, directory))));
+        target.database(),
+        target.collection(),
+        id ->
+            services
+                .catalog()
+                .exportSnapshot(context, new CatalogService.ExportSnapshot(id, name, directory)));
   }
 
   @Override
   public CompletableFuture<CatalogService.RestoreList> listRestores(
       CallContext context, String database, String collection) {
-    return pipeline.run(
-        Operation.LIST_RESTORE_SNAPSHOT_JOBS,
-        context,
-        () ->
-            collection.isEmpty()
-                ? listRestores(context, /* jobId= */ 0, /* collection= */ null)
-                : collectionLookup.withCollection(
-                    context,
-                    database,
-                    collection,
-                    cached -> listRestores(context, /* jobId= */ 0, cached.id())));
+    AccessRule<List<RestoreStatus>> named = AccessRule.collectionIfNamed(database, collection);
+    return pipeline
+        .run(
+            Operation.LIST_RESTORE_SNAPSHOT_JOBS,
+            context,
+            named.and(
+                AccessRule.visibleItems(
+                    RestoreStatus::database, restore -> restore.job().target().collectionId())),
+            () ->
+                collection.isEmpty()
+                    ? restores(context, /* jobId= */ 0, /* collection= */ null)
+                    : collectionLookup.withCollection(
+                        context,
+                        database,
+                        collection,
+                        cached -> restores(context, /* jobId= */ 0, cached.id())))
+        .thenApply(CatalogService.RestoreList::new);
   }
 
   /// Lists restore jobs. A `jobId` of 0 and a null `collection` each match any job.
-  private CompletableFuture<CatalogService.RestoreList> listRestores(
+  private CompletableFuture<List<RestoreStatus>> restores(
       CallContext context, long jobId, @Nullable CollectionId collection) {
-    return services.catalog().restores(context, new CatalogService.FindImports(jobId, collection));
+    return services
+        .catalog()
+        .restores(context, new FindImports(jobId, collection))
+        .thenApply(CatalogService.RestoreList::restores);
   }
 
   @Override
-  public CompletableFuture<CatalogService.RestoreStatus> restoreStatus(
-      CallContext context, long jobId) {
+  public CompletableFuture<RestoreStatus> restoreStatus(CallContext context, long jobId) {
     return pipeline.run(
         Operation.GET_RESTORE_SNAPSHOT_STATE,
         context,
+        AccessRule.owner(restore -> restore.job().target().collectionId()),
         () -> {
           if (jobId <= 0) {
             throw DbException.invalid("restore job id", "above 0", jobId);
           }
-          return listRestores(context, jobId, /* collection= */ null)
-              .thenApply(found -> found.restores().getFirst());
+          return restores(context, jobId, /* collection= */ null).thenApply(List::getFirst);
         });
-  }
-
-  @Override
-  public CompletableFuture<CatalogService.SnapshotList> listSnapshots(
-      CallContext context, String database, String collection, String name) {
-    return pipeline.run(
-        name.isEmpty() ? Operation.LIST_SNAPSHOTS : Operation.DESCRIBE_SNAPSHOT,
-        context,
-        () ->
-            collectionLookup.withCollection(
-                context,
-                database,
-                collection,
-                cached ->
-                    services
-                        .catalog()
-                        .snapshots(context, new CatalogService.FindSnapshots(cached.id(), name))));
   }
 
   @Override
@@ -375,6 +448,7 @@ final class RequestDispatcher implements ProxyApi {
     return pipeline.run(
         Operation.DESCRIBE_INDEX,
         context,
+        AccessRule.collection(database, collection),
         () -> collectionLookup.indexes(context, database, collection, indexName));
   }
 
@@ -384,6 +458,7 @@ final class RequestDispatcher implements ProxyApi {
     return pipeline.run(
         Operation.GET_LOAD_STATE,
         context,
+        AccessRule.collection(target.database(), target.collection()),
         () ->
             collectionLookup.withPartitions(
                 context,
@@ -401,6 +476,7 @@ final class RequestDispatcher implements ProxyApi {
     return pipeline.run(
         Operation.GET_COLLECTION_STATISTICS,
         context,
+        AccessRule.collection(target.database(), target.collection()),
         () -> collectionLookup.countRows(context, target));
   }
 
@@ -428,66 +504,50 @@ final class RequestDispatcher implements ProxyApi {
   @Override
   public CompletableFuture<Void> flushAndWait(
       CallContext context, String database, String collection) {
-    return flush(context, database, collection)
-        .thenCombine(
-            collectionLookup.withCollection(
-                context,
-                database,
-                collection,
-                cached -> CompletableFuture.completedFuture(cached.id())),
-            (flushed, id) ->
-                new DataCoordService.FindFlushState(id, flushed.sealed(), flushed.flushTs()))
-        .thenCompose(state ->
-            deps.retry()
-                .pollUntil(
-                    context,
-                    () ->
-                        flushState(context, state)
-                            .thenApply(DataCoordService.FlushState::flushed)));
+    return pipeline.authorize(
+        context,
+        AccessRule.collection(database, collection),
+        () ->
+            flush(context, database, collection)
+                .thenCombine(
+                    collectionLookup.withCollection(
+                        context,
+                        database,
+                        collection,
+                        cached -> CompletableFuture.completedFuture(cached.id())),
+                    (flushed, id) ->
+                        new DataCoordService.FindFlushState(
+                            id, flushed.sealed(), flushed.flushTs()))
+                .thenCompose(state -> awaitFlushed(context, state)));
+  }
+
+  private CompletableFuture<Void> awaitFlushed(
+      CallContext context, DataCoordService.FindFlushState state) {
+    return deps.retry()
+        .pollUntil(
+            context,
+            () ->
+                flushState(context, AccessRule.none(), state)
+                    .thenApply(DataCoordService.FlushState::flushed));
   }
 
   @Override
   public CompletableFuture<DataCoordService.FlushState> flushState(
       CallContext context, DataCoordService.FindFlushState request) {
+    // Legacy clients send only segment ids, which leaves the collection id 0. The response reveals
+    // no more than whether those segments are flushed.
+    return flushState(context, AccessRule.collectionOrDatabase(request.collectionId()), request);
+  }
+
+  private CompletableFuture<DataCoordService.FlushState> flushState(
+      CallContext context,
+      AccessRule<DataCoordService.FlushState> rule,
+      DataCoordService.FindFlushState request) {
     return pipeline.run(
-        Operation.GET_FLUSH_STATE, context, () -> services.data().flushState(context, request));
-  }
-
-  @Override
-  public CompletableFuture<DataCoordService.SegmentList> listSegments(
-      CallContext context, String database, String collection) {
-    return onCollection(
-        Operation.GET_PERSISTENT_SEGMENT_INFO,
+        Operation.GET_FLUSH_STATE,
         context,
-        database,
-        collection,
-        id -> services.data().segments(context, new DataCoordService.ListSegments(id)));
-  }
-
-  @Override
-  public CompletableFuture<QueryCoordService.LoadedSegmentList> listLoadedSegments(
-      CallContext context, String database, String collection) {
-    return onCollection(
-        Operation.GET_QUERY_SEGMENT_INFO,
-        context,
-        database,
-        collection,
-        id ->
-            services.query().loadedSegments(context, new QueryCoordService.ListLoadedSegments(id)));
-  }
-
-  @Override
-  public CompletableFuture<QueryCoordService.ShardList> listShards(
-      CallContext context, String database, String collection) {
-    return onCollection(
-        Operation.GET_REPLICAS,
-        context,
-        database,
-        collection,
-        id ->
-            services
-                .query()
-                .shards(context, new QueryCoordService.FindShards(id, /* withPlacement= */ true)));
+        rule,
+        () -> services.data().flushState(context, request));
   }
 
   @Override
@@ -537,6 +597,7 @@ final class RequestDispatcher implements ProxyApi {
     return pipeline.run(
         Operation.GET_COMPACTION_STATE,
         context,
+        AccessRule.owner(DataCoordService.CompactionStatus::collectionId),
         () ->
             services
                 .data()
@@ -545,15 +606,28 @@ final class RequestDispatcher implements ProxyApi {
 
   @Override
   public CompletableFuture<DataCoordService.StoredSizes> storedSizes(CallContext context) {
-    return pipeline.run(
-        Operation.GET_QUOTA_METRICS,
-        context,
-        () -> services.data().storedSizes(context, new DataCoordService.ListStoredSizes()));
+    return pipeline
+        .run(
+            Operation.GET_QUOTA_METRICS,
+            context,
+            AccessRule.visibleItems(StoredSize::database, StoredSize::collectionId),
+            () ->
+                services
+                    .data()
+                    .storedSizes(context, new DataCoordService.ListStoredSizes())
+                    .thenApply(DataCoordService.StoredSizes::sizes))
+        .thenApply(DataCoordService.StoredSizes::new);
   }
 
   @Override
   public CompletableFuture<HybridTs> allocTimestamp(CallContext context) {
-    return pipeline.run(Operation.ALLOC_TIMESTAMP, context, () -> deps.timestamps().next(context));
+    return allocTimestamp(context, AccessRule.anyObject(context.caller().database()));
+  }
+
+  private CompletableFuture<HybridTs> allocTimestamp(
+      CallContext context, AccessRule<HybridTs> rule) {
+    return pipeline.run(
+        Operation.ALLOC_TIMESTAMP, context, rule, () -> deps.timestamps().next(context));
   }
 
   @Override
@@ -585,12 +659,12 @@ final class RequestDispatcher implements ProxyApi {
 
   @Override
   public CompletableFuture<SearchResponse> search(CallContext context, SearchRequest request) {
-    metrics.recordRows("search_vectors_count", request.queries().values().size());
     return pipeline.runRead(
         Operation.SEARCH,
         context,
         request.target(),
         quotaCost(request),
+        request.queries().values().size(),
         response -> response.stats().longestWait(),
         () -> tasks.search().run(context, request));
   }
@@ -603,6 +677,7 @@ final class RequestDispatcher implements ProxyApi {
         context,
         request.target(),
         request.searches().stream().mapToInt(RequestDispatcher::quotaCost).sum(),
+        /* searchVectors= */ 0,
         response -> response.stats().longestWait(),
         () -> tasks.hybridSearch().run(context, request));
   }
@@ -614,6 +689,7 @@ final class RequestDispatcher implements ProxyApi {
         context,
         request.target(),
         /* cost= */ 1,
+        /* searchVectors= */ 0,
         QueryResponse::longestWait,
         () -> tasks.query().run(context, request));
   }
@@ -622,10 +698,13 @@ final class RequestDispatcher implements ProxyApi {
   public CompletableFuture<List<List<Token>>> runAnalyzer(
       CallContext context, AnalyzerRequest request) {
     return pipeline.run(
-        Operation.RUN_ANALYZER, context, () -> tasks.analyzer().run(context, request));
+        Operation.RUN_ANALYZER,
+        context,
+        AccessRule.collectionIfNamed(request.database(), request.collection()),
+        () -> tasks.analyzer().run(context, request));
   }
 
-  /// Runs an operation that needs only the id of the named collection.
+  /// Authorizes the named collection, and runs an operation that needs only its id.
   private <T> CompletableFuture<T> onCollection(
       Operation operation,
       CallContext context,
@@ -635,6 +714,7 @@ final class RequestDispatcher implements ProxyApi {
     return pipeline.run(
         operation,
         context,
+        AccessRule.collection(database, collection),
         () ->
             collectionLookup.withCollection(
                 context, database, collection, cached -> call.apply(cached.id())));

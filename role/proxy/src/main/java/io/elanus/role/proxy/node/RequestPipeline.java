@@ -2,6 +2,8 @@ package io.elanus.role.proxy.node;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.role.proxy.access.AccessRule;
+import io.elanus.role.proxy.access.Authorizer;
 import io.elanus.role.proxy.api.DdlDescriptor;
 import io.elanus.role.proxy.api.ReadTarget;
 import io.elanus.role.proxy.api.WriteRequest;
@@ -24,37 +26,54 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/// Applies the stages that surround every request, outermost first: metrics, quota admission and,
-/// for reads, retries. A request is therefore measured and charged once, however many attempts it
-/// takes. Writes retry inside their tasks, which know whether an attempt may have been applied.
+/// Applies the stages that surround every request, outermost first: authorization, metrics, quota
+/// admission and, for reads, retries. A request is therefore measured and charged once, however
+/// many attempts it takes, and a denied one is not charged. Writes retry inside their tasks, which
+/// know whether an attempt may have been applied.
 ///
 /// The `run` methods convert exceptions thrown by `work` into failed futures.
 ///
 /// Thread-safe.
 final class RequestPipeline {
   private final ProxyDeps deps;
+  private final Authorizer authorizer;
   private final ProxyMetrics metrics;
   private final QuotaManager quotas;
 
-  RequestPipeline(ProxyDeps deps, ProxyMetrics metrics, QuotaManager quotas) {
+  RequestPipeline(
+      ProxyDeps deps, Authorizer authorizer, ProxyMetrics metrics, QuotaManager quotas) {
     this.deps = deps;
+    this.authorizer = authorizer;
     this.metrics = metrics;
     this.quotas = quotas;
   }
 
-  /// Runs and measures an operation without charging a quota.
+  /// Authorizes, measures and runs an operation without charging a quota.
+  ///
+  /// @param operation names the call in metrics. The privilege is always that of the caller's
+  ///   operation, for which a frontend may make several calls.
   <T> CompletableFuture<T> run(
-      Operation operation, CallContext context, Supplier<CompletableFuture<T>> work) {
-    return metrics.measure(operation.wireName(), context, work);
+      Operation operation,
+      CallContext context,
+      AccessRule<T> rule,
+      Supplier<CompletableFuture<T>> work) {
+    return authorize(context, rule, () -> metrics.measure(operation.wireName(), context, work));
   }
 
-  /// Runs a DDL request, charging the quota of its operation if that has one.
-  CompletableFuture<CatalogService.DdlResponse> runDdl(
+  /// Applies only the authorization stage, for operations whose steps are measured separately.
+  <T> CompletableFuture<T> authorize(
+      CallContext context, AccessRule<T> rule, Supplier<CompletableFuture<T>> work) {
+    return authorizer.enforce(context, rule, work);
+  }
+
+  /// Runs a DDL request that is already authorized, charging the quota of its operation if that has
+  /// one.
+  CompletableFuture<CatalogService.DdlResponse> runAuthorizedDdl(
       CallContext context, DdlRequest request, DdlTask task) {
     DdlDescriptor descriptor = DdlDescriptor.of(request);
     Operation operation = descriptor.operation();
-    return run(
-        operation,
+    return metrics.measure(
+        operation.wireName(),
         context,
         () ->
             operation.rateClass() == null
@@ -65,46 +84,54 @@ final class RequestPipeline {
                     () -> task.run(context, request)));
   }
 
-  /// Runs a write whose quota cost is `bytes`.
+  /// Authorizes and runs a write whose quota cost is `bytes`.
   CompletableFuture<WriteResponse> runWrite(
       Operation operation,
       CallContext context,
       WriteRequest request,
       long bytes,
       Supplier<CompletableFuture<WriteResponse>> work) {
-    return metrics.measureWrite(
-        operation,
+    return authorize(
         context,
-        () -> {
-          if (!context.idempotencyKey().isEmpty()) {
-            throw UnsupportedFeature.IDEMPOTENT_WRITES.rejection("idempotency-key");
-          }
-          return admit(context, QuotaRequest.ofWrite(operation, request, bytes), work);
-        });
+        AccessRule.collection(request.database(), request.collection()),
+        () ->
+            metrics.measureWrite(
+                operation,
+                context,
+                () -> {
+                  if (!context.idempotencyKey().isEmpty()) {
+                    throw UnsupportedFeature.IDEMPOTENT_WRITES.rejection("idempotency-key");
+                  }
+                  return admit(context, QuotaRequest.ofWrite(operation, request, bytes), work);
+                }));
   }
 
-  /// Runs a search or query with retries, and logs it if it is slow.
+  /// Authorizes a search or query, runs it with retries, and logs it if it is slow.
   ///
   /// @param cost the number of query vectors, or 1 for a query
+  /// @param searchVectors the amount to add to `search_vectors_count`
   /// @param longestWait extracts from the response the longest wait for the guarantee timestamp
   <T> CompletableFuture<T> runRead(
       Operation operation,
       CallContext context,
       ReadTarget target,
       int cost,
+      int searchVectors,
       Function<T, ReadResponse.Wait> longestWait,
       Supplier<CompletableFuture<T>> work) {
-    return metrics.measureRead(
-        operation,
-        context,
-        target,
-        cost,
-        longestWait,
+    Supplier<CompletableFuture<T>> admitted =
         () ->
             admit(
                 context,
                 QuotaRequest.ofRead(operation, target, cost),
-                () -> deps.retry().runRead(context, work)));
+                () -> deps.retry().runRead(context, work));
+    return authorize(
+        context,
+        AccessRule.collection(target.database(), target.collection()),
+        () -> {
+          metrics.recordRows("search_vectors_count", searchVectors);
+          return metrics.measureRead(operation, context, target, cost, longestWait, admitted);
+        });
   }
 
   /// Applies only the quota stage, for operations that resolve their collection before it.

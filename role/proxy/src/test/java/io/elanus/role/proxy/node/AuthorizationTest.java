@@ -16,6 +16,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.time.HybridTs;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.role.proxy.access.AccessConfig;
+import io.elanus.role.proxy.api.BucketRequest;
 import io.elanus.role.proxy.api.Consistency;
 import io.elanus.role.proxy.api.PermissionDenied;
 import io.elanus.role.proxy.api.ProxyApi;
@@ -34,22 +35,30 @@ import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.UserMeta;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.CatalogService.CollectionView;
 import io.elanus.wire.service.CatalogService.DatabaseList;
 import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.CatalogService.FindAccess;
 import io.elanus.wire.service.CatalogService.FindCollection;
 import io.elanus.wire.service.CatalogService.ListDatabases;
+import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DdlRequest;
+import io.elanus.wire.service.MetadataRead;
 import io.elanus.wire.service.ProxyCacheService.InvalidateCache;
+import io.elanus.wire.service.ReplicationRequest;
+import java.lang.reflect.Method;
+import java.lang.reflect.RecordComponent;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
@@ -61,6 +70,32 @@ import org.junit.jupiter.api.Test;
 final class AuthorizationTest {
   private static final String DB = "default";
   private static final CollectionMeta GRANTED = FakeCluster.collection(/* shards= */ 1);
+
+  /// The requests that every user may make, or whose result is filtered or checked afterwards.
+  private static final Set<String> NOT_DENIED_IN_ADVANCE =
+      Set.of(
+          "authenticator",
+          "compactionStatus",
+          "describeModel",
+          "hasCollection",
+          "importStatus",
+          "listCollections",
+          "listDatabases",
+          "restoreStatus",
+          "storedSizes");
+
+  private static final Map<Class<?>, Object> EXAMPLES =
+      Map.ofEntries(
+          Map.entry(String.class, "hidden"),
+          Map.entry(int.class, 1),
+          Map.entry(long.class, 1L),
+          Map.entry(boolean.class, false),
+          Map.entry(List.class, List.of()),
+          Map.entry(Map.class, Map.of()),
+          Map.entry(FindCollection.class, FindCollection.byName(DB, "hidden")),
+          Map.entry(DdlRequest.class, new DdlRequest.DropCollection(DB, "hidden")),
+          Map.entry(ReplicationRequest.class, new ReplicationRequest.Describe()),
+          Map.entry(MetadataRead.class, CatalogService.describeRbac()));
 
   private final FakeCluster cluster = new FakeCluster(GRANTED);
   private final Map<String, CollectionMeta> names =
@@ -313,12 +348,72 @@ final class AuthorizationTest {
   void deniesByDefault() {
     grant("DescribeCollection", "*", "*");
     assertDenied(proxy.precheck(asAnn("NewMethod"), DB));
-    assertDenied(proxy.describeRbac(asAnn("DescribeCollection")));
+    assertDenied(proxy.read(asAnn("DescribeCollection"), CatalogService.describeRbac()));
     for (CallContext context :
         List.of(asAnn("NewMethod"), asAnn("GetVersion"), CallContext.background("no caller"))) {
-      assertDenied(proxy.listSegments(context, DB, "c"));
-      assertDenied(proxy.describeRbac(context));
+      assertDenied(proxy.read(context, DataCoordService.listSegments(DB, "c")));
+      assertDenied(proxy.read(context, CatalogService.describeRbac()));
       assertDenied(proxy.ddl(context, new DdlRequest.DropCollection(DB, "c")));
     }
+  }
+
+  /// Fails for a new method that skips authorization.
+  @Test
+  void everyMethodDeniesAnOperationWithoutPrivileges() throws ReflectiveOperationException {
+    for (Method method : ProxyApi.class.getMethods()) {
+      if (!NOT_DENIED_IN_ADVANCE.contains(method.getName())) {
+        var result =
+            (CompletableFuture<?>) method.invoke(proxy, examples(method.getParameterTypes()));
+        assertThatThrownBy(() -> cluster.threads.await(result), method.getName())
+            .as(method.getName())
+            .matches(PermissionDenied::isCauseOf);
+      }
+    }
+    assertThat(cluster.metrics.find("milvus_proxy_req_count").counters())
+        .allMatch(counter -> counter.count() == 0);
+  }
+
+  private static Object[] examples(Class<?>[] types) throws ReflectiveOperationException {
+    Object[] values = new Object[types.length];
+    for (int i = 0; i < types.length; i++) {
+      values[i] = example(types[i]);
+    }
+    return values;
+  }
+
+  /// Returns an argument whose names are all `hidden`.
+  private static Object example(Class<?> type) throws ReflectiveOperationException {
+    if (type == CallContext.class) {
+      return asAnn("NewMethod");
+    }
+    Object known = EXAMPLES.get(type);
+    // A BucketRequest is optional, and recursive.
+    if (known != null || !type.isRecord() || type == BucketRequest.class) {
+      return known;
+    }
+    Class<?>[] components =
+        Arrays.stream(type.getRecordComponents())
+            .map(RecordComponent::getType)
+            .toArray(Class<?>[]::new);
+    return type.getConstructor(components).newInstance(examples(components));
+  }
+
+  @Test
+  void forwardedReadIsAuthorizedOnItsObjectAndCountedAsTheCallersOperation() {
+    var id =
+        new MetadataRead.OfCollection<CollectionId>(
+            DB, "alias", (_, _, found) -> CompletableFuture.completedFuture(found));
+    afterLookup.add(() -> reassignName("alias", ungrantedCollection("hidden")));
+    assertThat(cluster.threads.await(proxy.read(asAnn("GetReplicas"), id))).isEqualTo(GRANTED.id());
+    assertDenied(proxy.read(asAnn("GetReplicas"), id));
+
+    grant("ListPrivilegeGroups", "*", "*");
+    cluster.threads.await(proxy.read(asAnn("ListPrivilegeGroups"), CatalogService.describeRbac()));
+    assertDenied(proxy.read(asAnn("BackupRBAC"), CatalogService.describeRbac()));
+
+    assertThat(cluster.metrics.find("milvus_proxy_req_count").tag("status", "total").counters())
+        .filteredOn(counter -> counter.count() > 0)
+        .extracting(counter -> counter.getId().getTag("function_name"))
+        .containsExactlyInAnyOrder("GetReplicas", "ListPrivilegeGroups");
   }
 }
