@@ -11,7 +11,7 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
-import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
 
 /// Handles the RPCs for aliases.
 ///
@@ -43,39 +43,33 @@ final class AliasCalls {
         request ->
             new DdlRequest.DropAlias(
                 CallContextInterceptor.database(request.getDbName()), request.getAlias()));
-    rpcs.unary(MilvusServiceGrpc.getDescribeAliasMethod(), this::describeAlias);
-    rpcs.unary(MilvusServiceGrpc.getListAliasesMethod(), this::listAliases);
+    rpcs.call(MilvusServiceGrpc.getDescribeAliasMethod(), this::describeAlias);
+    rpcs.call(MilvusServiceGrpc.getListAliasesMethod(), this::listAliases);
   }
 
-  private void describeAlias(
-      DescribeAliasRequest request, StreamObserver<DescribeAliasResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
+  private CompletableFuture<DescribeAliasResponse> describeAlias(
+      CallContext context, DescribeAliasRequest request) {
     String database = CallContextInterceptor.database(request.getDbName());
-    GrpcResponses.respond(
-        observer,
-        () -> proxy.describeAlias(context, database, request.getAlias()),
-        view ->
+    return proxy
+        .describeAlias(context, database, request.getAlias())
+        .thenApply(view ->
             DescribeAliasResponse.newBuilder()
                 .setStatus(WireStatus.success())
                 .setDbName(database)
                 .setAlias(view.alias().alias())
                 .setCollection(view.collectionName())
-                .build(),
-        status -> DescribeAliasResponse.newBuilder().setStatus(status).build());
+                .build());
   }
 
-  private void listAliases(
-      ListAliasesRequest request, StreamObserver<ListAliasesResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
+  private CompletableFuture<ListAliasesResponse> listAliases(
+      CallContext context, ListAliasesRequest request) {
     String database = CallContextInterceptor.database(request.getDbName());
     String collection = request.getCollectionName();
-    GrpcResponses.respond(
-        observer,
-        () ->
-            proxy.listAliases(
-                context,
-                new CatalogService.ListAliases(database, collection.isEmpty() ? null : collection)),
-        list -> {
+    return proxy
+        .listAliases(
+            context,
+            new CatalogService.ListAliases(database, collection.isEmpty() ? null : collection))
+        .thenApply(list -> {
           ListAliasesResponse.Builder out =
               ListAliasesResponse.newBuilder()
                   .setStatus(WireStatus.success())
@@ -83,7 +77,6 @@ final class AliasCalls {
                   .setCollectionName(collection);
           list.aliases().forEach(view -> out.addAliases(view.alias().alias()));
           return out.build();
-        },
-        status -> ListAliasesResponse.newBuilder().setStatus(status).build());
+        });
   }
 }

@@ -62,17 +62,17 @@ final class CollectionCalls {
   }
 
   void register(RpcRegistry rpcs) {
-    rpcs.unary(MilvusServiceGrpc.getCreateCollectionMethod(), this::createCollection);
+    rpcs.ddl(MilvusServiceGrpc.getCreateCollectionMethod(), CollectionCalls::toCreateCollection);
     rpcs.ddl(
         MilvusServiceGrpc.getDropCollectionMethod(),
         request ->
             new DdlRequest.DropCollection(
                 CallContextInterceptor.database(request.getDbName()), request.getCollectionName()));
-    rpcs.unary(MilvusServiceGrpc.getTruncateCollectionMethod(), this::truncateCollection);
-    rpcs.unary(MilvusServiceGrpc.getHasCollectionMethod(), this::hasCollection);
+    rpcs.call(MilvusServiceGrpc.getTruncateCollectionMethod(), this::truncateCollection);
+    rpcs.call(MilvusServiceGrpc.getHasCollectionMethod(), this::hasCollection);
     rpcs.unary(MilvusServiceGrpc.getDescribeCollectionMethod(), this::describeCollection);
     rpcs.unary(MilvusServiceGrpc.getBatchDescribeCollectionMethod(), this::batchDescribe);
-    rpcs.unary(MilvusServiceGrpc.getShowCollectionsMethod(), this::showCollections);
+    rpcs.call(MilvusServiceGrpc.getShowCollectionsMethod(), this::showCollections);
     rpcs.ddl(
         MilvusServiceGrpc.getAlterCollectionMethod(),
         request ->
@@ -90,7 +90,13 @@ final class CollectionCalls {
                 request.getFieldName(),
                 KeyValuePairs.toMap(request.getPropertiesList()),
                 request.getDeleteKeysList()));
-    rpcs.unary(MilvusServiceGrpc.getAddCollectionFieldMethod(), this::addCollectionField);
+    rpcs.ddl(
+        MilvusServiceGrpc.getAddCollectionFieldMethod(),
+        request ->
+            new DdlRequest.AddField(
+                CallContextInterceptor.database(request.getDbName()),
+                request.getCollectionName(),
+                SchemaConverter.readField(request.getSchema())));
     rpcs.ddl(
         MilvusServiceGrpc.getAddCollectionFunctionMethod(),
         request ->
@@ -98,7 +104,8 @@ final class CollectionCalls {
                 CallContextInterceptor.database(request.getDbName()),
                 request.getCollectionName(),
                 SchemaConverter.readFunction(request.getFunctionSchema())));
-    rpcs.unary(MilvusServiceGrpc.getAlterCollectionFunctionMethod(), this::alterFunction);
+    rpcs.ddl(
+        MilvusServiceGrpc.getAlterCollectionFunctionMethod(), CollectionCalls::toAlterFunction);
     rpcs.ddl(
         MilvusServiceGrpc.getDropCollectionFunctionMethod(),
         request ->
@@ -107,7 +114,7 @@ final class CollectionCalls {
                 request.getCollectionName(),
                 request.getFunctionName()));
     rpcs.ddl(MilvusServiceGrpc.getRenameCollectionMethod(), CollectionCalls::toRename);
-    rpcs.unary(MilvusServiceGrpc.getGetCollectionStatisticsMethod(), this::collectionStatistics);
+    rpcs.call(MilvusServiceGrpc.getGetCollectionStatisticsMethod(), this::collectionStatistics);
   }
 
   private static DdlRequest toRename(RenameCollectionRequest request) {
@@ -117,68 +124,46 @@ final class CollectionCalls {
         database, request.getOldName(), target, request.getNewName());
   }
 
-  private void truncateCollection(
-      TruncateCollectionRequest request, StreamObserver<TruncateCollectionResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
+  private CompletableFuture<TruncateCollectionResponse> truncateCollection(
+      CallContext context, TruncateCollectionRequest request) {
     String database = CallContextInterceptor.database(request.getDbName());
-    GrpcResponses.respond(
-        observer,
-        () ->
-            proxy.ddl(
-                context, new DdlRequest.TruncateCollection(database, request.getCollectionName())),
-        _ -> TruncateCollectionResponse.newBuilder().setStatus(WireStatus.success()).build(),
-        status -> TruncateCollectionResponse.newBuilder().setStatus(status).build());
+    return proxy
+        .ddl(context, new DdlRequest.TruncateCollection(database, request.getCollectionName()))
+        .thenApply(
+            _ -> TruncateCollectionResponse.newBuilder().setStatus(WireStatus.success()).build());
   }
 
-  private void createCollection(CreateCollectionRequest request, StreamObserver<Status> observer) {
-    CallContext context = CallContextInterceptor.current();
-    String database = CallContextInterceptor.database(request.getDbName());
-    GrpcResponses.respondWithStatus(
-        observer,
-        () -> {
-          Map<String, String> properties =
-              new TreeMap<>(SchemaConverter.readProperties(request.getSchema()));
-          properties.putAll(KeyValuePairs.toMap(request.getPropertiesList()));
-          DdlRequest ddl =
-              new DdlRequest.CreateCollection(
-                  database,
-                  SchemaConverter.readSchema(request.getSchema(), request.getCollectionName()),
-                  request.getShardsNum(),
-                  Math.clamp(request.getNumPartitions(), Integer.MIN_VALUE, Integer.MAX_VALUE),
-                  new DdlRequest.CreateCollection.Options(
-                      ConsistencyLevel.ofNumber(request.getConsistencyLevelValue()), properties));
-          return proxy.ddl(context, ddl);
-        });
+  private static DdlRequest toCreateCollection(CreateCollectionRequest request) {
+    Map<String, String> properties =
+        new TreeMap<>(SchemaConverter.readProperties(request.getSchema()));
+    properties.putAll(KeyValuePairs.toMap(request.getPropertiesList()));
+    return new DdlRequest.CreateCollection(
+        CallContextInterceptor.database(request.getDbName()),
+        SchemaConverter.readSchema(request.getSchema(), request.getCollectionName()),
+        request.getShardsNum(),
+        Math.clamp(request.getNumPartitions(), Integer.MIN_VALUE, Integer.MAX_VALUE),
+        new DdlRequest.CreateCollection.Options(
+            ConsistencyLevel.ofNumber(request.getConsistencyLevelValue()), properties));
   }
 
-  private void alterFunction(
-      AlterCollectionFunctionRequest request, StreamObserver<Status> observer) {
-    CallContext context = CallContextInterceptor.current();
-    String database = CallContextInterceptor.database(request.getDbName());
-    GrpcResponses.respondWithStatus(
-        observer,
-        () -> {
-          FunctionSchema function = SchemaConverter.readFunction(request.getFunctionSchema());
-          if (!function.name().equals(request.getFunctionName())) {
-            throw DbException.invalid("invalid function config, name not match");
-          }
-          return proxy.ddl(
-              context,
-              new DdlRequest.AlterFunction(database, request.getCollectionName(), function));
-        });
+  private static DdlRequest toAlterFunction(AlterCollectionFunctionRequest request) {
+    FunctionSchema function = SchemaConverter.readFunction(request.getFunctionSchema());
+    if (!function.name().equals(request.getFunctionName())) {
+      throw DbException.invalid("invalid function config, name not match");
+    }
+    return new DdlRequest.AlterFunction(
+        CallContextInterceptor.database(request.getDbName()),
+        request.getCollectionName(),
+        function);
   }
 
-  private void hasCollection(HasCollectionRequest request, StreamObserver<BoolResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
+  private CompletableFuture<BoolResponse> hasCollection(
+      CallContext context, HasCollectionRequest request) {
     String database = CallContextInterceptor.database(request.getDbName());
-    GrpcResponses.respond(
-        observer,
-        () -> {
-          UnsupportedFields.checkTimeTravel("time_stamp", request.getTimeStamp());
-          return proxy.hasCollection(context, database, request.getCollectionName());
-        },
-        GrpcResponses::bool,
-        status -> BoolResponse.newBuilder().setStatus(status).build());
+    UnsupportedFields.checkTimeTravel("time_stamp", request.getTimeStamp());
+    return proxy
+        .hasCollection(context, database, request.getCollectionName())
+        .thenApply(GrpcResponses::bool);
   }
 
   private void describeCollection(
@@ -304,28 +289,22 @@ final class CollectionCalls {
             : describeFailure(WireStatus.of(failure, context.requestId()), database, name));
   }
 
-  private void showCollections(
-      ShowCollectionsRequest request, StreamObserver<ShowCollectionsResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
+  private CompletableFuture<ShowCollectionsResponse> showCollections(
+      CallContext context, ShowCollectionsRequest request) {
     String database = CallContextInterceptor.database(request.getDbName());
     boolean inMemory = request.getType() == ShowType.InMemory;
     Set<String> names = new HashSet<>(request.getCollectionNamesList());
-    GrpcResponses.respond(
-        observer,
-        () -> {
-          UnsupportedFields.checkTimeTravel("time_stamp", request.getTimeStamp());
-          return proxy
-              .listCollections(context, database)
-              .thenCompose(list ->
-                  inMemory
-                      ? withLoadStatus(context, list.collections(), names)
-                      : CompletableFuture.completedFuture(
-                          list.collections().stream()
-                              .map(v -> new ListedCollection(v, /* load= */ null))
-                              .toList()));
-        },
-        CollectionCalls::toCollectionList,
-        status -> ShowCollectionsResponse.newBuilder().setStatus(status).build());
+    UnsupportedFields.checkTimeTravel("time_stamp", request.getTimeStamp());
+    return proxy
+        .listCollections(context, database)
+        .thenCompose(list ->
+            inMemory
+                ? withLoadStatus(context, list.collections(), names)
+                : CompletableFuture.completedFuture(
+                    list.collections().stream()
+                        .map(v -> new ListedCollection(v, /* load= */ null))
+                        .toList()))
+        .thenApply(CollectionCalls::toCollectionList);
   }
 
   private record ListedCollection(
@@ -377,38 +356,19 @@ final class CollectionCalls {
     return out.build();
   }
 
-  private void collectionStatistics(
-      GetCollectionStatisticsRequest request,
-      StreamObserver<GetCollectionStatisticsResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
+  private CompletableFuture<GetCollectionStatisticsResponse> collectionStatistics(
+      CallContext context, GetCollectionStatisticsRequest request) {
     CollectionTarget target =
         new CollectionTarget(
             CallContextInterceptor.database(request.getDbName()),
             request.getCollectionName(),
             /* partitions= */ List.of());
-    GrpcResponses.respond(
-        observer,
-        () -> proxy.countRows(context, target),
-        count ->
+    return proxy
+        .countRows(context, target)
+        .thenApply(count ->
             GetCollectionStatisticsResponse.newBuilder()
                 .setStatus(WireStatus.success())
                 .addStats(KeyValuePairs.of("row_count", Long.toString(count.rows())))
-                .build(),
-        status -> GetCollectionStatisticsResponse.newBuilder().setStatus(status).build());
-  }
-
-  private void addCollectionField(
-      AddCollectionFieldRequest request, StreamObserver<Status> observer) {
-    var context = CallContextInterceptor.current();
-    String database = CallContextInterceptor.database(request.getDbName());
-    GrpcResponses.respondWithStatus(
-        observer,
-        () ->
-            proxy.ddl(
-                context,
-                new DdlRequest.AddField(
-                    database,
-                    request.getCollectionName(),
-                    SchemaConverter.readField(request.getSchema()))));
+                .build());
   }
 }

@@ -11,7 +11,7 @@ import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
-import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /// Handles the RPCs for databases.
@@ -40,17 +40,14 @@ final class DatabaseCalls {
                 CallContextInterceptor.database(request.getDbName()),
                 KeyValuePairs.toMap(request.getPropertiesList()),
                 request.getDeleteKeysList()));
-    rpcs.unary(
-        MilvusServiceGrpc.getListDatabasesMethod(), (_, observer) -> listDatabases(observer));
-    rpcs.unary(MilvusServiceGrpc.getDescribeDatabaseMethod(), this::describeDatabase);
+    rpcs.call(MilvusServiceGrpc.getListDatabasesMethod(), (context, _) -> listDatabases(context));
+    rpcs.call(MilvusServiceGrpc.getDescribeDatabaseMethod(), this::describeDatabase);
   }
 
-  private void listDatabases(StreamObserver<ListDatabasesResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
-    GrpcResponses.respond(
-        observer,
-        () -> proxy.listDatabases(context),
-        list -> {
+  private CompletableFuture<ListDatabasesResponse> listDatabases(CallContext context) {
+    return proxy
+        .listDatabases(context)
+        .thenApply(list -> {
           ListDatabasesResponse.Builder out =
               ListDatabasesResponse.newBuilder().setStatus(WireStatus.success());
           for (DatabaseMeta database : list.databases()) {
@@ -59,26 +56,22 @@ final class DatabaseCalls {
             out.addDbIds(database.id().value());
           }
           return out.build();
-        },
-        status -> ListDatabasesResponse.newBuilder().setStatus(status).build());
+        });
   }
 
-  private void describeDatabase(
-      DescribeDatabaseRequest request, StreamObserver<DescribeDatabaseResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
+  private CompletableFuture<DescribeDatabaseResponse> describeDatabase(
+      CallContext context, DescribeDatabaseRequest request) {
     String name = CallContextInterceptor.database(request.getDbName());
-    GrpcResponses.respond(
-        observer,
-        () -> proxy.describeDatabase(context, name),
-        database ->
+    return proxy
+        .describeDatabase(context, name)
+        .thenApply(database ->
             DescribeDatabaseResponse.newBuilder()
                 .setStatus(WireStatus.success())
                 .setDbName(database.name())
                 .setDbID(database.id().value())
                 .setCreatedTimestamp(createdNanos(database))
                 .addAllProperties(KeyValuePairs.toList(database.properties()))
-                .build(),
-        status -> DescribeDatabaseResponse.newBuilder().setStatus(status).build());
+                .build());
   }
 
   /// Unlike that of a collection, Milvus reports the creation time of a database in Unix

@@ -1,18 +1,14 @@
 package io.elanus.frontend.grpc.service;
 
-import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.wire.proto.common.Status;
-import io.elanus.wire.proto.milvus.AddFileResourceRequest;
 import io.elanus.wire.proto.milvus.FileResourceInfo;
 import io.elanus.wire.proto.milvus.ListFileResourcesResponse;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
-import io.elanus.wire.proto.milvus.RemoveFileResourceRequest;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
-import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
 
 /// Handles the RPCs for file resources, such as the dictionaries of analyzers.
 ///
@@ -25,30 +21,19 @@ final class FileResourceCalls {
   }
 
   void register(RpcRegistry rpcs) {
-    rpcs.unary(MilvusServiceGrpc.getAddFileResourceMethod(), this::add);
-    rpcs.unary(MilvusServiceGrpc.getRemoveFileResourceMethod(), this::remove);
-    rpcs.unary(MilvusServiceGrpc.getListFileResourcesMethod(), (_, observer) -> list(observer));
+    rpcs.ddl(
+        MilvusServiceGrpc.getAddFileResourceMethod(),
+        request -> new DdlRequest.AddFileResource(request.getName(), request.getPath()));
+    rpcs.ddl(
+        MilvusServiceGrpc.getRemoveFileResourceMethod(),
+        request -> new DdlRequest.RemoveFileResource(request.getName()));
+    rpcs.call(MilvusServiceGrpc.getListFileResourcesMethod(), (context, _) -> list(context));
   }
 
-  private void add(AddFileResourceRequest request, StreamObserver<Status> observer) {
-    ddl(new DdlRequest.AddFileResource(request.getName(), request.getPath()), observer);
-  }
-
-  private void remove(RemoveFileResourceRequest request, StreamObserver<Status> observer) {
-    ddl(new DdlRequest.RemoveFileResource(request.getName()), observer);
-  }
-
-  private void ddl(DdlRequest request, StreamObserver<Status> observer) {
-    CallContext context = CallContextInterceptor.current();
-    GrpcResponses.respondWithStatus(observer, () -> proxy.ddl(context, request));
-  }
-
-  private void list(StreamObserver<ListFileResourcesResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
-    GrpcResponses.respond(
-        observer,
-        () -> proxy.read(context, CatalogService.listFileResources()),
-        found -> {
+  private CompletableFuture<ListFileResourcesResponse> list(CallContext context) {
+    return proxy
+        .read(context, CatalogService.listFileResources())
+        .thenApply(found -> {
           ListFileResourcesResponse.Builder out =
               ListFileResourcesResponse.newBuilder().setStatus(WireStatus.success());
           found
@@ -60,7 +45,6 @@ final class FileResourceCalls {
                           .setName(resource.name())
                           .setPath(resource.path())));
           return out.build();
-        },
-        status -> ListFileResourcesResponse.newBuilder().setStatus(status).build());
+        });
   }
 }

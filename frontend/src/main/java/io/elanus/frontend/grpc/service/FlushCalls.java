@@ -28,7 +28,6 @@ import io.elanus.wire.service.CatalogService.FindCollection;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
-import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -48,19 +47,14 @@ final class FlushCalls {
   }
 
   void register(RpcRegistry rpcs) {
-    rpcs.unary(MilvusServiceGrpc.getFlushMethod(), this::flush);
-    rpcs.unary(MilvusServiceGrpc.getFlushAllMethod(), (_, observer) -> flushAll(observer));
-    rpcs.unary(MilvusServiceGrpc.getGetFlushAllStateMethod(), this::flushAllState);
-    rpcs.unary(MilvusServiceGrpc.getGetFlushStateMethod(), this::flushState);
+    rpcs.call(MilvusServiceGrpc.getFlushMethod(), this::flush);
+    rpcs.call(MilvusServiceGrpc.getFlushAllMethod(), (context, _) -> flushAll(context));
+    rpcs.call(MilvusServiceGrpc.getGetFlushAllStateMethod(), this::flushAllState);
+    rpcs.call(MilvusServiceGrpc.getGetFlushStateMethod(), this::flushState);
   }
 
-  private void flushAll(StreamObserver<FlushAllResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
-    GrpcResponses.respond(
-        observer,
-        () -> proxy.ddl(context, new DdlRequest.FlushAll()),
-        FlushCalls::toFlushAllResponse,
-        status -> FlushAllResponse.newBuilder().setStatus(status).build());
+  private CompletableFuture<FlushAllResponse> flushAll(CallContext context) {
+    return proxy.ddl(context, new DdlRequest.FlushAll()).thenApply(FlushCalls::toFlushAllResponse);
   }
 
   /// Older clients read a single timestamp, which is set to the minimum time tick. It exceeds all
@@ -92,30 +86,24 @@ final class FlushCalls {
         .build();
   }
 
-  private void flushAllState(
-      GetFlushAllStateRequest request, StreamObserver<GetFlushAllStateResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
+  private CompletableFuture<GetFlushAllStateResponse> flushAllState(
+      CallContext context, GetFlushAllStateRequest request) {
     HybridTs flushTs =
         request.getFlushAllTssMap().values().stream()
             .map(HybridTs::new)
             .reduce(HybridTs::min)
             .orElse(new HybridTs(request.getFlushAllTs()));
-    GrpcResponses.respond(
-        observer,
-        () -> {
-          if (flushTs.equals(HybridTs.ZERO)) {
-            throw DbException.withMessagePrefix(
-                ErrorCode.PARAMETER_MISSING, "FlushAllTss or FlushAllTs is required");
-          }
-          return allCollections(context)
-              .thenCompose(all -> mapAsync(all, meta -> isFlushed(context, meta.id(), flushTs)));
-        },
-        states ->
+    if (flushTs.equals(HybridTs.ZERO)) {
+      throw DbException.withMessagePrefix(
+          ErrorCode.PARAMETER_MISSING, "FlushAllTss or FlushAllTs is required");
+    }
+    return allCollections(context)
+        .thenCompose(all -> mapAsync(all, meta -> isFlushed(context, meta.id(), flushTs)))
+        .thenApply(states ->
             GetFlushAllStateResponse.newBuilder()
                 .setStatus(WireStatus.success())
                 .setFlushed(states.stream().allMatch(state -> state))
-                .build(),
-        status -> GetFlushAllStateResponse.newBuilder().setStatus(status).build());
+                .build());
   }
 
   private CompletableFuture<Boolean> isFlushed(
@@ -150,19 +138,13 @@ final class FlushCalls {
 
   private record FlushedCollection(String collection, DataCoordService.FlushResponse response) {}
 
-  private void flush(FlushRequest request, StreamObserver<FlushResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
+  private CompletableFuture<FlushResponse> flush(CallContext context, FlushRequest request) {
     String database = CallContextInterceptor.database(request.getDbName());
-    GrpcResponses.respond(
-        observer,
-        () -> {
-          List<String> names = request.getCollectionNamesList().stream().distinct().toList();
-          CallResources.current().reserveLookups(names.size());
-          return resolveAll(context, database, names)
-              .thenCompose(_ -> flushEach(context, database, names));
-        },
-        flushed -> toFlushResponse(database, flushed),
-        status -> FlushResponse.newBuilder().setStatus(status).build());
+    List<String> names = request.getCollectionNamesList().stream().distinct().toList();
+    CallResources.current().reserveLookups(names.size());
+    return resolveAll(context, database, names)
+        .thenCompose(_ -> flushEach(context, database, names))
+        .thenApply(flushed -> toFlushResponse(database, flushed));
   }
 
   /// Resolves all collections first, so that nothing is flushed if one is missing or not
@@ -208,26 +190,20 @@ final class FlushCalls {
     return out.build();
   }
 
-  private void flushState(
-      GetFlushStateRequest request, StreamObserver<GetFlushStateResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
+  private CompletableFuture<GetFlushStateResponse> flushState(
+      CallContext context, GetFlushStateRequest request) {
     String database = CallContextInterceptor.database(request.getDbName());
     String name = request.getCollectionName();
     List<SegmentId> segments = request.getSegmentIDsList().stream().map(SegmentId::new).toList();
     HybridTs flushTs = new HybridTs(request.getFlushTs());
-    GrpcResponses.respond(
-        observer,
-        () ->
-            collectionId(context, database, name)
-                .thenCompose(id ->
-                    proxy.flushState(
-                        context, new DataCoordService.FindFlushState(id, segments, flushTs))),
-        state ->
+    return collectionId(context, database, name)
+        .thenCompose(id ->
+            proxy.flushState(context, new DataCoordService.FindFlushState(id, segments, flushTs)))
+        .thenApply(state ->
             GetFlushStateResponse.newBuilder()
                 .setStatus(WireStatus.success())
                 .setFlushed(state.flushed())
-                .build(),
-        status -> GetFlushStateResponse.newBuilder().setStatus(status).build());
+                .build());
   }
 
   /// Resolves a collection name. Old clients send only segment IDs; an empty name yields ID 0.

@@ -8,7 +8,6 @@ import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.access.Privileges;
 import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.proto.common.ErrorCode;
-import io.elanus.wire.proto.common.Status;
 import io.elanus.wire.proto.milvus.GrantEntity;
 import io.elanus.wire.proto.milvus.GrantorEntity;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
@@ -21,9 +20,10 @@ import io.elanus.wire.proto.milvus.RoleEntity;
 import io.elanus.wire.proto.milvus.SelectGrantRequest;
 import io.elanus.wire.proto.milvus.SelectGrantResponse;
 import io.elanus.wire.proto.milvus.UserEntity;
+import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
-import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
 
 /// Handles the RPCs that grant, revoke and list the privileges of roles.
 ///
@@ -37,42 +37,38 @@ final class GrantCalls {
   }
 
   void register(RpcRegistry rpcs) {
-    rpcs.unary(MilvusServiceGrpc.getOperatePrivilegeMethod(), this::operate);
-    rpcs.unary(MilvusServiceGrpc.getOperatePrivilegeV2Method(), this::operate);
-    rpcs.unary(MilvusServiceGrpc.getSelectGrantMethod(), this::select);
+    rpcs.ddl(
+        MilvusServiceGrpc.getOperatePrivilegeMethod(),
+        ErrorCode.OperatePrivilegeFailure,
+        GrantCalls::toOperatePrivilege);
+    rpcs.ddl(
+        MilvusServiceGrpc.getOperatePrivilegeV2Method(),
+        ErrorCode.OperatePrivilegeFailure,
+        GrantCalls::toOperatePrivilegeV2);
+    rpcs.call(MilvusServiceGrpc.getSelectGrantMethod(), ErrorCode.SelectGrantFailure, this::select);
   }
 
   /// Grants or revokes a privilege on an object of an explicit type (version 1 of the API).
-  private void operate(OperatePrivilegeRequest request, StreamObserver<Status> observer) {
-    var context = CallContextInterceptor.current();
+  private static DdlRequest toOperatePrivilege(OperatePrivilegeRequest request) {
     String grantor = AuthenticationInterceptor.user();
     GrantEntity entity = request.getEntity();
     String database = CallContextInterceptor.database(entity.getDbName());
-    GrpcResponses.respondWithStatus(
-        observer,
-        ErrorCode.OperatePrivilegeFailure,
-        () -> {
-          if (!request.hasEntity()) {
-            throw DbException.invalid("the entity in the request is nil");
-          }
-          return proxy.ddl(
-              context,
-              new DdlRequest.OperatePrivilege(
-                  new GrantMeta(
-                      entity.getRole().getName().strip(),
-                      new GrantMeta.Scope(
-                          database, entity.getObject().getName(), entity.getObjectName()),
-                      entity.getGrantor().getPrivilege().getName(),
-                      grantor),
-                  /* typed= */ true,
-                  /* revoke= */ UnsupportedFields.known("type", request.getType())
-                      == OperatePrivilegeType.Revoke));
-        });
+    if (!request.hasEntity()) {
+      throw DbException.invalid("the entity in the request is nil");
+    }
+    return new DdlRequest.OperatePrivilege(
+        new GrantMeta(
+            entity.getRole().getName().strip(),
+            new GrantMeta.Scope(database, entity.getObject().getName(), entity.getObjectName()),
+            entity.getGrantor().getPrivilege().getName(),
+            grantor),
+        /* typed= */ true,
+        /* revoke= */ UnsupportedFields.known("type", request.getType())
+            == OperatePrivilegeType.Revoke);
   }
 
   /// Grants or revokes a privilege or privilege group on a database or collection (version 2).
-  private void operate(OperatePrivilegeV2Request request, StreamObserver<Status> observer) {
-    var context = CallContextInterceptor.current();
+  private static DdlRequest toOperatePrivilegeV2(OperatePrivilegeV2Request request) {
     String privilege = request.getGrantor().getPrivilege().getName();
     GrantMeta grant =
         new GrantMeta(
@@ -83,40 +79,27 @@ final class GrantCalls {
                 request.getCollectionName()),
             privilege,
             AuthenticationInterceptor.user());
-    GrpcResponses.respondWithStatus(
-        observer,
-        ErrorCode.OperatePrivilegeFailure,
-        () ->
-            proxy.ddl(
-                context,
-                new DdlRequest.OperatePrivilege(
-                    grant,
-                    /* typed= */ false,
-                    /* revoke= */ UnsupportedFields.known("type", request.getType())
-                        == OperatePrivilegeType.Revoke)));
+    return new DdlRequest.OperatePrivilege(
+        grant,
+        /* typed= */ false,
+        /* revoke= */ UnsupportedFields.known("type", request.getType())
+            == OperatePrivilegeType.Revoke);
   }
 
-  private void select(SelectGrantRequest request, StreamObserver<SelectGrantResponse> observer) {
-    var context = CallContextInterceptor.current();
+  private CompletableFuture<SelectGrantResponse> select(
+      CallContext context, SelectGrantRequest request) {
     GrantEntity entity = request.getEntity();
     String database = CallContextInterceptor.database(entity.getDbName());
-    GrpcResponses.respond(
-        observer,
-        () ->
-            proxy.listGrants(
-                context,
-                entity.getRole().getName(),
-                new GrantMeta.Scope(
-                    database, entity.getObject().getName(), entity.getObjectName())),
-        grants -> {
+    return proxy
+        .listGrants(
+            context,
+            entity.getRole().getName(),
+            new GrantMeta.Scope(database, entity.getObject().getName(), entity.getObjectName()))
+        .thenApply(grants -> {
           SelectGrantResponse.Builder response = SelectGrantResponse.newBuilder();
           grants.forEach(grant -> response.addEntities(toEntity(grant)));
           return response.setStatus(WireStatus.success()).build();
-        },
-        status ->
-            SelectGrantResponse.newBuilder()
-                .setStatus(WireStatus.withLegacyCode(status, ErrorCode.SelectGrantFailure))
-                .build());
+        });
   }
 
   static GrantEntity toEntity(GrantMeta grant) {

@@ -116,26 +116,6 @@ final class GrpcResponses {
         onFailure);
   }
 
-  /// Responds to an RPC whose response is a bare status.
-  static <R> void respondWithStatus(
-      StreamObserver<Status> observer, Supplier<CompletableFuture<R>> operation) {
-    respond(observer, operation, _ -> WireStatus.success(), status -> status);
-  }
-
-  /// Responds with a bare status. Errors carry the RPC-specific `legacyCode`, which is all that old
-  /// SDKs read.
-  @SuppressWarnings("deprecation")
-  static <R> void respondWithStatus(
-      StreamObserver<Status> observer,
-      io.elanus.wire.proto.common.ErrorCode legacyCode,
-      Supplier<CompletableFuture<R>> operation) {
-    respond(
-        observer,
-        operation,
-        _ -> WireStatus.success(),
-        status -> WireStatus.withLegacyCode(status, legacyCode));
-  }
-
   private static Status toLoggedStatus(Throwable failure, CallContext context) {
     Status status = WireStatus.of(failure, context.requestId());
     if (WireStatus.classify(failure).isBug()) {

@@ -16,9 +16,9 @@ import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
-import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
 
 /// Handles the bulk import RPCs.
 ///
@@ -31,13 +31,12 @@ final class ImportCalls {
   }
 
   void register(RpcRegistry rpcs) {
-    rpcs.unary(MilvusServiceGrpc.getImportMethod(), this::start);
-    rpcs.unary(MilvusServiceGrpc.getGetImportStateMethod(), this::state);
-    rpcs.unary(MilvusServiceGrpc.getListImportTasksMethod(), this::list);
+    rpcs.call(MilvusServiceGrpc.getImportMethod(), this::start);
+    rpcs.call(MilvusServiceGrpc.getGetImportStateMethod(), this::state);
+    rpcs.call(MilvusServiceGrpc.getListImportTasksMethod(), this::list);
   }
 
-  private void start(ImportRequest request, StreamObserver<ImportResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
+  private CompletableFuture<ImportResponse> start(CallContext context, ImportRequest request) {
     DdlRequest.Import ddl =
         new DdlRequest.Import(
             CallContextInterceptor.database(request.getDbName()),
@@ -45,15 +44,13 @@ final class ImportCalls {
             request.getPartitionName(),
             groupFiles(request.getFilesList()),
             KeyValuePairs.toMap(request.getOptionsList()));
-    GrpcResponses.respond(
-        observer,
-        () -> proxy.ddl(context, ddl),
-        response ->
+    return proxy
+        .ddl(context, ddl)
+        .thenApply(response ->
             ImportResponse.newBuilder()
                 .setStatus(WireStatus.success())
                 .addTasks(response.jobId())
-                .build(),
-        status -> ImportResponse.newBuilder().setStatus(status).build());
+                .build());
   }
 
   /// Groups the files that describe the same rows. NumPy files hold one column each and form a
@@ -65,33 +62,26 @@ final class ImportCalls {
     return columnar ? List.of(files) : files.stream().map(List::of).toList();
   }
 
-  private void state(
-      GetImportStateRequest request, StreamObserver<GetImportStateResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
-    GrpcResponses.respond(
-        observer,
-        () -> proxy.importStatus(context, request.getTask()),
-        ImportCalls::state,
-        status -> GetImportStateResponse.newBuilder().setStatus(status).build());
+  private CompletableFuture<GetImportStateResponse> state(
+      CallContext context, GetImportStateRequest request) {
+    return proxy.importStatus(context, request.getTask()).thenApply(ImportCalls::toState);
   }
 
-  private void list(
-      ListImportTasksRequest request, StreamObserver<ListImportTasksResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
+  private CompletableFuture<ListImportTasksResponse> list(
+      CallContext context, ListImportTasksRequest request) {
     String database = CallContextInterceptor.database(request.getDbName());
     long limit = request.getLimit() > 0 ? request.getLimit() : Long.MAX_VALUE;
-    GrpcResponses.respond(
-        observer,
-        () -> proxy.listImports(context, database, request.getCollectionName()),
-        found ->
+    return proxy
+        .listImports(context, database, request.getCollectionName())
+        .thenApply(found ->
             ListImportTasksResponse.newBuilder()
                 .setStatus(WireStatus.success())
-                .addAllTasks(found.imports().stream().limit(limit).map(ImportCalls::state).toList())
-                .build(),
-        status -> ListImportTasksResponse.newBuilder().setStatus(status).build());
+                .addAllTasks(
+                    found.imports().stream().limit(limit).map(ImportCalls::toState).toList())
+                .build());
   }
 
-  private static GetImportStateResponse state(ImportStatus job) {
+  private static GetImportStateResponse toState(ImportStatus job) {
     return GetImportStateResponse.newBuilder()
         .setStatus(WireStatus.success())
         .setState(stateOf(job.phase()))

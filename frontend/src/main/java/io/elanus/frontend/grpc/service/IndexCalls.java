@@ -9,9 +9,7 @@ import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.frontend.grpc.convert.KeyValuePairs;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.wire.proto.common.IndexState;
 import io.elanus.wire.proto.common.Status;
-import io.elanus.wire.proto.milvus.CreateIndexRequest;
 import io.elanus.wire.proto.milvus.DescribeIndexRequest;
 import io.elanus.wire.proto.milvus.DescribeIndexResponse;
 import io.elanus.wire.proto.milvus.DropIndexRequest;
@@ -47,7 +45,16 @@ final class IndexCalls {
   }
 
   void register(RpcRegistry rpcs) {
-    rpcs.unary(MilvusServiceGrpc.getCreateIndexMethod(), this::createIndex);
+    rpcs.ddl(
+        MilvusServiceGrpc.getCreateIndexMethod(),
+        request ->
+            new DdlRequest.CreateIndex(
+                CallContextInterceptor.database(request.getDbName()),
+                request.getCollectionName(),
+                request.getFieldName(),
+                request.getIndexName(),
+                KeyValuePairs.toMap(request.getExtraParamsList()),
+                /* buildParams= */ Map.of()));
     rpcs.ddl(
         MilvusServiceGrpc.getAlterIndexMethod(),
         request ->
@@ -58,30 +65,17 @@ final class IndexCalls {
                 KeyValuePairs.toMap(request.getExtraParamsList()),
                 request.getDeleteKeysList()));
     rpcs.unary(MilvusServiceGrpc.getDropIndexMethod(), this::dropIndex);
-    rpcs.unary(MilvusServiceGrpc.getDescribeIndexMethod(), this::describeIndex);
-    rpcs.unary(MilvusServiceGrpc.getGetIndexStatisticsMethod(), this::indexStatistics);
-    rpcs.unary(MilvusServiceGrpc.getGetIndexStateMethod(), this::indexState);
-    rpcs.unary(MilvusServiceGrpc.getGetIndexBuildProgressMethod(), this::indexBuildProgress);
+    rpcs.call(MilvusServiceGrpc.getDescribeIndexMethod(), this::describeIndex);
+    rpcs.call(MilvusServiceGrpc.getGetIndexStatisticsMethod(), this::indexStatistics);
+    rpcs.call(MilvusServiceGrpc.getGetIndexStateMethod(), this::indexState);
+    rpcs.call(MilvusServiceGrpc.getGetIndexBuildProgressMethod(), this::indexBuildProgress);
   }
 
-  private void createIndex(CreateIndexRequest request, StreamObserver<Status> observer) {
-    CallContext context = CallContextInterceptor.current();
-    String database = CallContextInterceptor.database(request.getDbName());
-    GrpcResponses.respondWithStatus(
-        observer,
-        () ->
-            proxy.ddl(
-                context,
-                new DdlRequest.CreateIndex(
-                    database,
-                    request.getCollectionName(),
-                    request.getFieldName(),
-                    request.getIndexName(),
-                    KeyValuePairs.toMap(request.getExtraParamsList()),
-                    /* buildParams= */ Map.of())));
+  private record CollectionIndexes(List<IndexStatus> indexes, Map<FieldId, String> fieldNames) {
+    List<IndexDescription> descriptions() {
+      return indexes.stream().map(status -> toDescription(status, fieldNames)).toList();
+    }
   }
-
-  private record CollectionIndexes(List<IndexStatus> indexes, Map<FieldId, String> fieldNames) {}
 
   private CompletableFuture<CollectionIndexes> findIndexes(
       CallContext context, String database, String collection, String indexName) {
@@ -124,42 +118,26 @@ final class IndexCalls {
     return path.substring(1, end < 0 ? path.length() : end).replace("~1", "/").replace("~0", "~");
   }
 
-  private void describeIndex(
-      DescribeIndexRequest request, StreamObserver<DescribeIndexResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
+  private CompletableFuture<DescribeIndexResponse> describeIndex(
+      CallContext context, DescribeIndexRequest request) {
     String database = CallContextInterceptor.database(request.getDbName());
-    GrpcResponses.respond(
-        observer,
-        () -> findIndexes(context, database, request.getCollectionName(), request.getIndexName()),
-        found -> {
-          DescribeIndexResponse.Builder out =
-              DescribeIndexResponse.newBuilder().setStatus(WireStatus.success());
-          found
-              .indexes()
-              .forEach(
-                  status -> out.addIndexDescriptions(toDescription(status, found.fieldNames())));
-          return out.build();
-        },
-        status -> DescribeIndexResponse.newBuilder().setStatus(status).build());
+    return findIndexes(context, database, request.getCollectionName(), request.getIndexName())
+        .thenApply(found ->
+            DescribeIndexResponse.newBuilder()
+                .setStatus(WireStatus.success())
+                .addAllIndexDescriptions(found.descriptions())
+                .build());
   }
 
-  private void indexStatistics(
-      GetIndexStatisticsRequest request, StreamObserver<GetIndexStatisticsResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
+  private CompletableFuture<GetIndexStatisticsResponse> indexStatistics(
+      CallContext context, GetIndexStatisticsRequest request) {
     String database = CallContextInterceptor.database(request.getDbName());
-    GrpcResponses.respond(
-        observer,
-        () -> findIndexes(context, database, request.getCollectionName(), request.getIndexName()),
-        found -> {
-          GetIndexStatisticsResponse.Builder out =
-              GetIndexStatisticsResponse.newBuilder().setStatus(WireStatus.success());
-          found
-              .indexes()
-              .forEach(
-                  status -> out.addIndexDescriptions(toDescription(status, found.fieldNames())));
-          return out.build();
-        },
-        status -> GetIndexStatisticsResponse.newBuilder().setStatus(status).build());
+    return findIndexes(context, database, request.getCollectionName(), request.getIndexName())
+        .thenApply(found ->
+            GetIndexStatisticsResponse.newBuilder()
+                .setStatus(WireStatus.success())
+                .addAllIndexDescriptions(found.descriptions())
+                .build());
   }
 
   /// Returns the one index that a request refers to, which is that of `field` if it names a field
@@ -191,7 +169,11 @@ final class IndexCalls {
         name -> proxy.ddl(context, new DdlRequest.DropIndex(database, collection, name));
     String field = request.getFieldName();
     if (!request.getIndexName().isEmpty() || field.isEmpty()) {
-      GrpcResponses.respondWithStatus(observer, () -> drop.apply(request.getIndexName()));
+      GrpcResponses.respond(
+          observer,
+          () -> drop.apply(request.getIndexName()),
+          _ -> WireStatus.success(),
+          status -> status);
       return;
     }
     GrpcResponses.respond(
@@ -205,46 +187,29 @@ final class IndexCalls {
             status.getCode() == ErrorCode.INDEX_NOT_FOUND.number() ? WireStatus.success() : status);
   }
 
-  private void indexState(
-      GetIndexStateRequest request, StreamObserver<GetIndexStateResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
+  private CompletableFuture<GetIndexStateResponse> indexState(
+      CallContext context, GetIndexStateRequest request) {
     String database = CallContextInterceptor.database(request.getDbName());
-    GrpcResponses.respond(
-        observer,
-        () ->
-            findIndexes(context, database, request.getCollectionName(), request.getIndexName())
-                .thenApply(
-                    found -> onlyIndex(found, request.getIndexName(), request.getFieldName())),
-        status ->
+    return findIndexes(context, database, request.getCollectionName(), request.getIndexName())
+        .thenApply(found -> onlyIndex(found, request.getIndexName(), request.getFieldName()))
+        .thenApply(status ->
             GetIndexStateResponse.newBuilder()
                 .setStatus(WireStatus.success())
                 .setStateValue(status.state())
                 .setFailReason(status.failReason())
-                .build(),
-        status ->
-            GetIndexStateResponse.newBuilder()
-                .setStatus(status)
-                .setState(IndexState.IndexStateNone)
                 .build());
   }
 
-  private void indexBuildProgress(
-      GetIndexBuildProgressRequest request,
-      StreamObserver<GetIndexBuildProgressResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
+  private CompletableFuture<GetIndexBuildProgressResponse> indexBuildProgress(
+      CallContext context, GetIndexBuildProgressRequest request) {
     String database = CallContextInterceptor.database(request.getDbName());
-    GrpcResponses.respond(
-        observer,
-        () ->
-            findIndexes(context, database, request.getCollectionName(), request.getIndexName())
-                .thenApply(
-                    found -> onlyIndex(found, request.getIndexName(), request.getFieldName())),
-        status ->
+    return findIndexes(context, database, request.getCollectionName(), request.getIndexName())
+        .thenApply(found -> onlyIndex(found, request.getIndexName(), request.getFieldName()))
+        .thenApply(status ->
             GetIndexBuildProgressResponse.newBuilder()
                 .setStatus(WireStatus.success())
                 .setIndexedRows(status.indexedRows())
                 .setTotalRows(status.totalRows())
-                .build(),
-        status -> GetIndexBuildProgressResponse.newBuilder().setStatus(status).build());
+                .build());
   }
 }

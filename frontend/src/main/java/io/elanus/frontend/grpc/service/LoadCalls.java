@@ -10,7 +10,6 @@ import io.elanus.role.proxy.api.CollectionTarget;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.proto.common.LoadState;
-import io.elanus.wire.proto.common.Status;
 import io.elanus.wire.proto.milvus.*;
 import io.elanus.wire.proto.milvus.GetLoadStateRequest;
 import io.elanus.wire.proto.milvus.GetLoadStateResponse;
@@ -18,7 +17,6 @@ import io.elanus.wire.proto.milvus.GetLoadingProgressRequest;
 import io.elanus.wire.proto.milvus.GetLoadingProgressResponse;
 import io.elanus.wire.proto.milvus.GetReplicasRequest;
 import io.elanus.wire.proto.milvus.GetReplicasResponse;
-import io.elanus.wire.proto.milvus.LoadCollectionRequest;
 import io.elanus.wire.proto.milvus.LoadPartitionsRequest;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.proto.milvus.ReplicaInfo;
@@ -30,6 +28,7 @@ import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /// Handles the RPCs that load and release collections and report their load state and replicas.
 ///
@@ -44,8 +43,17 @@ final class LoadCalls {
   }
 
   void register(RpcRegistry rpcs) {
-    rpcs.unary(MilvusServiceGrpc.getLoadCollectionMethod(), this::loadCollection);
-    rpcs.unary(MilvusServiceGrpc.getLoadPartitionsMethod(), this::loadPartitions);
+    rpcs.ddl(
+        MilvusServiceGrpc.getLoadCollectionMethod(),
+        request ->
+            new DdlRequest.Load(
+                CallContextInterceptor.database(request.getDbName()),
+                request.getCollectionName(),
+                List.of(),
+                request.getReplicaNumber(),
+                List.copyOf(request.getResourceGroupsList()),
+                List.copyOf(request.getLoadFieldsList())));
+    rpcs.ddl(MilvusServiceGrpc.getLoadPartitionsMethod(), LoadCalls::toLoadPartitions);
     rpcs.ddl(
         MilvusServiceGrpc.getReleaseCollectionMethod(),
         request ->
@@ -53,84 +61,54 @@ final class LoadCalls {
                 CallContextInterceptor.database(request.getDbName()),
                 request.getCollectionName(),
                 /* partitions= */ List.of()));
-    rpcs.unary(MilvusServiceGrpc.getReleasePartitionsMethod(), this::releasePartitions);
-    rpcs.unary(MilvusServiceGrpc.getGetLoadingProgressMethod(), this::loadingProgress);
+    rpcs.ddl(MilvusServiceGrpc.getReleasePartitionsMethod(), LoadCalls::toReleasePartitions);
+    rpcs.call(MilvusServiceGrpc.getGetLoadingProgressMethod(), this::loadingProgress);
     rpcs.unary(MilvusServiceGrpc.getGetLoadStateMethod(), this::loadState);
-    rpcs.unary(MilvusServiceGrpc.getGetReplicasMethod(), this::replicas);
+    rpcs.call(MilvusServiceGrpc.getGetReplicasMethod(), this::replicas);
   }
 
-  private void loadCollection(LoadCollectionRequest request, StreamObserver<Status> observer) {
-    CallContext context = CallContextInterceptor.current();
-    String database = CallContextInterceptor.database(request.getDbName());
-    GrpcResponses.respondWithStatus(
-        observer,
-        () ->
-            proxy.ddl(
-                context,
-                new DdlRequest.Load(
-                    database,
-                    request.getCollectionName(),
-                    List.of(),
-                    request.getReplicaNumber(),
-                    List.copyOf(request.getResourceGroupsList()),
-                    List.copyOf(request.getLoadFieldsList()))));
+  private static DdlRequest toLoadPartitions(LoadPartitionsRequest request) {
+    if (request.getPartitionNamesCount() == 0) {
+      throw DbException.invalid("due to no partition specified");
+    }
+    return new DdlRequest.Load(
+        CallContextInterceptor.database(request.getDbName()),
+        request.getCollectionName(),
+        List.copyOf(request.getPartitionNamesList()),
+        request.getReplicaNumber(),
+        List.copyOf(request.getResourceGroupsList()),
+        List.copyOf(request.getLoadFieldsList()));
   }
 
-  private void loadPartitions(LoadPartitionsRequest request, StreamObserver<Status> observer) {
-    CallContext context = CallContextInterceptor.current();
-    String database = CallContextInterceptor.database(request.getDbName());
-    GrpcResponses.respondWithStatus(
-        observer,
-        () -> {
-          if (request.getPartitionNamesCount() == 0) {
-            throw DbException.invalid("due to no partition specified");
-          }
-          return proxy.ddl(
-              context,
-              new DdlRequest.Load(
-                  database,
-                  request.getCollectionName(),
-                  List.copyOf(request.getPartitionNamesList()),
-                  request.getReplicaNumber(),
-                  List.copyOf(request.getResourceGroupsList()),
-                  List.copyOf(request.getLoadFieldsList())));
-        });
-  }
-
-  private void loadingProgress(
-      GetLoadingProgressRequest request, StreamObserver<GetLoadingProgressResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
+  private CompletableFuture<GetLoadingProgressResponse> loadingProgress(
+      CallContext context, GetLoadingProgressRequest request) {
     String database = CallContextInterceptor.database(request.getDbName());
     CollectionTarget target =
         new CollectionTarget(
             database, request.getCollectionName(), List.copyOf(request.getPartitionNamesList()));
     FindCollection find = FindCollection.byName(database, request.getCollectionName());
-    GrpcResponses.respond(
-        observer,
-        () ->
-            proxy
-                .describeCollection(context, find)
-                .thenCombine(
-                    proxy.loadStatus(context, target),
-                    (view, load) -> {
-                      if (load.state() == QueryCoordService.LoadState.NOT_LOADED) {
-                        throw DbException.withFields(
-                            ErrorCode.COLLECTION_NOT_LOADED, "collection", view.meta().id());
-                      }
-                      if (load.memoryError() != null) {
-                        throw DbException.withExactMessage(
-                            ErrorCode.MEMORY_LIMIT_EXCEEDED, load.memoryError());
-                      }
-                      return load;
-                    }),
-        load ->
+    return proxy
+        .describeCollection(context, find)
+        .thenCombine(
+            proxy.loadStatus(context, target),
+            (view, load) -> {
+              if (load.state() == QueryCoordService.LoadState.NOT_LOADED) {
+                throw DbException.withFields(
+                    ErrorCode.COLLECTION_NOT_LOADED, "collection", view.meta().id());
+              }
+              if (load.memoryError() != null) {
+                throw DbException.withExactMessage(
+                    ErrorCode.MEMORY_LIMIT_EXCEEDED, load.memoryError());
+              }
+              return load;
+            })
+        .thenApply(load ->
             GetLoadingProgressResponse.newBuilder()
                 .setStatus(WireStatus.success())
                 .setProgress(load.progress())
                 // A refresh is treated as a plain load, so none is ever pending.
                 .setRefreshProgress(100)
-                .build(),
-        status -> GetLoadingProgressResponse.newBuilder().setStatus(status).build());
+                .build());
   }
 
   private void loadState(
@@ -166,29 +144,23 @@ final class LoadCalls {
     };
   }
 
-  private void replicas(GetReplicasRequest request, StreamObserver<GetReplicasResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
+  private CompletableFuture<GetReplicasResponse> replicas(
+      CallContext context, GetReplicasRequest request) {
     String database = CallContextInterceptor.database(request.getDbName());
     String name = request.getCollectionName();
     FindCollection find =
         name.isEmpty() && request.getCollectionID() != 0
             ? FindCollection.byId(new CollectionId(request.getCollectionID()))
             : FindCollection.byName(database, name);
-    GrpcResponses.respond(
-        observer,
-        () ->
+    return proxy
+        .describeCollection(context, find)
+        .thenCompose(view ->
             proxy
-                .describeCollection(context, find)
-                .thenCompose(view ->
-                    proxy
-                        .read(
-                            context,
-                            QueryCoordService.listShards(
-                                view.meta().owner().databaseName(), view.meta().name()))
-                        .thenApply(shards ->
-                            replicas(view.meta().id(), shards, view.meta().partitions()))),
-        response -> response,
-        status -> GetReplicasResponse.newBuilder().setStatus(status).build());
+                .read(
+                    context,
+                    QueryCoordService.listShards(
+                        view.meta().owner().databaseName(), view.meta().name()))
+                .thenApply(shards -> replicas(view.meta().id(), shards, view.meta().partitions())));
   }
 
   /// Replica IDs are synthetic, counting up from the collection ID. A replica lists its QueryNodes,
@@ -227,20 +199,13 @@ final class LoadCalls {
         .build();
   }
 
-  private void releasePartitions(
-      ReleasePartitionsRequest request, StreamObserver<Status> observer) {
-    CallContext context = CallContextInterceptor.current();
-    String database = CallContextInterceptor.database(request.getDbName());
-    GrpcResponses.respondWithStatus(
-        observer,
-        () -> {
-          if (request.getPartitionNamesCount() == 0) {
-            throw DbException.invalid("due to no partition specified");
-          }
-          return proxy.ddl(
-              context,
-              new DdlRequest.Release(
-                  database, request.getCollectionName(), request.getPartitionNamesList()));
-        });
+  private static DdlRequest toReleasePartitions(ReleasePartitionsRequest request) {
+    if (request.getPartitionNamesCount() == 0) {
+      throw DbException.invalid("due to no partition specified");
+    }
+    return new DdlRequest.Release(
+        CallContextInterceptor.database(request.getDbName()),
+        request.getCollectionName(),
+        request.getPartitionNamesList());
   }
 }

@@ -48,8 +48,8 @@ public final class MilvusServiceHandler implements BindableService {
     new SystemCalls(proxy, localNode).register(rpcs);
     new UserCalls(proxy).register(rpcs);
     StubCalls.register(rpcs);
-    rpcs.extension(new SchemaCalls(proxy));
-    rpcs.extension(new SnapshotCalls(proxy));
+    new SchemaCalls(proxy).register(rpcs);
+    new SnapshotCalls(proxy).register(rpcs);
     return rpcs.build();
   }
 }

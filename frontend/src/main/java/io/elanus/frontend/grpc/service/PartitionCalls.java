@@ -19,7 +19,6 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.FindCollection;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
-import io.grpc.stub.StreamObserver;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -51,26 +50,21 @@ final class PartitionCalls {
                 CallContextInterceptor.database(request.getDbName()),
                 request.getCollectionName(),
                 request.getPartitionName()));
-    rpcs.unary(MilvusServiceGrpc.getHasPartitionMethod(), this::hasPartition);
-    rpcs.unary(MilvusServiceGrpc.getShowPartitionsMethod(), this::showPartitions);
-    rpcs.unary(MilvusServiceGrpc.getGetPartitionStatisticsMethod(), this::partitionStatistics);
+    rpcs.call(MilvusServiceGrpc.getHasPartitionMethod(), this::hasPartition);
+    rpcs.call(MilvusServiceGrpc.getShowPartitionsMethod(), this::showPartitions);
+    rpcs.call(MilvusServiceGrpc.getGetPartitionStatisticsMethod(), this::partitionStatistics);
   }
 
-  private void hasPartition(HasPartitionRequest request, StreamObserver<BoolResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
+  private CompletableFuture<BoolResponse> hasPartition(
+      CallContext context, HasPartitionRequest request) {
     String database = CallContextInterceptor.database(request.getDbName());
-    GrpcResponses.respond(
-        observer,
-        () ->
-            proxy.hasPartition(
-                context, database, request.getCollectionName(), request.getPartitionName()),
-        GrpcResponses::bool,
-        status -> BoolResponse.newBuilder().setStatus(status).build());
+    return proxy
+        .hasPartition(context, database, request.getCollectionName(), request.getPartitionName())
+        .thenApply(GrpcResponses::bool);
   }
 
-  private void showPartitions(
-      ShowPartitionsRequest request, StreamObserver<ShowPartitionsResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
+  private CompletableFuture<ShowPartitionsResponse> showPartitions(
+      CallContext context, ShowPartitionsRequest request) {
     String database = CallContextInterceptor.database(request.getDbName());
     String name = request.getCollectionName();
     FindCollection find =
@@ -78,14 +72,11 @@ final class PartitionCalls {
             ? FindCollection.byId(new CollectionId(request.getCollectionID()))
             : FindCollection.byName(database, name);
     boolean inMemory = request.getType() == ShowType.InMemory;
-    GrpcResponses.respond(
-        observer,
-        () ->
-            proxy
-                .describeCollection(context, find)
-                .thenCompose(view -> listPartitions(context, view.meta(), inMemory)),
-        partitions -> toPartitionList(partitions, new HashSet<>(request.getPartitionNamesList())),
-        status -> ShowPartitionsResponse.newBuilder().setStatus(status).build());
+    return proxy
+        .describeCollection(context, find)
+        .thenCompose(view -> listPartitions(context, view.meta(), inMemory))
+        .thenApply(partitions ->
+            toPartitionList(partitions, new HashSet<>(request.getPartitionNamesList())));
   }
 
   private record ListedPartition(PartitionMeta partition, int percent) {}
@@ -126,23 +117,19 @@ final class PartitionCalls {
     return out.build();
   }
 
-  private void partitionStatistics(
-      GetPartitionStatisticsRequest request,
-      StreamObserver<GetPartitionStatisticsResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
+  private CompletableFuture<GetPartitionStatisticsResponse> partitionStatistics(
+      CallContext context, GetPartitionStatisticsRequest request) {
     CollectionTarget target =
         new CollectionTarget(
             CallContextInterceptor.database(request.getDbName()),
             request.getCollectionName(),
             List.of(request.getPartitionName()));
-    GrpcResponses.respond(
-        observer,
-        () -> proxy.countRows(context, target),
-        count ->
+    return proxy
+        .countRows(context, target)
+        .thenApply(count ->
             GetPartitionStatisticsResponse.newBuilder()
                 .setStatus(WireStatus.success())
                 .addStats(KeyValuePairs.of("row_count", Long.toString(count.rows())))
-                .build(),
-        status -> GetPartitionStatisticsResponse.newBuilder().setStatus(status).build());
+                .build());
   }
 }

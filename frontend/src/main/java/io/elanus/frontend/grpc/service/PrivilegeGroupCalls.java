@@ -1,23 +1,19 @@
 package io.elanus.frontend.grpc.service;
 
 import io.elanus.frontend.grpc.convert.UnsupportedFields;
-import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.meta.PrivilegeGroupMeta;
 import io.elanus.wire.proto.common.ErrorCode;
-import io.elanus.wire.proto.common.Status;
-import io.elanus.wire.proto.milvus.CreatePrivilegeGroupRequest;
-import io.elanus.wire.proto.milvus.DropPrivilegeGroupRequest;
 import io.elanus.wire.proto.milvus.ListPrivilegeGroupsResponse;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
-import io.elanus.wire.proto.milvus.OperatePrivilegeGroupRequest;
 import io.elanus.wire.proto.milvus.OperatePrivilegeGroupType;
 import io.elanus.wire.proto.milvus.PrivilegeEntity;
 import io.elanus.wire.proto.milvus.PrivilegeGroupInfo;
+import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
-import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
 
 /// Handles the RPCs for privilege groups, which are named sets of privileges.
 ///
@@ -31,61 +27,38 @@ final class PrivilegeGroupCalls {
   }
 
   void register(RpcRegistry rpcs) {
-    rpcs.unary(MilvusServiceGrpc.getCreatePrivilegeGroupMethod(), this::create);
-    rpcs.unary(MilvusServiceGrpc.getDropPrivilegeGroupMethod(), this::drop);
-    rpcs.unary(MilvusServiceGrpc.getOperatePrivilegeGroupMethod(), this::operate);
-    rpcs.unary(MilvusServiceGrpc.getListPrivilegeGroupsMethod(), (_, observer) -> list(observer));
-  }
-
-  private void runDdl(DdlRequest request, ErrorCode legacyCode, StreamObserver<Status> observer) {
-    var context = CallContextInterceptor.current();
-    GrpcResponses.respondWithStatus(observer, legacyCode, () -> proxy.ddl(context, request));
-  }
-
-  private void create(CreatePrivilegeGroupRequest request, StreamObserver<Status> observer) {
-    runDdl(
-        new DdlRequest.CreatePrivilegeGroup(request.getGroupName()),
+    rpcs.ddl(
+        MilvusServiceGrpc.getCreatePrivilegeGroupMethod(),
         ErrorCode.CreatePrivilegeGroupFailure,
-        observer);
-  }
-
-  private void drop(DropPrivilegeGroupRequest request, StreamObserver<Status> observer) {
-    runDdl(
-        new DdlRequest.DropPrivilegeGroup(request.getGroupName()),
+        request -> new DdlRequest.CreatePrivilegeGroup(request.getGroupName()));
+    rpcs.ddl(
+        MilvusServiceGrpc.getDropPrivilegeGroupMethod(),
         ErrorCode.DropPrivilegeGroupFailure,
-        observer);
-  }
-
-  private void operate(OperatePrivilegeGroupRequest request, StreamObserver<Status> observer) {
-    var context = CallContextInterceptor.current();
-    GrpcResponses.respondWithStatus(
-        observer,
+        request -> new DdlRequest.DropPrivilegeGroup(request.getGroupName()));
+    rpcs.ddl(
+        MilvusServiceGrpc.getOperatePrivilegeGroupMethod(),
         ErrorCode.OperatePrivilegeGroupFailure,
-        () ->
-            proxy.ddl(
-                context,
-                new DdlRequest.OperatePrivilegeGroup(
-                    request.getGroupName(),
-                    request.getPrivilegesList().stream().map(PrivilegeEntity::getName).toList(),
-                    UnsupportedFields.known("type", request.getType())
-                        == OperatePrivilegeGroupType.AddPrivilegesToGroup)));
+        request ->
+            new DdlRequest.OperatePrivilegeGroup(
+                request.getGroupName(),
+                request.getPrivilegesList().stream().map(PrivilegeEntity::getName).toList(),
+                UnsupportedFields.known("type", request.getType())
+                    == OperatePrivilegeGroupType.AddPrivilegesToGroup));
+    rpcs.call(
+        MilvusServiceGrpc.getListPrivilegeGroupsMethod(),
+        ErrorCode.ListPrivilegeGroupsFailure,
+        (context, _) -> list(context));
   }
 
-  private void list(StreamObserver<ListPrivilegeGroupsResponse> observer) {
-    var context = CallContextInterceptor.current();
-    GrpcResponses.respond(
-        observer,
-        () -> proxy.read(context, CatalogService.describeRbac()),
-        access -> {
+  private CompletableFuture<ListPrivilegeGroupsResponse> list(CallContext context) {
+    return proxy
+        .read(context, CatalogService.describeRbac())
+        .thenApply(access -> {
           ListPrivilegeGroupsResponse.Builder response = ListPrivilegeGroupsResponse.newBuilder();
           access.groups().values().forEach(group -> response.addPrivilegeGroups(toInfo(group)));
           access.builtIn().forEach(group -> response.addPrivilegeGroups(toInfo(group)));
           return response.setStatus(WireStatus.success()).build();
-        },
-        status ->
-            ListPrivilegeGroupsResponse.newBuilder()
-                .setStatus(WireStatus.withLegacyCode(status, ErrorCode.ListPrivilegeGroupsFailure))
-                .build());
+        });
   }
 
   static PrivilegeGroupInfo toInfo(PrivilegeGroupMeta group) {

@@ -2,7 +2,6 @@ package io.elanus.frontend.grpc.service;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.secret.Bcrypt;
-import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.PrivilegeGroupMeta;
@@ -10,7 +9,6 @@ import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.RoleMeta;
 import io.elanus.wire.meta.UserMeta;
 import io.elanus.wire.proto.common.ErrorCode;
-import io.elanus.wire.proto.common.Status;
 import io.elanus.wire.proto.milvus.BackupRBACMetaResponse;
 import io.elanus.wire.proto.milvus.GrantEntity;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
@@ -19,10 +17,11 @@ import io.elanus.wire.proto.milvus.RBACMeta;
 import io.elanus.wire.proto.milvus.RestoreRBACMetaRequest;
 import io.elanus.wire.proto.milvus.RoleEntity;
 import io.elanus.wire.proto.milvus.UserInfo;
+import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
-import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
 
 /// Handles BackupRBAC and RestoreRBAC. A backup contains all users, roles, grants and privilege
 /// groups except the built-in ones.
@@ -37,21 +36,21 @@ final class RbacBackupCalls {
   }
 
   void register(RpcRegistry rpcs) {
-    rpcs.unary(MilvusServiceGrpc.getBackupRBACMethod(), (_, observer) -> backup(observer));
-    rpcs.unary(MilvusServiceGrpc.getRestoreRBACMethod(), this::restore);
+    rpcs.call(MilvusServiceGrpc.getBackupRBACMethod(), (context, _) -> backup(context));
+    rpcs.ddl(
+        MilvusServiceGrpc.getRestoreRBACMethod(),
+        ErrorCode.OperatePrivilegeFailure,
+        RbacBackupCalls::toRestoreRBAC);
   }
 
-  private void backup(StreamObserver<BackupRBACMetaResponse> observer) {
-    var context = CallContextInterceptor.current();
-    GrpcResponses.respond(
-        observer,
-        () -> proxy.read(context, CatalogService.describeRbac()),
-        access ->
+  private CompletableFuture<BackupRBACMetaResponse> backup(CallContext context) {
+    return proxy
+        .read(context, CatalogService.describeRbac())
+        .thenApply(access ->
             BackupRBACMetaResponse.newBuilder()
                 .setStatus(WireStatus.success())
                 .setRBACMeta(toProto(access))
-                .build(),
-        status -> BackupRBACMetaResponse.newBuilder().setStatus(status).build());
+                .build());
   }
 
   private static RBACMeta toProto(RbacMeta access) {
@@ -77,29 +76,20 @@ final class RbacBackupCalls {
     return backup.build();
   }
 
-  private void restore(RestoreRBACMetaRequest request, StreamObserver<Status> observer) {
-    var context = CallContextInterceptor.current();
+  private static DdlRequest toRestoreRBAC(RestoreRBACMetaRequest request) {
     RBACMeta backup = request.getRBACMeta();
-    GrpcResponses.respondWithStatus(
-        observer,
-        ErrorCode.OperatePrivilegeFailure,
-        () ->
-            proxy.ddl(
-                context,
-                new DdlRequest.RestoreRBAC(
-                    backup.getUsersList().stream().map(RbacBackupCalls::toUser).toList(),
-                    backup.getRolesList().stream()
-                        .map(role -> new RoleMeta(role.getName(), role.getDescription()))
-                        .toList(),
-                    backup.getGrantsList().stream().map(RbacBackupCalls::toGrant).toList(),
-                    backup.getPrivilegeGroupsList().stream()
-                        .map(group ->
-                            new PrivilegeGroupMeta(
-                                group.getGroupName(),
-                                group.getPrivilegesList().stream()
-                                    .map(PrivilegeEntity::getName)
-                                    .toList()))
-                        .toList())));
+    return new DdlRequest.RestoreRBAC(
+        backup.getUsersList().stream().map(RbacBackupCalls::toUser).toList(),
+        backup.getRolesList().stream()
+            .map(role -> new RoleMeta(role.getName(), role.getDescription()))
+            .toList(),
+        backup.getGrantsList().stream().map(RbacBackupCalls::toGrant).toList(),
+        backup.getPrivilegeGroupsList().stream()
+            .map(group ->
+                new PrivilegeGroupMeta(
+                    group.getGroupName(),
+                    group.getPrivilegesList().stream().map(PrivilegeEntity::getName).toList()))
+            .toList());
   }
 
   /// Converts a user, whose `password` is a bcrypt hash. Its cost is limited, because verification

@@ -13,12 +13,10 @@ import io.elanus.role.proxy.api.PermissionDenied;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.meta.ReplicateCheckpoint;
 import io.elanus.wire.proto.common.MessageID;
-import io.elanus.wire.proto.common.Status;
 import io.elanus.wire.proto.milvus.GetReplicateConfigurationResponse;
 import io.elanus.wire.proto.milvus.GetReplicateInfoRequest;
 import io.elanus.wire.proto.milvus.GetReplicateInfoResponse;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
-import io.elanus.wire.proto.milvus.UpdateReplicateConfigurationRequest;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
@@ -30,6 +28,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /// Handles the RPCs that read and update the cross-cluster replication topology, read its
 /// checkpoints, and exchange logs between clusters.
@@ -45,9 +44,13 @@ final class ReplicationCalls {
   }
 
   void register(RpcRegistry rpcs) {
-    rpcs.unary(MilvusServiceGrpc.getUpdateReplicateConfigurationMethod(), this::update);
-    rpcs.unary(
-        MilvusServiceGrpc.getGetReplicateConfigurationMethod(), (_, observer) -> get(observer));
+    rpcs.ddl(
+        MilvusServiceGrpc.getUpdateReplicateConfigurationMethod(),
+        request ->
+            new DdlRequest.AlterReplication(
+                ReplicateConfigConverter.fromProto(request.getReplicateConfiguration()),
+                request.getForcePromote()));
+    rpcs.call(MilvusServiceGrpc.getGetReplicateConfigurationMethod(), (context, _) -> get(context));
     rpcs.unary(MilvusServiceGrpc.getGetReplicateInfoMethod(), this::info);
     rpcs.add(
         MilvusServiceGrpc.getCreateReplicateStreamMethod(),
@@ -59,30 +62,14 @@ final class ReplicationCalls {
             (request, responses) -> new MessageDump(proxy, clock, request, responses).start()));
   }
 
-  private void update(
-      UpdateReplicateConfigurationRequest request, StreamObserver<Status> observer) {
-    CallContext context = CallContextInterceptor.current();
-    GrpcResponses.respondWithStatus(
-        observer,
-        () ->
-            proxy.ddl(
-                context,
-                new DdlRequest.AlterReplication(
-                    ReplicateConfigConverter.fromProto(request.getReplicateConfiguration()),
-                    request.getForcePromote())));
-  }
-
-  private void get(StreamObserver<GetReplicateConfigurationResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
-    GrpcResponses.respond(
-        observer,
-        () -> proxy.read(context, CatalogService.describeReplication()),
-        config ->
+  private CompletableFuture<GetReplicateConfigurationResponse> get(CallContext context) {
+    return proxy
+        .read(context, CatalogService.describeReplication())
+        .thenApply(config ->
             GetReplicateConfigurationResponse.newBuilder()
                 .setStatus(WireStatus.success())
                 .setConfiguration(ReplicateConfigConverter.toProto(config))
-                .build(),
-        status -> GetReplicateConfigurationResponse.newBuilder().setStatus(status).build());
+                .build());
   }
 
   /// Returns the checkpoints of one PChannel. The response has no status field, so errors end the

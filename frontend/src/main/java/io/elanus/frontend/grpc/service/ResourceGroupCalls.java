@@ -29,7 +29,6 @@ import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.CatalogService.ResourceGroupView;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
-import io.grpc.stub.StreamObserver;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -47,13 +46,17 @@ final class ResourceGroupCalls {
   }
 
   void register(RpcRegistry rpcs) {
-    rpcs.unary(MilvusServiceGrpc.getCreateResourceGroupMethod(), this::create);
-    rpcs.unary(MilvusServiceGrpc.getUpdateResourceGroupsMethod(), this::update);
+    rpcs.ddl(
+        MilvusServiceGrpc.getCreateResourceGroupMethod(),
+        ResourceGroupCalls::toCreateResourceGroup);
+    rpcs.ddl(
+        MilvusServiceGrpc.getUpdateResourceGroupsMethod(),
+        ResourceGroupCalls::toUpdateResourceGroups);
     rpcs.ddl(
         MilvusServiceGrpc.getDropResourceGroupMethod(),
         request -> new DdlRequest.DropResourceGroup(request.getResourceGroup()));
-    rpcs.unary(MilvusServiceGrpc.getListResourceGroupsMethod(), (_, observer) -> list(observer));
-    rpcs.unary(MilvusServiceGrpc.getDescribeResourceGroupMethod(), this::describe);
+    rpcs.call(MilvusServiceGrpc.getListResourceGroupsMethod(), (context, _) -> list(context));
+    rpcs.call(MilvusServiceGrpc.getDescribeResourceGroupMethod(), this::describe);
     rpcs.ddl(
         MilvusServiceGrpc.getTransferNodeMethod(),
         request ->
@@ -61,36 +64,25 @@ final class ResourceGroupCalls {
                 request.getSourceResourceGroup(),
                 request.getTargetResourceGroup(),
                 request.getNumNode()));
-    rpcs.unary(MilvusServiceGrpc.getTransferReplicaMethod(), this::transferReplica);
-    rpcs.unary(MilvusServiceGrpc.getLoadBalanceMethod(), this::balance);
+    rpcs.ddl(MilvusServiceGrpc.getTransferReplicaMethod(), ResourceGroupCalls::toTransferReplica);
+    rpcs.call(MilvusServiceGrpc.getLoadBalanceMethod(), this::balance);
   }
 
-  private void create(CreateResourceGroupRequest request, StreamObserver<Status> observer) {
-    CallContext context = CallContextInterceptor.current();
+  private static DdlRequest toCreateResourceGroup(CreateResourceGroupRequest request) {
     String name = request.getResourceGroup();
-    GrpcResponses.respondWithStatus(
-        observer,
-        () ->
-            proxy.ddl(
-                context,
-                new DdlRequest.CreateResourceGroup(
-                    name,
-                    request.hasConfig()
-                        ? readConfig(name, request.getConfig())
-                        : ResourceGroupMeta.Config.EMPTY)));
+    return new DdlRequest.CreateResourceGroup(
+        name,
+        request.hasConfig()
+            ? readConfig(name, request.getConfig())
+            : ResourceGroupMeta.Config.EMPTY);
   }
 
-  private void update(UpdateResourceGroupsRequest request, StreamObserver<Status> observer) {
-    CallContext context = CallContextInterceptor.current();
-    GrpcResponses.respondWithStatus(
-        observer,
-        () -> {
-          Map<String, ResourceGroupMeta.Config> configs = new TreeMap<>();
-          request
-              .getResourceGroupsMap()
-              .forEach((name, config) -> configs.put(name, readConfig(name, config)));
-          return proxy.ddl(context, new DdlRequest.UpdateResourceGroups(configs));
-        });
+  private static DdlRequest toUpdateResourceGroups(UpdateResourceGroupsRequest request) {
+    Map<String, ResourceGroupMeta.Config> configs = new TreeMap<>();
+    request
+        .getResourceGroupsMap()
+        .forEach((name, config) -> configs.put(name, readConfig(name, config)));
+    return new DdlRequest.UpdateResourceGroups(configs);
   }
 
   private static ResourceGroupMeta.Config readConfig(String name, ResourceGroupConfig message) {
@@ -108,39 +100,30 @@ final class ResourceGroupCalls {
         KeyValuePairs.toMap(message.getNodeFilter().getNodeLabelsList()));
   }
 
-  private void list(StreamObserver<ListResourceGroupsResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
-    GrpcResponses.respond(
-        observer,
-        () -> proxy.read(context, CatalogService.listResourceGroups("")),
-        list -> {
+  private CompletableFuture<ListResourceGroupsResponse> list(CallContext context) {
+    return proxy
+        .read(context, CatalogService.listResourceGroups(""))
+        .thenApply(list -> {
           ListResourceGroupsResponse.Builder out =
               ListResourceGroupsResponse.newBuilder().setStatus(WireStatus.success());
           list.groups().forEach(group -> out.addResourceGroups(group.meta().name()));
           return out.build();
-        },
-        status -> ListResourceGroupsResponse.newBuilder().setStatus(status).build());
+        });
   }
 
-  private void describe(
-      DescribeResourceGroupRequest request,
-      StreamObserver<DescribeResourceGroupResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
+  private CompletableFuture<DescribeResourceGroupResponse> describe(
+      CallContext context, DescribeResourceGroupRequest request) {
     String name = request.getResourceGroup();
-    GrpcResponses.respond(
-        observer,
-        () -> {
-          if (name.isEmpty()) { // An empty name would list all groups.
-            throw DbException.withFields(ErrorCode.RESOURCE_GROUP_NOT_FOUND, "rg", name);
-          }
-          return proxy.read(context, CatalogService.listResourceGroups(name));
-        },
-        found ->
+    if (name.isEmpty()) { // An empty name would list all groups.
+      throw DbException.withFields(ErrorCode.RESOURCE_GROUP_NOT_FOUND, "rg", name);
+    }
+    return proxy
+        .read(context, CatalogService.listResourceGroups(name))
+        .thenApply(found ->
             DescribeResourceGroupResponse.newBuilder()
                 .setStatus(WireStatus.success())
                 .setResourceGroup(toProto(found.groups().getFirst()))
-                .build(),
-        status -> DescribeResourceGroupResponse.newBuilder().setStatus(status).build());
+                .build());
   }
 
   private ResourceGroup toProto(ResourceGroupView view) {
@@ -186,39 +169,29 @@ final class ResourceGroupCalls {
         .build();
   }
 
-  private void transferReplica(TransferReplicaRequest request, StreamObserver<Status> observer) {
-    CallContext context = CallContextInterceptor.current();
-    String database = CallContextInterceptor.database(request.getDbName());
-    GrpcResponses.respondWithStatus(
-        observer,
-        () ->
-            proxy.ddl(
-                context,
-                new DdlRequest.TransferReplica(
-                    database,
-                    request.getCollectionName(),
-                    request.getSourceResourceGroup(),
-                    request.getTargetResourceGroup(),
-                    // Narrows to an int while keeping an invalid count invalid.
-                    Math.clamp(request.getNumReplica(), -1, Integer.MAX_VALUE))));
+  private static DdlRequest toTransferReplica(TransferReplicaRequest request) {
+    return new DdlRequest.TransferReplica(
+        CallContextInterceptor.database(request.getDbName()),
+        request.getCollectionName(),
+        request.getSourceResourceGroup(),
+        request.getTargetResourceGroup(),
+        // Narrows to an int while keeping an invalid count invalid.
+        Math.clamp(request.getNumReplica(), -1, Integer.MAX_VALUE));
   }
 
-  private void balance(LoadBalanceRequest request, StreamObserver<Status> observer) {
-    CallContext context = CallContextInterceptor.current();
-    String database = CallContextInterceptor.database(request.getDbName());
-    GrpcResponses.respondWithStatus(
-        observer,
-        () ->
-            request.getCollectionName().isEmpty()
-                // Milvus looks the empty name up instead of validating it.
-                ? CompletableFuture.failedFuture(
-                    DbException.withFields(ErrorCode.COLLECTION_NOT_FOUND, "collection", ""))
-                : proxy.balanceSegments(
-                    context,
-                    database,
-                    request.getCollectionName(),
-                    new NodeId(request.getSrcNodeID()),
-                    request.getDstNodeIDsList().stream().map(NodeId::new).toList(),
-                    request.getSealedSegmentIDsList().stream().map(SegmentId::new).toList()));
+  private CompletableFuture<Status> balance(CallContext context, LoadBalanceRequest request) {
+    if (request.getCollectionName().isEmpty()) {
+      // Milvus looks the empty name up instead of validating it.
+      throw DbException.withFields(ErrorCode.COLLECTION_NOT_FOUND, "collection", "");
+    }
+    return proxy
+        .balanceSegments(
+            context,
+            CallContextInterceptor.database(request.getDbName()),
+            request.getCollectionName(),
+            new NodeId(request.getSrcNodeID()),
+            request.getDstNodeIDsList().stream().map(NodeId::new).toList(),
+            request.getSealedSegmentIDsList().stream().map(SegmentId::new).toList())
+        .thenApply(_ -> WireStatus.success());
   }
 }

@@ -25,15 +25,19 @@ import java.util.Map;
 /// Handles the schema change RPCs that were added after Milvus 2.6.
 ///
 /// Thread-safe.
-final class SchemaCalls extends SchemasGrpc.SchemasImplBase {
+final class SchemaCalls {
   private final ProxyApi proxy;
 
   SchemaCalls(ProxyApi proxy) {
     this.proxy = proxy;
   }
 
-  @Override
-  public void alterCollectionSchema(
+  void register(RpcRegistry rpcs) {
+    rpcs.unary(SchemasGrpc.getAlterCollectionSchemaMethod(), this::alterCollectionSchema);
+    rpcs.ddl(SchemasGrpc.getAddCollectionStructFieldMethod(), SchemaCalls::toAddStruct);
+  }
+
+  private void alterCollectionSchema(
       AlterCollectionSchemaRequest request,
       StreamObserver<AlterCollectionSchemaResponse> observer) {
     CallContext context = CallContextInterceptor.current();
@@ -45,22 +49,13 @@ final class SchemaCalls extends SchemasGrpc.SchemasImplBase {
         SchemaCalls::response);
   }
 
-  @Override
-  public void addCollectionStructField(
-      AddCollectionStructFieldRequest request, StreamObserver<Status> observer) {
-    CallContext context = CallContextInterceptor.current();
-    String database = CallContextInterceptor.database(request.getDbName());
+  private static DdlRequest toAddStruct(AddCollectionStructFieldRequest request) {
     StructArrayFieldSchema added = request.getStructArrayFieldSchema();
-    GrpcResponses.respondWithStatus(
-        observer,
-        () ->
-            proxy.ddl(
-                context,
-                new DdlRequest.AddStruct(
-                    database,
-                    request.getCollectionName(),
-                    SchemaConverter.readStruct(added),
-                    SchemaConverter.readStructFields(added))));
+    return new DdlRequest.AddStruct(
+        CallContextInterceptor.database(request.getDbName()),
+        request.getCollectionName(),
+        SchemaConverter.readStruct(added),
+        SchemaConverter.readStructFields(added));
   }
 
   private static AlterCollectionSchemaResponse response(Status status) {

@@ -31,12 +31,12 @@ import io.elanus.wire.service.CatalogService.FindCollection;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.status.WireStatus;
-import io.grpc.stub.StreamObserver;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 
 /// Handles the RPCs that list and compact segments.
 ///
@@ -57,30 +57,24 @@ final class SegmentCalls {
   }
 
   void register(RpcRegistry rpcs) {
-    rpcs.unary(MilvusServiceGrpc.getGetPersistentSegmentInfoMethod(), this::persistentSegments);
-    rpcs.unary(MilvusServiceGrpc.getGetQuerySegmentInfoMethod(), this::querySegments);
-    rpcs.unary(MilvusServiceGrpc.getManualCompactionMethod(), this::compact);
-    rpcs.unary(MilvusServiceGrpc.getGetCompactionStateMethod(), this::compactionState);
-    rpcs.unary(MilvusServiceGrpc.getGetCompactionStateWithPlansMethod(), this::compactionPlans);
+    rpcs.call(MilvusServiceGrpc.getGetPersistentSegmentInfoMethod(), this::persistentSegments);
+    rpcs.call(MilvusServiceGrpc.getGetQuerySegmentInfoMethod(), this::querySegments);
+    rpcs.call(MilvusServiceGrpc.getManualCompactionMethod(), this::compact);
+    rpcs.call(MilvusServiceGrpc.getGetCompactionStateMethod(), this::compactionState);
+    rpcs.call(MilvusServiceGrpc.getGetCompactionStateWithPlansMethod(), this::compactionPlans);
   }
 
-  private void persistentSegments(
-      GetPersistentSegmentInfoRequest request,
-      StreamObserver<GetPersistentSegmentInfoResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
+  private CompletableFuture<GetPersistentSegmentInfoResponse> persistentSegments(
+      CallContext context, GetPersistentSegmentInfoRequest request) {
     String database = CallContextInterceptor.database(request.getDbName());
     Set<Integer> states = requestedStates(request);
-    GrpcResponses.respond(
-        observer,
-        () -> {
-          BackupToolDetector.checkSegmentListing(CallContextInterceptor.connectionIdentifier());
-          if (!Collections.disjoint(states, UNLISTED_STATES)) {
-            throw UnsupportedFeature.SEGMENT_HISTORY.rejection("states");
-          }
-          return proxy.read(
-              context, DataCoordService.listSegments(database, request.getCollectionName()));
-        },
-        list -> {
+    BackupToolDetector.checkSegmentListing(CallContextInterceptor.connectionIdentifier());
+    if (!Collections.disjoint(states, UNLISTED_STATES)) {
+      throw UnsupportedFeature.SEGMENT_HISTORY.rejection("states");
+    }
+    return proxy
+        .read(context, DataCoordService.listSegments(database, request.getCollectionName()))
+        .thenApply(list -> {
           GetPersistentSegmentInfoResponse.Builder out =
               GetPersistentSegmentInfoResponse.newBuilder().setStatus(WireStatus.success());
           for (SegmentMeta segment : list.segments()) {
@@ -100,8 +94,7 @@ final class SegmentCalls {
                     .setLevel(SegmentLevel.L1));
           }
           return out.build();
-        },
-        status -> GetPersistentSegmentInfoResponse.newBuilder().setStatus(status).build());
+        });
   }
 
   /// Returns the states of the segments to list, or an empty set for all.
@@ -116,21 +109,15 @@ final class SegmentCalls {
     return states;
   }
 
-  private void querySegments(
-      GetQuerySegmentInfoRequest request, StreamObserver<GetQuerySegmentInfoResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
+  private CompletableFuture<GetQuerySegmentInfoResponse> querySegments(
+      CallContext context, GetQuerySegmentInfoRequest request) {
     String database = CallContextInterceptor.database(request.getDbName());
     String name = request.getCollectionName();
-    GrpcResponses.respond(
-        observer,
-        () ->
-            proxy
-                .read(context, QueryCoordService.listLoadedSegments(database, name))
-                .thenCombine(
-                    proxy.describeCollection(context, FindCollection.byName(database, name)),
-                    (list, view) -> toQuerySegments(list, view.meta().id())),
-        response -> response,
-        status -> GetQuerySegmentInfoResponse.newBuilder().setStatus(status).build());
+    return proxy
+        .read(context, QueryCoordService.listLoadedSegments(database, name))
+        .thenCombine(
+            proxy.describeCollection(context, FindCollection.byName(database, name)),
+            (list, view) -> toQuerySegments(list, view.meta().id()));
   }
 
   /// Returns one entry per segment, with all nodes that have loaded a copy of it.
@@ -160,66 +147,54 @@ final class SegmentCalls {
     return out.build();
   }
 
-  private void compact(
-      ManualCompactionRequest request, StreamObserver<ManualCompactionResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
+  private CompletableFuture<ManualCompactionResponse> compact(
+      CallContext context, ManualCompactionRequest request) {
     String database = CallContextInterceptor.database(request.getDbName());
     var options =
         new DataCoordService.CompactionOptions(
             request.getMajorCompaction(), request.getTargetSize());
-    GrpcResponses.respond(
-        observer,
-        () -> {
-          UnsupportedFields.checkTimeTravel("timetravel", request.getTimetravel());
-          return request.getCollectionName().isEmpty()
-              ? proxy
-                  .describeCollection(
-                      context, FindCollection.byId(new CollectionId(request.getCollectionID())))
-                  .thenCompose(view ->
-                      proxy.compact(
-                          context, view.meta().owner().databaseName(), view.meta().name(), options))
-              : proxy.compact(context, database, request.getCollectionName(), options);
-        },
-        started ->
-            ManualCompactionResponse.newBuilder()
-                .setStatus(WireStatus.success())
-                .setCompactionID(started.compactionId())
-                .setCompactionPlanCount(started.plans())
-                .build(),
-        status -> ManualCompactionResponse.newBuilder().setStatus(status).build());
+    UnsupportedFields.checkTimeTravel("timetravel", request.getTimetravel());
+    CompletableFuture<DataCoordService.CompactionStarted> compaction =
+        request.getCollectionName().isEmpty()
+            ? proxy
+                .describeCollection(
+                    context, FindCollection.byId(new CollectionId(request.getCollectionID())))
+                .thenCompose(view ->
+                    proxy.compact(
+                        context, view.meta().owner().databaseName(), view.meta().name(), options))
+            : proxy.compact(context, database, request.getCollectionName(), options);
+    return compaction.thenApply(started ->
+        ManualCompactionResponse.newBuilder()
+            .setStatus(WireStatus.success())
+            .setCompactionID(started.compactionId())
+            .setCompactionPlanCount(started.plans())
+            .build());
   }
 
   private static CompactionState stateOf(DataCoordService.CompactionStatus status) {
     return status.completed() ? CompactionState.Completed : CompactionState.Executing;
   }
 
-  private void compactionState(
-      GetCompactionStateRequest request, StreamObserver<GetCompactionStateResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
-    GrpcResponses.respond(
-        observer,
-        () -> proxy.compactionStatus(context, request.getCompactionID()),
-        found ->
+  private CompletableFuture<GetCompactionStateResponse> compactionState(
+      CallContext context, GetCompactionStateRequest request) {
+    return proxy
+        .compactionStatus(context, request.getCompactionID())
+        .thenApply(found ->
             GetCompactionStateResponse.newBuilder()
                 .setStatus(WireStatus.success().toBuilder().setReason(found.failReason()))
                 .setState(stateOf(found))
                 .setExecutingPlanNo(found.executing())
                 .setCompletedPlanNo(found.done())
                 .setFailedPlanNo(found.failed())
-                .build(),
-        status -> GetCompactionStateResponse.newBuilder().setStatus(status).build());
+                .build());
   }
 
-  private void compactionPlans(
-      GetCompactionPlansRequest request, StreamObserver<GetCompactionPlansResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
-    GrpcResponses.respond(
-        observer,
-        () -> {
-          UnsupportedFields.checkNewer(request);
-          return proxy.compactionStatus(context, request.getCompactionID());
-        },
-        found -> {
+  private CompletableFuture<GetCompactionPlansResponse> compactionPlans(
+      CallContext context, GetCompactionPlansRequest request) {
+    UnsupportedFields.checkNewer(request);
+    return proxy
+        .compactionStatus(context, request.getCompactionID())
+        .thenApply(found -> {
           GetCompactionPlansResponse.Builder out =
               GetCompactionPlansResponse.newBuilder()
                   .setStatus(WireStatus.success())
@@ -233,7 +208,6 @@ final class SegmentCalls {
             }
           }
           return out.build();
-        },
-        status -> GetCompactionPlansResponse.newBuilder().setStatus(status).build());
+        });
   }
 }

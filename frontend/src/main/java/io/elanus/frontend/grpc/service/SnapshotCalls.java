@@ -7,11 +7,9 @@ import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.validation.NameValidator;
 import io.elanus.role.proxy.validation.SnapshotRequestValidator;
 import io.elanus.wire.meta.ImportStatus;
-import io.elanus.wire.proto.common.Status;
 import io.elanus.wire.proto.newer.CreateSnapshotRequest;
 import io.elanus.wire.proto.newer.DescribeSnapshotRequest;
 import io.elanus.wire.proto.newer.DescribeSnapshotResponse;
-import io.elanus.wire.proto.newer.DropSnapshotRequest;
 import io.elanus.wire.proto.newer.ExportSnapshotRequest;
 import io.elanus.wire.proto.newer.ExportSnapshotResponse;
 import io.elanus.wire.proto.newer.GetRestoreSnapshotStateRequest;
@@ -29,21 +27,20 @@ import io.elanus.wire.proto.newer.RestoreSnapshotRequest;
 import io.elanus.wire.proto.newer.RestoreSnapshotResponse;
 import io.elanus.wire.proto.newer.RestoreSnapshotState;
 import io.elanus.wire.proto.newer.SnapshotsGrpc;
-import io.elanus.wire.proto.newer.UnpinSnapshotDataRequest;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.CatalogService.RestoreStatus;
 import io.elanus.wire.service.CatalogService.SnapshotView;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
-import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /// Handles the snapshot RPCs, which were added after Milvus 2.6.
 ///
 /// Thread-safe.
-final class SnapshotCalls extends SnapshotsGrpc.SnapshotsImplBase {
+final class SnapshotCalls {
   /// The protection period is validated but unused: files that a snapshot references always survive
   /// compaction.
   private static final long MAX_PROTECTION_SECONDS = Duration.ofDays(7).toSeconds();
@@ -54,71 +51,61 @@ final class SnapshotCalls extends SnapshotsGrpc.SnapshotsImplBase {
     this.proxy = proxy;
   }
 
-  @Override
-  public void createSnapshot(CreateSnapshotRequest request, StreamObserver<Status> observer) {
-    CallContext context = CallContextInterceptor.current();
-    DdlRequest.CreateSnapshot ddl =
-        new DdlRequest.CreateSnapshot(
-            CallContextInterceptor.database(request.getDbName()),
-            request.getCollectionName(),
-            request.getName(),
-            request.getDescription());
-    GrpcResponses.respondWithStatus(
-        observer,
-        () -> {
-          if (request.getCompactionProtectionSeconds() > MAX_PROTECTION_SECONDS) {
-            throw DbException.invalid(
-                "compaction_protection_seconds must not exceed " + MAX_PROTECTION_SECONDS);
-          }
-          return proxy.ddl(context, ddl);
-        });
+  void register(RpcRegistry rpcs) {
+    rpcs.ddl(SnapshotsGrpc.getCreateSnapshotMethod(), SnapshotCalls::toCreateSnapshot);
+    rpcs.ddl(
+        SnapshotsGrpc.getDropSnapshotMethod(),
+        request ->
+            new DdlRequest.DropSnapshot(
+                CallContextInterceptor.database(request.getDbName()),
+                request.getCollectionName(),
+                request.getName()));
+    rpcs.call(SnapshotsGrpc.getListSnapshotsMethod(), this::listSnapshots);
+    rpcs.call(SnapshotsGrpc.getDescribeSnapshotMethod(), this::describeSnapshot);
+    rpcs.call(SnapshotsGrpc.getRestoreSnapshotMethod(), this::restoreSnapshot);
+    rpcs.call(SnapshotsGrpc.getPinSnapshotDataMethod(), this::pinSnapshotData);
+    rpcs.ddl(
+        SnapshotsGrpc.getUnpinSnapshotDataMethod(),
+        request -> new DdlRequest.UnpinSnapshotData(request.getPinId()));
+    rpcs.call(SnapshotsGrpc.getExportSnapshotMethod(), this::exportSnapshot);
+    rpcs.call(SnapshotsGrpc.getRestoreExternalSnapshotMethod(), this::restoreExternalSnapshot);
+    rpcs.call(SnapshotsGrpc.getGetRestoreSnapshotStateMethod(), this::getRestoreSnapshotState);
+    rpcs.call(SnapshotsGrpc.getListRestoreSnapshotJobsMethod(), this::listRestoreSnapshotJobs);
   }
 
-  @Override
-  public void dropSnapshot(DropSnapshotRequest request, StreamObserver<Status> observer) {
-    CallContext context = CallContextInterceptor.current();
-    DdlRequest.DropSnapshot ddl =
-        new DdlRequest.DropSnapshot(
-            CallContextInterceptor.database(request.getDbName()),
-            request.getCollectionName(),
-            request.getName());
-    GrpcResponses.respondWithStatus(observer, () -> proxy.ddl(context, ddl));
+  private static DdlRequest toCreateSnapshot(CreateSnapshotRequest request) {
+    if (request.getCompactionProtectionSeconds() > MAX_PROTECTION_SECONDS) {
+      throw DbException.invalid(
+          "compaction_protection_seconds must not exceed " + MAX_PROTECTION_SECONDS);
+    }
+    return new DdlRequest.CreateSnapshot(
+        CallContextInterceptor.database(request.getDbName()),
+        request.getCollectionName(),
+        request.getName(),
+        request.getDescription());
   }
 
-  @Override
-  public void listSnapshots(
-      ListSnapshotsRequest request, StreamObserver<ListSnapshotsResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
+  private CompletableFuture<ListSnapshotsResponse> listSnapshots(
+      CallContext context, ListSnapshotsRequest request) {
     String database = CallContextInterceptor.database(request.getDbName());
-    GrpcResponses.respond(
-        observer,
-        () ->
-            proxy.read(
-                context, CatalogService.listSnapshots(database, request.getCollectionName(), "")),
-        found ->
+    return proxy
+        .read(context, CatalogService.listSnapshots(database, request.getCollectionName(), ""))
+        .thenApply(found ->
             ListSnapshotsResponse.newBuilder()
                 .setStatus(WireStatus.success())
                 .addAllSnapshots(found.snapshots().stream().map(SnapshotView::name).toList())
-                .build(),
-        status -> ListSnapshotsResponse.newBuilder().setStatus(status).build());
+                .build());
   }
 
-  @Override
-  public void describeSnapshot(
-      DescribeSnapshotRequest request, StreamObserver<DescribeSnapshotResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
+  private CompletableFuture<DescribeSnapshotResponse> describeSnapshot(
+      CallContext context, DescribeSnapshotRequest request) {
     String database = CallContextInterceptor.database(request.getDbName());
-    GrpcResponses.respond(
-        observer,
-        () -> {
-          NameValidator.checkIdentifier(request.getName(), NameValidator.SNAPSHOT);
-          return proxy.read(
-              context,
-              CatalogService.listSnapshots(
-                  database, request.getCollectionName(), request.getName()));
-        },
-        found -> toDescription(found.snapshots().getFirst()),
-        status -> DescribeSnapshotResponse.newBuilder().setStatus(status).build());
+    NameValidator.checkIdentifier(request.getName(), NameValidator.SNAPSHOT);
+    return proxy
+        .read(
+            context,
+            CatalogService.listSnapshots(database, request.getCollectionName(), request.getName()))
+        .thenApply(found -> toDescription(found.snapshots().getFirst()));
   }
 
   private static DescribeSnapshotResponse toDescription(SnapshotView snapshot) {
@@ -132,10 +119,8 @@ final class SnapshotCalls extends SnapshotsGrpc.SnapshotsImplBase {
         .build();
   }
 
-  @Override
-  public void restoreSnapshot(
-      RestoreSnapshotRequest request, StreamObserver<RestoreSnapshotResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
+  private CompletableFuture<RestoreSnapshotResponse> restoreSnapshot(
+      CallContext context, RestoreSnapshotRequest request) {
     DdlRequest.RestoreSnapshot ddl =
         new DdlRequest.RestoreSnapshot(
             CallContextInterceptor.database(request.getDbName()),
@@ -143,120 +128,84 @@ final class SnapshotCalls extends SnapshotsGrpc.SnapshotsImplBase {
             request.getName(),
             CallContextInterceptor.database(request.getTargetDbName()),
             request.getTargetCollectionName());
-    GrpcResponses.respond(
-        observer,
-        () -> proxy.ddl(context, ddl),
-        response ->
+    return proxy
+        .ddl(context, ddl)
+        .thenApply(response ->
             RestoreSnapshotResponse.newBuilder()
                 .setStatus(WireStatus.success())
                 .setJobId(response.jobId())
-                .build(),
-        status -> RestoreSnapshotResponse.newBuilder().setStatus(status).build());
+                .build());
   }
 
-  @Override
-  public void pinSnapshotData(
-      PinSnapshotDataRequest request, StreamObserver<PinSnapshotDataResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
+  private CompletableFuture<PinSnapshotDataResponse> pinSnapshotData(
+      CallContext context, PinSnapshotDataRequest request) {
     DdlRequest.PinSnapshotData ddl =
         new DdlRequest.PinSnapshotData(
             CallContextInterceptor.database(request.getDbName()),
             request.getCollectionName(),
             request.getName(),
             request.getTtlSeconds());
-    GrpcResponses.respond(
-        observer,
-        () -> proxy.ddl(context, ddl),
-        response ->
+    return proxy
+        .ddl(context, ddl)
+        .thenApply(response ->
             PinSnapshotDataResponse.newBuilder()
                 .setStatus(WireStatus.success())
                 // The response of this DDL carries the pin's ID in place of a job ID.
                 .setPinId(response.jobId())
-                .build(),
-        status -> PinSnapshotDataResponse.newBuilder().setStatus(status).build());
+                .build());
   }
 
-  @Override
-  public void unpinSnapshotData(UnpinSnapshotDataRequest request, StreamObserver<Status> observer) {
-    CallContext context = CallContextInterceptor.current();
-    GrpcResponses.respondWithStatus(
-        observer, () -> proxy.ddl(context, new DdlRequest.UnpinSnapshotData(request.getPinId())));
-  }
-
-  @Override
-  public void exportSnapshot(
-      ExportSnapshotRequest request, StreamObserver<ExportSnapshotResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
+  private CompletableFuture<ExportSnapshotResponse> exportSnapshot(
+      CallContext context, ExportSnapshotRequest request) {
     CollectionTarget target =
         new CollectionTarget(
             CallContextInterceptor.database(request.getDbName()),
             request.getCollectionName(),
             /* partitions= */ List.of());
-    GrpcResponses.respond(
-        observer,
-        () -> {
-          SnapshotRequestValidator.rejectExternalSpec(request.getExternalSpec());
-          return proxy.exportSnapshot(
-              context, target, request.getName(), request.getTargetS3Path());
-        },
-        exported ->
+    SnapshotRequestValidator.rejectExternalSpec(request.getExternalSpec());
+    return proxy
+        .exportSnapshot(context, target, request.getName(), request.getTargetS3Path())
+        .thenApply(exported ->
             ExportSnapshotResponse.newBuilder()
                 .setStatus(WireStatus.success())
                 .setSnapshotMetadataUri(exported.uri())
-                .build(),
-        status -> ExportSnapshotResponse.newBuilder().setStatus(status).build());
+                .build());
   }
 
-  @Override
-  public void restoreExternalSnapshot(
-      RestoreExternalSnapshotRequest request,
-      StreamObserver<RestoreExternalSnapshotResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
+  private CompletableFuture<RestoreExternalSnapshotResponse> restoreExternalSnapshot(
+      CallContext context, RestoreExternalSnapshotRequest request) {
     DdlRequest.RestoreExternalSnapshot ddl =
         new DdlRequest.RestoreExternalSnapshot(
             request.getSnapshotMetadataUri(),
             CallContextInterceptor.database(request.getDbName()),
             request.getTargetCollectionName());
-    GrpcResponses.respond(
-        observer,
-        () -> {
-          SnapshotRequestValidator.rejectExternalSpec(request.getExternalSpec());
-          return proxy.ddl(context, ddl);
-        },
-        response ->
+    SnapshotRequestValidator.rejectExternalSpec(request.getExternalSpec());
+    return proxy
+        .ddl(context, ddl)
+        .thenApply(response ->
             RestoreExternalSnapshotResponse.newBuilder()
                 .setStatus(WireStatus.success())
                 .setJobId(response.jobId())
-                .build(),
-        status -> RestoreExternalSnapshotResponse.newBuilder().setStatus(status).build());
+                .build());
   }
 
-  @Override
-  public void getRestoreSnapshotState(
-      GetRestoreSnapshotStateRequest request,
-      StreamObserver<GetRestoreSnapshotStateResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
-    GrpcResponses.respond(
-        observer,
-        () -> proxy.restoreStatus(context, request.getJobId()),
-        job ->
+  private CompletableFuture<GetRestoreSnapshotStateResponse> getRestoreSnapshotState(
+      CallContext context, GetRestoreSnapshotStateRequest request) {
+    return proxy
+        .restoreStatus(context, request.getJobId())
+        .thenApply(job ->
             GetRestoreSnapshotStateResponse.newBuilder()
                 .setStatus(WireStatus.success())
                 .setInfo(toInfo(job))
-                .build(),
-        status -> GetRestoreSnapshotStateResponse.newBuilder().setStatus(status).build());
+                .build());
   }
 
-  @Override
-  public void listRestoreSnapshotJobs(
-      ListRestoreSnapshotJobsRequest request,
-      StreamObserver<ListRestoreSnapshotJobsResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
+  private CompletableFuture<ListRestoreSnapshotJobsResponse> listRestoreSnapshotJobs(
+      CallContext context, ListRestoreSnapshotJobsRequest request) {
     String database = CallContextInterceptor.database(request.getDbName());
-    GrpcResponses.respond(
-        observer,
-        () -> proxy.listRestores(context, database, request.getCollectionName()),
-        found ->
+    return proxy
+        .listRestores(context, database, request.getCollectionName())
+        .thenApply(found ->
             ListRestoreSnapshotJobsResponse.newBuilder()
                 .setStatus(WireStatus.success())
                 .addAllJobs(
@@ -266,8 +215,7 @@ final class SnapshotCalls extends SnapshotsGrpc.SnapshotsImplBase {
                                 || request.getDbName().equals(job.database()))
                         .map(SnapshotCalls::toInfo)
                         .toList())
-                .build(),
-        status -> ListRestoreSnapshotJobsResponse.newBuilder().setStatus(status).build());
+                .build());
   }
 
   private static RestoreSnapshotInfo toInfo(RestoreStatus restore) {

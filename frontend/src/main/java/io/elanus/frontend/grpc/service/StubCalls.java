@@ -2,13 +2,8 @@ package io.elanus.frontend.grpc.service;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
-import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
-import io.elanus.wire.proto.common.Status;
-import io.elanus.wire.proto.feder.Feder;
-import io.elanus.wire.proto.milvus.CalcDistanceResults;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.proto.milvus.RegisterLinkResponse;
-import io.elanus.wire.proto.milvus.ReplicateMessageResponse;
 import io.elanus.wire.status.WireStatus;
 
 /// Handles the RPCs that are stubs in Milvus too, with the same responses.
@@ -17,38 +12,12 @@ final class StubCalls {
 
   @SuppressWarnings("deprecation") // Old clients still call the deprecated methods.
   static void register(RpcRegistry rpcs) {
-    rpcs.unary(
-        MilvusServiceGrpc.getCalcDistanceMethod(),
-        (_, observer) ->
-            GrpcResponses.send(
-                observer,
-                CalcDistanceResults.newBuilder()
-                    .setStatus(unavailable("CalcDistance deprecated"))
-                    .build()));
-    rpcs.unary(
-        MilvusServiceGrpc.getListIndexedSegmentMethod(),
-        (_, observer) ->
-            GrpcResponses.send(
-                observer,
-                Feder.ListIndexedSegmentResponse.newBuilder()
-                    .setStatus(unavailable("unimp"))
-                    .build()));
-    rpcs.unary(
-        MilvusServiceGrpc.getDescribeSegmentIndexDataMethod(),
-        (_, observer) ->
-            GrpcResponses.send(
-                observer,
-                Feder.DescribeSegmentIndexDataResponse.newBuilder()
-                    .setStatus(unavailable("unimp"))
-                    .build()));
-    rpcs.unary(
+    rpcs.call(MilvusServiceGrpc.getCalcDistanceMethod(), unavailable("CalcDistance deprecated"));
+    rpcs.call(MilvusServiceGrpc.getListIndexedSegmentMethod(), unavailable("unimp"));
+    rpcs.call(MilvusServiceGrpc.getDescribeSegmentIndexDataMethod(), unavailable("unimp"));
+    rpcs.call(
         MilvusServiceGrpc.getReplicateMessageMethod(),
-        (_, observer) ->
-            GrpcResponses.send(
-                observer,
-                ReplicateMessageResponse.newBuilder()
-                    .setStatus(unavailable("not supported in streaming mode"))
-                    .build()));
+        unavailable("not supported in streaming mode"));
     rpcs.unary(
         MilvusServiceGrpc.getRegisterLinkMethod(),
         (_, observer) ->
@@ -59,9 +28,9 @@ final class StubCalls {
                     .build()));
   }
 
-  private static Status unavailable(String reason) {
-    return WireStatus.of(
-        DbException.withMessageSuffix(ErrorCode.SERVICE_UNAVAILABLE, reason),
-        CallContextInterceptor.current().requestId());
+  private static <Q, R> RpcRegistry.Handler<Q, R> unavailable(String reason) {
+    return (_, _) -> {
+      throw DbException.withMessageSuffix(ErrorCode.SERVICE_UNAVAILABLE, reason);
+    };
   }
 }

@@ -20,6 +20,7 @@ import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -42,28 +43,23 @@ final class SystemCalls {
   }
 
   void register(RpcRegistry rpcs) {
-    rpcs.unary(MilvusServiceGrpc.getConnectMethod(), this::connect);
+    rpcs.call(MilvusServiceGrpc.getConnectMethod(), this::connect);
     rpcs.unary(MilvusServiceGrpc.getGetVersionMethod(), (_, observer) -> version(observer));
-    rpcs.unary(MilvusServiceGrpc.getCheckHealthMethod(), (_, observer) -> checkHealth(observer));
+    rpcs.call(MilvusServiceGrpc.getCheckHealthMethod(), (_, _) -> checkHealth());
     rpcs.unary(
         MilvusServiceGrpc.getGetComponentStatesMethod(),
         (_, observer) -> componentStates(observer));
-    rpcs.unary(MilvusServiceGrpc.getGetMetricsMethod(), this::metrics);
-    rpcs.unary(
-        MilvusServiceGrpc.getAllocTimestampMethod(), (_, observer) -> allocTimestamp(observer));
+    rpcs.call(MilvusServiceGrpc.getGetMetricsMethod(), this::metrics);
+    rpcs.call(MilvusServiceGrpc.getAllocTimestampMethod(), (context, _) -> allocTimestamp(context));
   }
 
-  private void connect(ConnectRequest request, StreamObserver<ConnectResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
+  private CompletableFuture<ConnectResponse> connect(CallContext context, ConnectRequest request) {
     String database = CallContextInterceptor.database("");
     String sdkType = request.getClientInfo().getSdkType();
-    GrpcResponses.respond(
-        observer,
-        () -> {
-          BackupToolDetector.checkConnect(sdkType);
-          return proxy.connect(context, database);
-        },
-        timestamp ->
+    BackupToolDetector.checkConnect(sdkType);
+    return proxy
+        .connect(context, database)
+        .thenApply(timestamp ->
             ConnectResponse.newBuilder()
                 .setStatus(WireStatus.success())
                 .setIdentifier(BackupToolDetector.identifier(sdkType, timestamp.value()))
@@ -72,8 +68,7 @@ final class SystemCalls {
                         .setBuildTags(localNode.milvusVersion())
                         .setGitCommit("elanus-" + localNode.productVersion())
                         .setDeployMode(localNode.deployMode()))
-                .build(),
-        status -> ConnectResponse.newBuilder().setStatus(status).build());
+                .build());
   }
 
   /// Returns the same version as Connect, although Milvus leaves this field empty.
@@ -86,18 +81,17 @@ final class SystemCalls {
             .build());
   }
 
-  private void checkHealth(StreamObserver<CheckHealthResponse> observer) {
-    GrpcResponses.respond(
-        observer,
-        () ->
-            localNode.reports().get().thenApply(nodes -> new Topology(localNode, nodes).problems()),
-        problems ->
+  private CompletableFuture<CheckHealthResponse> checkHealth() {
+    return localNode
+        .reports()
+        .get()
+        .thenApply(nodes -> new Topology(localNode, nodes).problems())
+        .thenApply(problems ->
             CheckHealthResponse.newBuilder()
                 .setStatus(WireStatus.success())
                 .setIsHealthy(problems.isEmpty())
                 .addAllReasons(problems)
-                .build(),
-        status -> CheckHealthResponse.newBuilder().setStatus(status).build());
+                .build());
   }
 
   private void componentStates(StreamObserver<ComponentStates> observer) {
@@ -114,24 +108,19 @@ final class SystemCalls {
             .build());
   }
 
-  private void metrics(GetMetricsRequest request, StreamObserver<GetMetricsResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
-    GrpcResponses.respond(
-        observer,
-        () -> {
-          checkMetricType(request.getRequest());
-          return proxy
-              .authorizeMonitoring(context)
-              .thenCompose(_ -> localNode.reports().get())
-              .thenApply(nodes -> new Topology(localNode, nodes).systemInfo());
-        },
-        text ->
+  private CompletableFuture<GetMetricsResponse> metrics(
+      CallContext context, GetMetricsRequest request) {
+    checkMetricType(request.getRequest());
+    return proxy
+        .authorizeMonitoring(context)
+        .thenCompose(_ -> localNode.reports().get())
+        .thenApply(nodes -> new Topology(localNode, nodes).systemInfo())
+        .thenApply(text ->
             GetMetricsResponse.newBuilder()
                 .setStatus(WireStatus.success())
                 .setComponentName("proxy" + localNode.nodeId().get())
                 .setResponse(text)
-                .build(),
-        status -> GetMetricsResponse.newBuilder().setStatus(status).build());
+                .build());
   }
 
   private static void checkMetricType(String request) {
@@ -151,16 +140,13 @@ final class SystemCalls {
     }
   }
 
-  private void allocTimestamp(StreamObserver<AllocTimestampResponse> observer) {
-    var context = CallContextInterceptor.current();
-    GrpcResponses.respond(
-        observer,
-        () -> proxy.allocTimestamp(context),
-        timestamp ->
+  private CompletableFuture<AllocTimestampResponse> allocTimestamp(CallContext context) {
+    return proxy
+        .allocTimestamp(context)
+        .thenApply(timestamp ->
             AllocTimestampResponse.newBuilder()
                 .setStatus(WireStatus.success())
                 .setTimestamp(timestamp.value())
-                .build(),
-        status -> AllocTimestampResponse.newBuilder().setStatus(status).build());
+                .build());
   }
 }

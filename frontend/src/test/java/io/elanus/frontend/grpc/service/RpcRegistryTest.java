@@ -3,13 +3,19 @@ package io.elanus.frontend.grpc.service;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import com.google.protobuf.Message;
 import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.wire.proto.common.Status;
+import io.elanus.wire.proto.milvus.ListAliasesResponse;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
+import io.elanus.wire.proto.newer.SchemasGrpc;
+import io.elanus.wire.proto.newer.SnapshotsGrpc;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCalls;
 import java.lang.reflect.Proxy;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class RpcRegistryTest {
@@ -53,9 +59,41 @@ class RpcRegistryTest {
 
   @Test
   void renamesExtensionsIntoTheMilvusService() {
-    rpcs.extension(new SnapshotCalls(UNUSED));
+    new SnapshotCalls(UNUSED).register(rpcs);
 
     assertThat(rpcs.build().getMethod(MilvusServiceGrpc.SERVICE_NAME + "/CreateSnapshot"))
         .isNotNull();
+  }
+
+  @Test
+  void reportsFailureInTheStatusOfAnEmptyResponse() {
+    Status status = Status.newBuilder().setCode(100).build();
+
+    assertThat(RpcRegistry.failure(MilvusServiceGrpc.getDropAliasMethod(), status))
+        .isEqualTo(status);
+    assertThat(RpcRegistry.failure(MilvusServiceGrpc.getListAliasesMethod(), status))
+        .isEqualTo(ListAliasesResponse.newBuilder().setStatus(status).build());
+  }
+
+  /// The exceptions cannot be registered with `call`.
+  @Test
+  void responsesHaveAStatusField() {
+    assertThat(
+            Stream.of(
+                    MilvusServiceGrpc.getServiceDescriptor(),
+                    SchemasGrpc.getServiceDescriptor(),
+                    SnapshotsGrpc.getServiceDescriptor())
+                .flatMap(service -> service.getMethods().stream())
+                .filter(method -> method.getType() == MethodDescriptor.MethodType.UNARY)
+                .filter(method -> !hasStatus(method))
+                .map(MethodDescriptor::getBareMethodName))
+        .containsExactlyInAnyOrder("AlterCollectionSchema", "Dummy", "GetReplicateInfo");
+  }
+
+  private static boolean hasStatus(MethodDescriptor<?, ?> method) {
+    var marshaller = (MethodDescriptor.PrototypeMarshaller<?>) method.getResponseMarshaller();
+    Message empty = (Message) marshaller.getMessagePrototype();
+    return empty instanceof Status
+        || empty.getDescriptorForType().findFieldByName("status") != null;
   }
 }
