@@ -39,6 +39,30 @@ public interface Loop extends Executor, AutoCloseable {
   @Override
   void close();
 
+  /// Runs `last` after the queued tasks, unless the loop rejects it, and [closes][#close] the loop.
+  default void closeAfter(Runnable last) {
+    try {
+      execute(last);
+    } catch (RejectedExecutionException _) {
+      // Typically closed already, in which case `last` has run.
+    }
+    close();
+  }
+
+  /// Returns an executor for callbacks that must stay in order and may arrive after their owner has
+  /// stopped. It discards them once the loop is closed, but a full mailbox still rejects them.
+  default Executor unlessClosed() {
+    return task -> {
+      try {
+        execute(task);
+      } catch (RejectedExecutionException e) {
+        if (!isClosed()) {
+          throw e;
+        }
+      }
+    };
+  }
+
   /// Runs an event that has no caller to retry it. While the mailbox is full, it is retried through
   /// `timers`, so it may be overtaken. It is discarded if the loop is closed.
   default void post(Runnable event, Timers timers) {

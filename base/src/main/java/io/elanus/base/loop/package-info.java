@@ -3,6 +3,9 @@
 /// Components obtain every [Loop] and [WorkPool] from an injected [Threads]: [SystemThreads] in
 /// production, a deterministic implementation in tests and in the simulator. Mailboxes and pool
 /// queues are bounded, and an exception that escapes a task is reported as a fatal fault.
+///
+/// [Scheduler] provides delays, timeouts, retries and polling, and [Futures] turns exceptions and
+/// rejected tasks into failed futures.
 @NullMarked
 package io.elanus.base.loop;
 

@@ -10,7 +10,6 @@ import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.context.Leadership;
-import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.wire.status.WireStatus;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -53,7 +52,7 @@ public final class LeaderElection implements Leadership, AutoCloseable {
   public LeaderElection(MetaStore meta, Threads threads, Loop loop, NodeId self, Duration ttl) {
     this.meta = meta;
     this.threads = threads;
-    this.executor = LoopTimeouts.unlessClosed(loop);
+    this.executor = loop.unlessClosed();
     this.self = self;
     this.ttl = ttl;
     this.watcher =

@@ -5,11 +5,11 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Deadline;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.MetaStore;
-import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.ServiceRegistry;
@@ -37,7 +37,7 @@ public final class LeaderRouter implements AutoCloseable {
   private static final Duration RETRY_DELAY = Duration.ofMillis(20);
 
   private final Threads threads;
-  private final Loop loop;
+  private final Scheduler scheduler;
   private final Membership members;
   private final PrefixWatcher watcher;
 
@@ -50,7 +50,7 @@ public final class LeaderRouter implements AutoCloseable {
 
   public LeaderRouter(MetaStore meta, Threads threads, Loop loop, Membership members) {
     this.threads = threads;
-    this.loop = loop;
+    this.scheduler = Scheduler.onLoop(threads, loop);
     this.members = members;
     this.watcher =
         new PrefixWatcher(meta, threads, loop, LeaderElection.LEADER_KEY, this::onChange);
@@ -101,43 +101,31 @@ public final class LeaderRouter implements AutoCloseable {
     if (arguments == null || !(arguments[0] instanceof CallContext context)) {
       throw new IllegalArgumentException(method + " is not an internal RPC method");
     }
-    Deadline waitDeadline = Deadline.after(threads.clock(), MAX_LEADER_WAIT);
-    return call(registry, method, arguments, context, waitDeadline);
+    Deadline deadline =
+        context.deadline().earlier(Deadline.after(threads.clock(), MAX_LEADER_WAIT));
+    return scheduler.retry(
+        () ->
+            awaitLeader(context, deadline)
+                .thenCompose(node -> invoke(coordinator(registry, node), method, arguments)),
+        (cause, _) ->
+            isSafeToRetry(cause, arguments) && !deadline.hasPassed(threads.clock())
+                ? RETRY_DELAY
+                : null);
   }
 
-  private <S> CompletableFuture<Object> call(
-      ServiceRegistry<S> registry,
-      Method method,
-      Object[] arguments,
-      CallContext context,
-      Deadline waitDeadline) {
-    CompletableFuture<NodeId> currentLeader = leader;
-    if (!currentLeader.isDone()) {
-      currentLeader =
-          LoopTimeouts.withDeadline(
-                  context.deadline().earlier(waitDeadline),
-                  threads,
-                  LoopTimeouts.unlessClosed(loop),
-                  currentLeader)
-              .exceptionallyCompose(failure ->
-                  CompletableFuture.failedFuture(
-                      context.deadline().hasPassed(threads.clock())
-                          ? Futures.unwrap(failure)
-                          : DbException.withMessageSuffix(
-                              ErrorCode.SERVICE_UNAVAILABLE, "no coordinator is active")));
+  private CompletableFuture<NodeId> awaitLeader(CallContext context, Deadline deadline) {
+    CompletableFuture<NodeId> current = leader;
+    if (current.isDone()) {
+      return current;
     }
-    return currentLeader
-        .thenCompose(node -> invoke(coordinator(registry, node), method, arguments))
-        .exceptionallyCompose(failure -> {
-          Throwable cause = Futures.unwrap(failure);
-          boolean retry =
-              isSafeToRetry(cause, arguments)
-                  && !context.deadline().earlier(waitDeadline).hasPassed(threads.clock());
-          return retry
-              ? retryDelay()
-                  .thenCompose(_ -> call(registry, method, arguments, context, waitDeadline))
-              : CompletableFuture.failedFuture(cause);
-        });
+    return scheduler
+        .withDeadline(deadline, current)
+        .exceptionallyCompose(failure ->
+            CompletableFuture.failedFuture(
+                context.deadline().hasPassed(threads.clock())
+                    ? Futures.unwrap(failure)
+                    : DbException.withMessageSuffix(
+                        ErrorCode.SERVICE_UNAVAILABLE, "no coordinator is active")));
   }
 
   private static boolean isSafeToRetry(Throwable cause, Object[] arguments) {
@@ -172,14 +160,6 @@ public final class LeaderRouter implements AutoCloseable {
       throw DbException.withMessageSuffix(ErrorCode.SERVICE_NOT_READY, "no coordinator is active")
           .causedBy(e);
     }
-  }
-
-  private CompletableFuture<Boolean> retryDelay() {
-    CompletableFuture<Boolean> passed = new CompletableFuture<>();
-    threads
-        .timers()
-        .after(RETRY_DELAY, LoopTimeouts.unlessClosed(loop), () -> passed.complete(true));
-    return passed;
   }
 
   @SuppressWarnings("unchecked")

@@ -1,6 +1,7 @@
 package io.elanus.server.cluster;
 
 import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.engine.storage.meta.KeyRange;
@@ -10,7 +11,6 @@ import io.elanus.engine.storage.meta.RangeResult;
 import io.elanus.engine.storage.meta.Watch;
 import io.elanus.engine.storage.meta.WatchEvent;
 import io.elanus.engine.storage.meta.WatchListener;
-import io.elanus.role.coord.context.LoopTimeouts;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,7 +34,7 @@ final class PrefixWatcher implements AutoCloseable {
       new ExponentialBackoff(Duration.ofMillis(20), Duration.ofMillis(500));
 
   private final MetaStore meta;
-  private final Threads threads;
+  private final Scheduler scheduler;
   private final Loop loop;
   private final String prefix;
   private final Consumer<Map<String, KeyValue>> listener;
@@ -63,7 +63,7 @@ final class PrefixWatcher implements AutoCloseable {
       String prefix,
       Consumer<Map<String, KeyValue>> listener) {
     this.meta = meta;
-    this.threads = threads;
+    this.scheduler = Scheduler.onLoop(threads, loop);
     this.loop = loop;
     this.prefix = prefix;
     this.listener = listener;
@@ -82,7 +82,7 @@ final class PrefixWatcher implements AutoCloseable {
     }
     Subscription subscription = new Subscription();
     current = subscription;
-    meta.watch(prefix, LoopTimeouts.unlessClosed(loop), subscription)
+    meta.watch(prefix, loop.unlessClosed(), subscription)
         .thenCompose(watch -> {
           subscription.watch = watch;
           return meta.range(KeyRange.prefix(prefix));
@@ -97,7 +97,7 @@ final class PrefixWatcher implements AutoCloseable {
                 resubscribe(failure);
               }
             },
-            LoopTimeouts.unlessClosed(loop));
+            loop.unlessClosed());
   }
 
   private void onSnapshot(Subscription subscription, RangeResult snapshot) {
@@ -161,8 +161,7 @@ final class PrefixWatcher implements AutoCloseable {
     current.cancel();
     current = new Subscription();
     log.atDebug().addKeyValue("prefix", prefix).setCause(cause).log("re-establishing the watch");
-    Duration pause = BACKOFF.delay(attempts++);
-    threads.timers().after(pause, LoopTimeouts.unlessClosed(loop), this::subscribe);
+    scheduler.schedule(BACKOFF.delay(attempts++), this::subscribe);
   }
 
   /// Applies an event unless it is older than the entries. An equal revision is applied, because

@@ -8,7 +8,6 @@ import io.elanus.base.loop.Threads;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.meta.Txn;
-import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.wire.codec.WireJson;
 import java.time.Duration;
 import java.util.List;
@@ -64,7 +63,7 @@ public final class Session {
   /// @param ttl time after the last keepalive at which the session expires
   public static CompletableFuture<Session> open(
       MetaStore meta, Threads threads, Loop loop, Member member, Duration ttl) {
-    Executor executor = LoopTimeouts.unlessClosed(loop);
+    Executor executor = loop.unlessClosed();
     return LeaseKeeper.grant(meta, threads, executor, ttl)
         .thenCompose(lease ->
             meta.txn(

@@ -6,10 +6,10 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.engine.storage.meta.MetaStore;
-import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.server.cluster.Session.Member;
 import java.time.Duration;
 import java.util.List;
@@ -60,6 +60,7 @@ public final class SessionKeeper {
   private final Loop loop;
 
   private final Executor executor;
+  private final Scheduler scheduler;
   private final CompletableFuture<Void> joined = new CompletableFuture<>();
   private volatile @Nullable Session session;
   private volatile NodeId id;
@@ -84,7 +85,8 @@ public final class SessionKeeper {
     this.roles = List.copyOf(roles);
     this.listener = listener;
     this.loop = threads.loop("cluster/session", MAILBOX_CAPACITY);
-    this.executor = LoopTimeouts.unlessClosed(loop);
+    this.executor = loop.unlessClosed();
+    this.scheduler = Scheduler.onLoop(threads, loop);
   }
 
   /// Joins the cluster, retrying until the first session is stored.
@@ -121,16 +123,13 @@ public final class SessionKeeper {
   }
 
   private void joinAfter(Duration delay, int attempt) {
-    threads
-        .timers()
-        .after(
-            delay,
-            executor,
-            () -> {
-              if (rejoins) {
-                join(Session.newNodeId(meta), attempt);
-              }
-            });
+    scheduler.schedule(
+        delay,
+        () -> {
+          if (rejoins) {
+            join(Session.newNodeId(meta), attempt);
+          }
+        });
   }
 
   private synchronized void onOpened(Session opened) {
@@ -201,11 +200,10 @@ public final class SessionKeeper {
     return current
         .markStopping()
         .thenRun(() -> {})
-        .exceptionallyCompose(_ -> {
-          CompletableFuture<Void> due = new CompletableFuture<>();
-          threads.timers().after(BACKOFF.delay(attempt), executor, () -> due.complete(null));
-          return due.thenCompose(_ -> announceStopping(attempt + 1));
-        });
+        .exceptionallyCompose(_ ->
+            scheduler
+                .delay(BACKOFF.delay(attempt))
+                .thenCompose(_ -> announceStopping(attempt + 1)));
   }
 
   /// Revokes the session for good. The listener is not called afterwards. Idempotent.

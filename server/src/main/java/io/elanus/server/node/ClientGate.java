@@ -1,5 +1,6 @@
 package io.elanus.server.node;
 
+import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Deadline;
 import io.elanus.role.proxy.api.Authenticator;
@@ -49,20 +50,19 @@ record ClientGate(SessionKeeper session, Threads threads, Executor executor, Dur
   }
 
   private CompletableFuture<Void> whenAlive(CallContext context) {
-    CompletableFuture<Void> alive = new CompletableFuture<>();
-    poll(alive, context.deadline().earlier(Deadline.after(threads.clock(), maxWait)), context);
-    return alive;
-  }
-
-  private void poll(CompletableFuture<Void> alive, Deadline deadline, CallContext context) {
-    if (session.isAlive()) {
-      alive.complete(null);
-    } else if (session.isStopping()
-        || context.cancellation().isCancelled()
-        || deadline.remaining(threads.clock()).compareTo(POLL_INTERVAL) < 0) {
-      alive.completeExceptionally(SessionGuard.fenced());
-    } else {
-      threads.timers().after(POLL_INTERVAL, executor, () -> poll(alive, deadline, context));
-    }
+    Deadline deadline = context.deadline().earlier(Deadline.after(threads.clock(), maxWait));
+    return Scheduler.on(threads, executor)
+        .poll(
+            POLL_INTERVAL,
+            session::isAlive,
+            () ->
+                session.isStopping()
+                    || context.cancellation().isCancelled()
+                    || deadline.remaining(threads.clock()).compareTo(POLL_INTERVAL) < 0)
+        .thenAccept(alive -> {
+          if (!alive) {
+            throw SessionGuard.fenced();
+          }
+        });
   }
 }

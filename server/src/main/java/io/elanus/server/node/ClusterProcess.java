@@ -3,6 +3,7 @@ package io.elanus.server.node;
 import io.elanus.base.error.FaultHandler;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
@@ -435,10 +436,8 @@ public final class ClusterProcess implements AutoCloseable {
       if (failedRecoveries < 2) {
         return replaced;
       }
-      CompletableFuture<Void> due = new CompletableFuture<>();
       Duration delay = RECOVERY_BACKOFF.delay(failedRecoveries - 2);
-      host.threads().timers().after(delay, waits, () -> due.complete(null));
-      return CompletableFuture.allOf(replaced, due);
+      return CompletableFuture.allOf(replaced, Scheduler.on(host.threads(), waits).delay(delay));
     }
   }
 

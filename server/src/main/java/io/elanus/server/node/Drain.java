@@ -1,10 +1,12 @@
 package io.elanus.server.node;
 
+import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Deadline;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,11 +21,13 @@ final class Drain {
 
   private final Threads threads;
   private final Executor executor;
+  private final Scheduler scheduler;
   private final Deadline deadline;
 
   Drain(Threads threads, Executor executor, Duration timeout) {
     this.threads = threads;
     this.executor = executor;
+    this.scheduler = Scheduler.on(threads, executor);
     this.deadline = Deadline.after(threads.clock(), timeout);
   }
 
@@ -41,40 +45,30 @@ final class Drain {
 
   private CompletableFuture<Void> await(String goal, BooleanSupplier isDone, Deadline until) {
     CompletableFuture<Void> done = new CompletableFuture<>();
-    executor.execute(() -> poll(goal, isDone, until, done, /* polls= */ 1));
+    AtomicInteger polls = new AtomicInteger();
+    BooleanSupplier giveUp = () -> reportWait(goal, until, polls.incrementAndGet());
+    executor.execute(
+        () -> scheduler.poll(POLL_INTERVAL, isDone, giveUp).thenRun(() -> done.complete(null)));
     return done;
   }
 
-  private void poll(
-      String goal,
-      BooleanSupplier isDone,
-      Deadline until,
-      CompletableFuture<Void> done,
-      int polls) {
-    if (isDone.getAsBoolean()) {
-      done.complete(null);
-    } else if (until.hasPassed(threads.clock())) {
+  /// Logs the progress of a wait, and returns whether its time is up.
+  private boolean reportWait(String goal, Deadline until, int polls) {
+    if (until.hasPassed(threads.clock())) {
       log.atWarn().log("draining: gave up waiting for {}", goal);
-      done.complete(null);
-    } else {
-      if (polls % POLLS_PER_REPORT == 0) {
-        log.atInfo()
-            .addKeyValue("secondsLeft", until.remaining(threads.clock()).toSeconds())
-            .log("draining: waiting for {}", goal);
-      }
-      threads
-          .timers()
-          .after(POLL_INTERVAL, executor, () -> poll(goal, isDone, until, done, polls + 1));
+      return true;
     }
+    if (polls % POLLS_PER_REPORT == 0) {
+      log.atInfo()
+          .addKeyValue("secondsLeft", until.remaining(threads.clock()).toSeconds())
+          .log("draining: waiting for {}", goal);
+    }
+    return false;
   }
 
   /// Waits for `delay`, or until the drain's deadline.
   CompletableFuture<Void> pause(Duration delay) {
-    CompletableFuture<Void> done = new CompletableFuture<>();
     Duration left = deadline.remaining(threads.clock());
-    threads
-        .timers()
-        .after(delay.compareTo(left) < 0 ? delay : left, executor, () -> done.complete(null));
-    return done;
+    return scheduler.delay(delay.compareTo(left) < 0 ? delay : left);
   }
 }

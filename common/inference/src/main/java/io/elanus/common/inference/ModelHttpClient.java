@@ -3,6 +3,7 @@ package io.elanus.common.inference;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Futures;
+import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.ExponentialBackoff;
@@ -91,40 +92,24 @@ final class ModelHttpClient implements AutoCloseable {
     } catch (IllegalArgumentException _) { // Not chained: its message contains the key.
       throw DbException.invalid("the API key of the model service can't be sent in a header");
     }
-    return send(request.build(), deadline, /* attempt= */ 1);
+    return send(request.build(), deadline);
   }
 
-  /// Makes attempt number `attempt`, counted from 1, and schedules the next one if it fails
-  /// transiently.
-  private CompletableFuture<JsonNode> send(HttpRequest request, Deadline deadline, int attempt) {
-    if (deadline.hasPassed(threads.clock())) {
-      return CompletableFuture.failedFuture(DbException.of(ErrorCode.DEADLINE_EXCEEDED));
-    }
-    return exchange(request, deadline)
-        .thenApply(ModelHttpClient::read)
-        .exceptionallyCompose(failure -> {
-          DbException error = classify(failure);
-          if (error.code() != ErrorCode.SERVICE_UNAVAILABLE || attempt == maxAttempts) {
-            return CompletableFuture.failedFuture(error);
-          }
-          CompletableFuture<JsonNode> next = new CompletableFuture<>();
-          Duration pause = BACKOFF.delayAfterFailures(attempt);
-          threads
-              .timers()
-              .after(
-                  pause,
-                  executor,
-                  () ->
-                      send(request, deadline, attempt + 1)
-                          .whenComplete((response, retryFailure) -> {
-                            if (retryFailure == null) {
-                              next.complete(response);
-                            } else {
-                              next.completeExceptionally(retryFailure);
-                            }
-                          }));
-          return next;
-        });
+  /// Sends `request`, and repeats it after transient failures.
+  private CompletableFuture<JsonNode> send(HttpRequest request, Deadline deadline) {
+    return Scheduler.on(threads, executor)
+        .retry(
+            () ->
+                deadline.hasPassed(threads.clock())
+                    ? CompletableFuture.failedFuture(DbException.of(ErrorCode.DEADLINE_EXCEEDED))
+                    : exchange(request, deadline).thenApply(ModelHttpClient::read),
+            (cause, retries) -> {
+              DbException error = classify(cause);
+              if (error.code() != ErrorCode.SERVICE_UNAVAILABLE || retries + 1 == maxAttempts) {
+                throw error;
+              }
+              return BACKOFF.delay(retries);
+            });
   }
 
   /// Makes one attempt, with limits on the response size and on the time to its last byte. The
@@ -155,11 +140,7 @@ final class ModelHttpClient implements AutoCloseable {
     exchange.whenCompleteAsync(
         (response, failure) -> {
           timer.cancel();
-          if (failure == null) {
-            result.complete(response);
-          } else {
-            result.completeExceptionally(failure);
-          }
+          Futures.complete(result, response, failure);
         },
         executor);
     return result;

@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.loop.Scheduler;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.MemoryUse;
 import io.elanus.role.coord.balance.ChannelAssigner;
@@ -17,7 +18,6 @@ import io.elanus.role.coord.context.CatalogView;
 import io.elanus.role.coord.context.CoordinatorContext;
 import io.elanus.role.coord.context.CoordinatorDeps;
 import io.elanus.role.coord.context.FencedStore;
-import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.role.coord.datacoord.DataCoord;
 import io.elanus.role.coord.ddl.RootCoord;
 import io.elanus.role.coord.imports.ImportConfig;
@@ -310,8 +310,8 @@ public final class Coordinator implements AutoCloseable {
     try {
       CompletableFuture<ShardStatus> status =
           deps.nodes().delegators().node(owner).status(context, new FindShardStatus(vchannel));
-      return LoopTimeouts.withDeadline(
-              context.deadline(), deps.runtime().threads(), Runnable::run, status)
+      return Scheduler.on(deps.runtime().threads(), Runnable::run)
+          .withDeadline(context.deadline(), status)
           .handle((response, _) -> Optional.ofNullable(response));
     } catch (DbException e) {
       return CompletableFuture.completedFuture(Optional.empty()); // The node left the cluster.

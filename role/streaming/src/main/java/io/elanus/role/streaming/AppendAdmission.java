@@ -2,6 +2,7 @@ package io.elanus.role.streaming;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.MemoryUse;
@@ -39,6 +40,7 @@ final class AppendAdmission {
   private final ChannelTail tail;
   private final PChannelSequencer sequencer;
   private final Threads threads;
+  private final Scheduler scheduler;
 
   AppendAdmission(
       WalMemory memory, ChannelTail tail, PChannelSequencer sequencer, Threads threads) {
@@ -47,6 +49,7 @@ final class AppendAdmission {
     this.tail = tail;
     this.sequencer = sequencer;
     this.threads = threads;
+    this.scheduler = Scheduler.on(threads, Runnable::run);
   }
 
   /// Appends once admitted. Fails with the retriable `RATE_LIMIT` shortly before the deadline, and
@@ -142,22 +145,28 @@ final class AppendAdmission {
           Deadline.after(threads.clock(), maxWait.compareTo(MAX_WAIT) < 0 ? maxWait : MAX_WAIT);
     }
 
-    /// Queues for memory once the backlog allows it, and polls again until the append is admitted,
-    /// is cancelled or times out.
+    /// Polls until the append is admitted, is cancelled or times out.
     void poll() {
+      scheduler
+          .poll(
+              POLL_INTERVAL,
+              this::tryAdmit,
+              () -> waitDeadline.hasPassed(threads.clock()) || context.cancellation().isCancelled())
+          .thenAccept(isAdmitted -> {
+            if (!isAdmitted && (permit == null || permit.cancel(false))) {
+              admitted.completeExceptionally(rateLimited(requests.getFirst()));
+            }
+          });
+    }
+
+    /// Queues for memory once the backlog allows it, and returns whether the append is admitted.
+    private boolean tryAdmit() {
       AppendRequest request = requests.getFirst();
       if (permit == null && requests.stream().noneMatch(AppendAdmission.this::isBacklogged)) {
         permit = (holdsLock(request) ? memory.retries() : memory.appends()).acquire(bytes);
         permit.thenAccept(admitted::complete);
       }
-      if (admitted.isDone()) {
-        return;
-      }
-      if (!waitDeadline.hasPassed(threads.clock()) && !context.cancellation().isCancelled()) {
-        threads.timers().after(POLL_INTERVAL, Runnable::run, this::poll);
-      } else if (permit == null || permit.cancel(false)) {
-        admitted.completeExceptionally(rateLimited(request));
-      }
+      return admitted.isDone();
     }
   }
 }

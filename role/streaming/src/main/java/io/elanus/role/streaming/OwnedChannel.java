@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.log.WalLog;
@@ -165,11 +166,7 @@ final class OwnedChannel {
             scanner.close();
             log.close();
             sequencer.dispose();
-            if (failure != null) {
-              closed.completeExceptionally(failure);
-            } else {
-              closed.complete(null);
-            }
+            Futures.complete(closed, /* value= */ null, failure);
           });
     }
     return closed;

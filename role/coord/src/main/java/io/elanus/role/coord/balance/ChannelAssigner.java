@@ -5,6 +5,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.Scheduler;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
@@ -16,7 +17,6 @@ import io.elanus.role.coord.balance.Channel.State;
 import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.role.coord.context.CoordinatorDeps;
 import io.elanus.role.coord.context.FencedStore;
-import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.role.coord.tso.ChannelTerms;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.service.ServiceRegistry;
@@ -40,7 +40,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -94,6 +93,7 @@ public final class ChannelAssigner implements AutoCloseable {
   private final ChannelTerms terms;
   private final Loop loop;
   private final Executor onLoop;
+  private final Scheduler scheduler;
   private final Duration settleTime;
   private final StreamingNodes nodes;
   private final ChannelBalancer balancer;
@@ -114,7 +114,8 @@ public final class ChannelAssigner implements AutoCloseable {
     this.store = store;
     this.terms = terms;
     this.loop = runtime.threads().loop("coord/balance", MAILBOX_CAPACITY);
-    this.onLoop = LoopTimeouts.unlessClosed(loop);
+    this.onLoop = loop.unlessClosed();
+    this.scheduler = Scheduler.onLoop(runtime.threads(), loop);
     Duration interval = config.balanceInterval();
     this.settleTime = interval.compareTo(MAX_SETTLE_TIME) < 0 ? interval : MAX_SETTLE_TIME;
     this.nodes = new StreamingNodes(registry, runtime.threads(), loop, settleTime);
@@ -156,11 +157,10 @@ public final class ChannelAssigner implements AutoCloseable {
   public CompletableFuture<Void> start() {
     return CompletableFuture.runAsync(
         () -> {
-          Timers scheduler = runtime.threads().timers();
           registry.onChange(this::requestReconcile);
-          timers.add(scheduler.every(POLL_INTERVAL, onLoop, this::poll));
-          timers.add(scheduler.every(config.balanceInterval(), onLoop, balancer::balance));
-          timers.add(scheduler.after(REPORT_WAIT, onLoop, this::adoptFromSilentOwners));
+          timers.add(scheduler.every(POLL_INTERVAL, this::poll));
+          timers.add(scheduler.every(config.balanceInterval(), balancer::balance));
+          timers.add(scheduler.schedule(REPORT_WAIT, this::adoptFromSilentOwners));
           poll();
         },
         loop);
@@ -227,7 +227,7 @@ public final class ChannelAssigner implements AutoCloseable {
       return;
     }
     if (nodes.update()) {
-      runtime.threads().timers().after(settleTime, onLoop, balancer::balance);
+      scheduler.schedule(settleTime, balancer::balance);
     }
     List<NodeId> candidates = nodes.candidates();
     for (Channel channel : channels.values()) {
@@ -409,10 +409,7 @@ public final class ChannelAssigner implements AutoCloseable {
                 if (isWorthLogging(retries)) {
                   log.atWarn().setCause(failure).log("failed to persist assignments, retrying");
                 }
-                runtime
-                    .threads()
-                    .timers()
-                    .after(backoff(retries), onLoop, () -> persist(batch, retries + 1));
+                scheduler.schedule(backoff(retries), () -> persist(batch, retries + 1));
               }
             },
             onLoop);
@@ -513,17 +510,13 @@ public final class ChannelAssigner implements AutoCloseable {
   /// Runs `step` after `delay`, unless the channel has changed its state by then.
   private void retry(Channel channel, Duration delay, Runnable step) {
     long version = channel.version();
-    runtime
-        .threads()
-        .timers()
-        .after(
-            delay,
-            onLoop,
-            () -> {
-              if (isCurrent(channel, version)) {
-                step.run();
-              }
-            });
+    scheduler.schedule(
+        delay,
+        () -> {
+          if (isCurrent(channel, version)) {
+            step.run();
+          }
+        });
   }
 
   /// Selects the attempts whose number is a power of two, to avoid flooding the log.
@@ -544,15 +537,10 @@ public final class ChannelAssigner implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    try {
-      loop.execute(() -> {
-        timers.forEach(Timers.Cancellable::cancel);
-        ready.completeExceptionally(
-            DbException.withMessageSuffix(ErrorCode.SERVICE_UNAVAILABLE, "coordinator is closed"));
-      });
-    } catch (RejectedExecutionException e) {
-      log.debug("already closed", e);
-    }
-    loop.close();
+    loop.closeAfter(() -> {
+      timers.forEach(Timers.Cancellable::cancel);
+      ready.completeExceptionally(
+          DbException.withMessageSuffix(ErrorCode.SERVICE_UNAVAILABLE, "coordinator is closed"));
+    });
   }
 }

@@ -1,11 +1,12 @@
 package io.elanus.role.coord.balance;
 
 import io.elanus.base.id.NodeId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.ExponentialBackoff;
-import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ServiceRegistry;
 import io.elanus.wire.service.StreamingService;
@@ -56,6 +57,7 @@ final class StreamingNodes {
   private final ServiceRegistry<StreamingService> registry;
   private final Threads threads;
   private final Loop loop;
+  private final Scheduler scheduler;
   private final Duration settleTime;
   private final TreeMap<NodeId, Node> live = new TreeMap<>();
 
@@ -65,6 +67,7 @@ final class StreamingNodes {
     this.registry = registry;
     this.threads = threads;
     this.loop = loop;
+    this.scheduler = Scheduler.onLoop(threads, loop);
     this.settleTime = settleTime;
   }
 
@@ -157,7 +160,7 @@ final class StreamingNodes {
                 onResponse.accept(response);
               }
             },
-            LoopTimeouts.unlessClosed(loop));
+            loop.unlessClosed());
   }
 
   /// Ends the session of a node that has not responded for [#MAX_SILENCE]. That is the only safe
@@ -177,14 +180,8 @@ final class StreamingNodes {
       Duration timeout,
       BiFunction<StreamingService, CallContext, CompletableFuture<T>> call) {
     Deadline deadline = Deadline.after(threads.clock(), timeout);
-    try {
-      return LoopTimeouts.withDeadline(
-          deadline,
-          threads,
-          LoopTimeouts.unlessClosed(loop),
-          call.apply(registry.node(id), new CallContext(deadline, "channels")));
-    } catch (RuntimeException e) {
-      return CompletableFuture.failedFuture(e);
-    }
+    CallContext context = new CallContext(deadline, "channels");
+    return scheduler.withDeadline(
+        deadline, Futures.call(() -> call.apply(registry.node(id), context)));
   }
 }

@@ -4,9 +4,9 @@ import io.elanus.base.id.BroadcastId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.Scheduler;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.ExponentialBackoff;
-import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.StreamingService.AppendRequest;
@@ -45,6 +45,7 @@ final class AppendScheduler {
   private final BroadcasterDeps deps;
   private final StreamingService wal;
   private final Loop loop;
+  private final Scheduler scheduler;
   private final int parallelTasks;
   private final Consumer<BroadcastTask> onAppended;
   private final ArrayDeque<BroadcastTask> waiting = new ArrayDeque<>();
@@ -60,6 +61,7 @@ final class AppendScheduler {
     this.deps = deps;
     this.wal = deps.services().wal();
     this.loop = loop;
+    this.scheduler = Scheduler.onLoop(deps.threads(), loop);
     this.parallelTasks = parallelTasks;
     this.onAppended = onAppended;
   }
@@ -98,12 +100,7 @@ final class AppendScheduler {
           tombstone.id(), tombstone.copies().stream().map(AckedBroadcast.Copy::vchannel).toList());
     }
     if (older > 0) {
-      deps.threads()
-          .timers()
-          .after(
-              FORGET_INTERVAL,
-              LoopTimeouts.unlessClosed(loop),
-              () -> forgetGradually(tombstones.subList(0, older)));
+      scheduler.schedule(FORGET_INTERVAL, () -> forgetGradually(tombstones.subList(0, older)));
     }
   }
 
@@ -131,11 +128,8 @@ final class AppendScheduler {
         continue;
       }
       outstanding[0]++;
-      LoopTimeouts.withDeadline(
-              deadline,
-              deps.threads(),
-              LoopTimeouts.unlessClosed(loop),
-              append(context, task, copy))
+      scheduler
+          .withDeadline(deadline, Futures.call(() -> append(context, task, copy)))
           .whenCompleteAsync(
               (response, failure) -> {
                 recordResponse(task, copy, response, failure);
@@ -148,14 +142,10 @@ final class AppendScheduler {
 
   private CompletableFuture<AppendResponse> append(
       CallContext context, BroadcastTask task, BroadcastTask.Copy copy) {
-    try {
-      return wal.append(
-          context,
-          new AppendRequest(
-              copy.vchannel, List.of(task.copyFor(copy.vchannel)), /* atomic= */ false));
-    } catch (RuntimeException e) {
-      return CompletableFuture.failedFuture(e);
-    }
+    return wal.append(
+        context,
+        new AppendRequest(
+            copy.vchannel, List.of(task.copyFor(copy.vchannel)), /* atomic= */ false));
   }
 
   private static void recordResponse(
@@ -205,6 +195,6 @@ final class AppendScheduler {
           .setCause(task.lastError)
           .log("failed to append broadcast to all targets, retrying");
     }
-    deps.threads().timers().after(delay, LoopTimeouts.unlessClosed(loop), () -> submit(task));
+    scheduler.schedule(delay, () -> submit(task));
   }
 }

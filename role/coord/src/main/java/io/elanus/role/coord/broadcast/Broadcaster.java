@@ -8,6 +8,7 @@ import io.elanus.base.id.MessageId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.Scheduler;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.HybridTs;
@@ -15,7 +16,6 @@ import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.broadcast.BroadcasterDeps.ClusterRole;
 import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.role.coord.context.FencedStore;
-import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.wire.message.BroadcastHeader;
 import io.elanus.wire.message.MessageType;
 import io.elanus.wire.message.ResourceKey;
@@ -70,6 +70,7 @@ public final class Broadcaster implements AutoCloseable {
   private final BroadcasterDeps deps;
   private final AckCallbacks registry;
   private final Loop loop;
+  private final Scheduler scheduler;
   private final IdempotencyIndex idempotency;
   private final BroadcastTaskTable tasks;
   private final LockAcquirer locks;
@@ -88,6 +89,7 @@ public final class Broadcaster implements AutoCloseable {
     this.deps = deps;
     this.registry = registry;
     this.loop = deps.threads().loop("coord/broadcast", MAILBOX_CAPACITY);
+    this.scheduler = Scheduler.onLoop(deps.threads(), loop);
     int cpus = Runtime.getRuntime().availableProcessors();
     int parallelAppends = Math.max(MIN_PARALLEL_APPENDS, cpus * config.concurrencyRatio());
     BroadcasterMetrics metrics = deps.telemetry().metrics();
@@ -158,12 +160,13 @@ public final class Broadcaster implements AutoCloseable {
         active.decrementAndGet();
       }
     });
-    withDeadline(context.deadline(), deps.services().ready().get())
+    scheduler
+        .withDeadline(context.deadline(), deps.services().ready().get())
         .whenComplete((_, failure) -> {
           if (failure != null) {
             handle.completeExceptionally(Futures.unwrap(failure));
           } else {
-            runOnLoop(handle, () -> forward(lock(context, keys, requiredRole), handle));
+            runOnLoop(handle, () -> Futures.forward(lock(context, keys, requiredRole), handle));
           }
         });
     return handle;
@@ -225,7 +228,8 @@ public final class Broadcaster implements AutoCloseable {
                 return;
               }
               try {
-                forward(register(new BroadcastId(ids.first()), guard, deadline, message), result);
+                Futures.forward(
+                    register(new BroadcastId(ids.first()), guard, deadline, message), result);
               } catch (RuntimeException e) {
                 guard.release();
                 result.completeExceptionally(e);
@@ -251,7 +255,7 @@ public final class Broadcaster implements AutoCloseable {
         idempotency.find(message.body().type(), message.properties());
     if (original != null) {
       guard.release();
-      return withDeadline(deadline, original);
+      return scheduler.withDeadline(deadline, original);
     }
     BroadcastTask task = BroadcastTask.pending(id, message, guard);
     byte[] encoded = BroadcastTaskCodec.encode(task, BroadcastTask.State.PENDING);
@@ -270,7 +274,7 @@ public final class Broadcaster implements AutoCloseable {
   @Nullable CompletableFuture<BroadcastResult> findOriginal(
       MessageType type, Map<String, String> properties, Deadline deadline) {
     CompletableFuture<BroadcastResult> original = idempotency.find(type, properties);
-    return original == null ? null : withDeadline(deadline, original);
+    return original == null ? null : scheduler.withDeadline(deadline, original);
   }
 
   /// Retries until the outcome is known. If the locks were released while the task might be stored,
@@ -308,12 +312,8 @@ public final class Broadcaster implements AutoCloseable {
           .addKeyValue("broadcast", task.id())
           .setCause(cause)
           .log("failed to persist broadcast task, retrying");
-      deps.threads()
-          .timers()
-          .after(
-              BACKOFF.jitteredDelay(attempt, deps.rng()),
-              LoopTimeouts.unlessClosed(loop),
-              () -> persist(task, encoded, attempt + 1));
+      scheduler.schedule(
+          BACKOFF.jitteredDelay(attempt, deps.rng()), () -> persist(task, encoded, attempt + 1));
     }
   }
 
@@ -356,7 +356,7 @@ public final class Broadcaster implements AutoCloseable {
             return;
           }
           try {
-            forward(ack.get(), response);
+            Futures.forward(ack.get(), response);
           } catch (RuntimeException e) {
             response.completeExceptionally(DbException.invalid(String.valueOf(e.getMessage())));
           }
@@ -469,12 +469,7 @@ public final class Broadcaster implements AutoCloseable {
   /// Stops without draining; the next coordinator resumes unfinished broadcasts. Idempotent.
   @Override
   public void close() {
-    try {
-      loop.execute(this::stop);
-    } catch (RejectedExecutionException e) {
-      log.debug("already closed", e);
-    }
-    loop.close();
+    loop.closeAfter(this::stop);
   }
 
   /// Stops the broadcaster without notifying anyone: the process learns of the lost term through
@@ -512,20 +507,5 @@ public final class Broadcaster implements AutoCloseable {
     CompletableFuture<T> result = new CompletableFuture<>();
     runOnLoop(result, () -> result.complete(read.get()));
     return result;
-  }
-
-  private <T> CompletableFuture<T> withDeadline(Deadline deadline, CompletableFuture<T> future) {
-    return LoopTimeouts.withDeadline(
-        deadline, deps.threads(), LoopTimeouts.unlessClosed(loop), future);
-  }
-
-  private static <T> void forward(CompletableFuture<T> source, CompletableFuture<T> target) {
-    source.whenComplete((value, failure) -> {
-      if (failure == null) {
-        target.complete(value);
-      } else {
-        target.completeExceptionally(Futures.unwrap(failure));
-      }
-    });
   }
 }

@@ -2,10 +2,10 @@ package io.elanus.role.coord.broadcast;
 
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.Scheduler;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.context.FencedStore;
-import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.wire.message.ResourceKey;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,6 +42,7 @@ final class CallbackScheduler {
   private final BroadcasterDeps deps;
   private final FencedStore store;
   private final Loop loop;
+  private final Scheduler scheduler;
   private final AckCallbacks callbacks;
   private final Consumer<BroadcastTask> onFinished;
   private final Runnable onDeposed;
@@ -62,6 +63,7 @@ final class CallbackScheduler {
     this.deps = deps;
     this.store = deps.store();
     this.loop = loop;
+    this.scheduler = Scheduler.onLoop(deps.threads(), loop);
     this.callbacks = callbacks;
     this.onFinished = onFinished;
     this.onDeposed = onDeposed;
@@ -155,12 +157,7 @@ final class CallbackScheduler {
     if (stopped) {
       return;
     }
-    CompletableFuture<Void> published;
-    try {
-      published = afterDurable.get();
-    } catch (RuntimeException e) {
-      published = CompletableFuture.failedFuture(e);
-    }
+    CompletableFuture<Void> published = Futures.call(afterDurable);
     if (published.isDone() && !published.isCompletedExceptionally()) {
       finish(task);
       return;
@@ -207,6 +204,6 @@ final class CallbackScheduler {
           .setCause(cause)
           .log("ack callback failed, retrying");
     }
-    deps.threads().timers().after(delay, LoopTimeouts.unlessClosed(loop), retry);
+    scheduler.schedule(delay, retry);
   }
 }

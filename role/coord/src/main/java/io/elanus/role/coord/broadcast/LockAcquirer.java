@@ -5,10 +5,10 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.InvariantViolation;
 import io.elanus.base.id.BroadcastId;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Timers;
 import io.elanus.role.coord.broadcast.BroadcasterDeps.ClusterRole;
-import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.wire.message.ResourceKey;
 import io.elanus.wire.service.CallContext;
 import java.util.LinkedHashSet;
@@ -41,7 +41,7 @@ final class LockAcquirer {
   }
 
   private final Threads threads;
-  private final Loop loop;
+  private final Scheduler scheduler;
   private final Supplier<ClusterRole> role;
   private final BroadcasterMetrics metrics;
   private final ResourceLockTable table = new ResourceLockTable();
@@ -50,7 +50,7 @@ final class LockAcquirer {
 
   LockAcquirer(Threads threads, Loop loop, Supplier<ClusterRole> role, BroadcasterMetrics metrics) {
     this.threads = threads;
-    this.loop = loop;
+    this.scheduler = Scheduler.onLoop(threads, loop);
     this.role = role;
     this.metrics = metrics;
   }
@@ -88,12 +88,8 @@ final class LockAcquirer {
     waiters.add(waiter);
     if (!context.deadline().isNone()) {
       waiter.timeout =
-          threads
-              .timers()
-              .after(
-                  context.deadline().remaining(threads.clock()),
-                  LoopTimeouts.unlessClosed(loop),
-                  () -> onTimeout(waiter, request));
+          scheduler.schedule(
+              context.deadline().remaining(threads.clock()), () -> onTimeout(waiter, request));
     }
     return waiter.result;
   }

@@ -2,11 +2,11 @@ package io.elanus.role.coord.broadcast;
 
 import io.elanus.base.id.BroadcastId;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.Scheduler;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.context.CoordConfig;
-import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.role.coord.context.MetadataBudget;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.WalMessage;
@@ -108,12 +108,8 @@ final class TombstoneKeeper {
 
   void start() {
     timer =
-        deps.threads()
-            .timers()
-            .every(
-                config.tombstoneCheckInterval(),
-                LoopTimeouts.unlessClosed(loop),
-                this::evictExpired);
+        Scheduler.onLoop(deps.threads(), loop)
+            .every(config.tombstoneCheckInterval(), this::evictExpired);
   }
 
   void stop() {

@@ -2,11 +2,12 @@ package io.elanus.role.coord.catalog;
 
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.NodeId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.ExponentialBackoff;
-import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ProxyCacheService;
 import io.elanus.wire.service.ProxyCacheService.InvalidateCache;
@@ -18,7 +19,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,12 +37,12 @@ public final class ProxyInvalidator {
 
   private final ServiceRegistry<ProxyCacheService> proxies;
   private final Threads threads;
-  private final Executor timeouts;
+  private final Scheduler scheduler;
 
   public ProxyInvalidator(ServiceRegistry<ProxyCacheService> proxies, Threads threads, Loop loop) {
     this.proxies = proxies;
     this.threads = threads;
-    this.timeouts = LoopTimeouts.unlessClosed(loop);
+    this.scheduler = Scheduler.onLoop(threads, loop);
   }
 
   /// Invalidates a collection or a database. Completes when every live proxy has confirmed; never
@@ -63,56 +63,39 @@ public final class ProxyInvalidator {
   }
 
   private CompletableFuture<Void> invalidate(InvalidateCache request) {
-    Round round =
-        new Round(
-            request,
-            ConcurrentHashMap.newKeySet(),
-            new ConcurrentHashMap<>(),
-            new CompletableFuture<>());
-    send(round, /* attempt= */ 0);
-    return round.done();
+    Round round = new Round(request, ConcurrentHashMap.newKeySet(), new ConcurrentHashMap<>());
+    return scheduler.retry(() -> send(round), (cause, retries) -> onFailure(round, cause, retries));
   }
 
   /// The state of one invalidation across retries. A proxy's eviction deadline is set when it is
   /// first contacted.
   private record Round(
-      InvalidateCache request,
-      Set<NodeId> confirmed,
-      Map<NodeId, Deadline> evictionDeadlines,
-      CompletableFuture<Void> done) {}
+      InvalidateCache request, Set<NodeId> confirmed, Map<NodeId, Deadline> evictionDeadlines) {}
 
-  /// Sends the request until all proxies have confirmed. A late response counts in the next
-  /// attempt.
-  private void send(Round round, int attempt) {
+  /// Makes one attempt to have all proxies confirm. A late response counts in the next attempt.
+  private CompletableFuture<Void> send(Round round) {
     Deadline deadline = Deadline.after(threads.clock(), RESPONSE_TIMEOUT);
     CallContext context = new CallContext(deadline, "invalidate-" + round.request().collectionId());
-    CompletableFuture<Void> all =
-        proxies.refresh().thenCompose(_ -> sendToUnconfirmed(context, round));
-    LoopTimeouts.withDeadline(deadline, threads, timeouts, all)
-        .whenComplete((_, failure) -> {
-          if (failure == null) {
-            round.done().complete(null);
-            return;
-          }
-          List<NodeId> unconfirmed =
-              proxies.nodes().stream().filter(node -> !round.confirmed().contains(node)).toList();
-          if (attempt % 50 == 0) {
-            log.atWarn()
-                .addKeyValue("proxies", unconfirmed)
-                .addKeyValue("attempt", attempt + 1)
-                .setCause(failure)
-                .log("some proxies did not confirm cache invalidation, retrying");
-          }
-          unconfirmed.stream()
-              .filter(node ->
-                  round
-                      .evictionDeadlines()
-                      .getOrDefault(node, Deadline.NONE)
-                      .hasPassed(threads.clock()))
-              .forEach(proxies::evict);
-          Duration delay = BACKOFF.delay(attempt);
-          threads.timers().after(delay, timeouts, () -> send(round, attempt + 1));
-        });
+    return scheduler.withDeadline(
+        deadline, proxies.refresh().thenCompose(_ -> sendToUnconfirmed(context, round)));
+  }
+
+  private Duration onFailure(Round round, Throwable cause, int retries) {
+    List<NodeId> unconfirmed =
+        proxies.nodes().stream().filter(node -> !round.confirmed().contains(node)).toList();
+    if (retries % 50 == 0) {
+      log.atWarn()
+          .addKeyValue("proxies", unconfirmed)
+          .addKeyValue("attempt", retries + 1)
+          .setCause(cause)
+          .log("some proxies did not confirm cache invalidation, retrying");
+    }
+    for (NodeId node : unconfirmed) {
+      if (round.evictionDeadlines().getOrDefault(node, Deadline.NONE).hasPassed(threads.clock())) {
+        proxies.evict(node);
+      }
+    }
+    return BACKOFF.delay(retries);
   }
 
   private CompletableFuture<Void> sendToUnconfirmed(CallContext context, Round round) {
@@ -123,17 +106,10 @@ public final class ProxyInvalidator {
             .evictionDeadlines()
             .putIfAbsent(node, Deadline.after(threads.clock(), EVICTION_TIMEOUT));
         responses.add(
-            send(node, context, round.request()).thenRun(() -> round.confirmed().add(node)));
+            Futures.call(() -> proxies.node(node).invalidate(context, round.request()))
+                .thenRun(() -> round.confirmed().add(node)));
       }
     }
     return CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new));
-  }
-
-  private CompletableFuture<?> send(NodeId node, CallContext context, InvalidateCache request) {
-    try {
-      return proxies.node(node).invalidate(context, request);
-    } catch (RuntimeException e) {
-      return CompletableFuture.failedFuture(e);
-    }
   }
 }

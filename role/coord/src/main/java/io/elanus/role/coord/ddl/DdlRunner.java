@@ -3,6 +3,7 @@ package io.elanus.role.coord.ddl;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Futures;
+import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Deadline;
 import io.elanus.role.coord.broadcast.BroadcastHandle;
@@ -11,7 +12,6 @@ import io.elanus.role.coord.broadcast.BroadcastResult;
 import io.elanus.role.coord.broadcast.BroadcastRouter;
 import io.elanus.role.coord.broadcast.Broadcaster;
 import io.elanus.role.coord.catalog.Catalog;
-import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.role.coord.context.MetadataBudget;
 import io.elanus.wire.access.Caller;
 import io.elanus.wire.message.Message;
@@ -88,8 +88,7 @@ final class DdlRunner {
 
   /// Returns a future that mirrors `work` but fails with DEADLINE_EXCEEDED at the deadline.
   <T> CompletableFuture<T> withDeadline(Deadline deadline, CompletableFuture<T> work) {
-    return LoopTimeouts.withDeadline(
-        deadline, threads, LoopTimeouts.unlessClosed(broadcaster.executor()), work);
+    return Scheduler.onLoop(threads, broadcaster.executor()).withDeadline(deadline, work);
   }
 
   /// Runs the most common kind of operation: one that locks a single collection and scopes its

@@ -4,6 +4,7 @@ import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.ErrorType;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.Timers;
 import io.elanus.role.coord.task.CallOutcome;
@@ -16,6 +17,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -110,7 +112,7 @@ final class Calls {
           "a replication call",
           timeout,
           attempt,
-          context -> done().thenCompose(_ -> call.apply(context)),
+          context -> Futures.call(() -> call.apply(context)),
           (CallOutcome<T> outcome) -> {
             registration.close();
             complete(result, outcome);
@@ -130,34 +132,26 @@ final class Calls {
   /// Repeats an idempotent call until it succeeds or fails permanently.
   <T> CompletableFuture<T> retrying(
       Duration timeout, Function<CallContext, CompletableFuture<T>> call) {
-    CompletableFuture<T> result = new CompletableFuture<>();
-    attempt(timeout, call, result, /* retries= */ 0);
-    return result;
-  }
-
-  private <T> void attempt(
-      Duration timeout,
-      Function<CallContext, CompletableFuture<T>> call,
-      CompletableFuture<T> result,
-      int retries) {
-    once(timeout, call)
-        .whenComplete((value, failure) -> {
-          if (failure == null) {
-            if (retries > 0) {
-              observer.accept(null);
-            }
-            result.complete(value);
-            return;
-          }
-          DbException error = CallOutcome.errorOf(failure);
-          if (isCancelled() || isPermanent(error)) {
-            result.completeExceptionally(error);
-          } else {
-            observer.accept(error);
-            loop.schedule(
-                BACKOFF.delay(retries), () -> attempt(timeout, call, result, retries + 1));
-          }
-        });
+    AtomicBoolean retried = new AtomicBoolean();
+    return loop.scheduler()
+        .retry(
+            () ->
+                once(timeout, call)
+                    .thenApply(value -> {
+                      if (retried.get()) {
+                        observer.accept(null);
+                      }
+                      return value;
+                    }),
+            (cause, retries) -> {
+              DbException error = CallOutcome.errorOf(cause);
+              if (isCancelled() || isPermanent(error)) {
+                throw error;
+              }
+              retried.set(true);
+              observer.accept(error);
+              return BACKOFF.delay(retries);
+            });
   }
 
   private static boolean isPermanent(DbException error) {

@@ -128,9 +128,9 @@ public final class SnapshotCapturer {
       throw DbException.withMessageSuffix(
           ErrorCode.DEADLINE_EXCEEDED, "the flush for the snapshot has not finished");
     }
-    CompletableFuture<Void> delay = new CompletableFuture<>();
-    loop.schedule(POLL_INTERVAL, () -> delay.complete(null));
-    return delay.thenCompose(_ -> captureWhenFlushed(context, collection, ts));
+    return loop.scheduler()
+        .delay(POLL_INTERVAL)
+        .thenCompose(_ -> captureWhenFlushed(context, collection, ts));
   }
 
   private static SnapshotMeta.Contents contents(

@@ -3,7 +3,9 @@ package io.elanus.role.coord.task;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
@@ -26,25 +28,33 @@ import java.util.function.Supplier;
 public final class DataLoop {
 
   private final Loop loop;
+  private final Scheduler scheduler;
+
+  /// Fails calls on the timer's thread, since their outcome is posted to the loop anyway.
+  private final Scheduler timeouts;
+
   private final Timers timers;
   private final Clock clock;
   private final Executor blocking;
   private volatile boolean closed;
 
-  private DataLoop(Loop loop, Timers timers, Clock clock, Executor blocking) {
+  private DataLoop(Threads threads, Loop loop, Executor blocking) {
     this.loop = loop;
-    this.timers = timers;
-    this.clock = clock;
+    this.scheduler = Scheduler.onLoop(threads, loop);
+    this.timeouts = Scheduler.on(threads, Runnable::run);
+    this.timers = threads.timers();
+    this.clock = threads.clock();
     this.blocking = blocking;
   }
 
   /// Creates a loop whose mailbox holds at most `mailboxBound` tasks.
   public static DataLoop of(Threads threads, String name, int mailboxBound) {
-    return new DataLoop(
-        threads.loop(name, mailboxBound),
-        threads.timers(),
-        threads.clock(),
-        threads.blocking(name));
+    return new DataLoop(threads, threads.loop(name, mailboxBound), threads.blocking(name));
+  }
+
+  /// Returns the scheduler whose delayed steps run on this loop.
+  public Scheduler scheduler() {
+    return scheduler;
   }
 
   public long nanoTime() {
@@ -101,7 +111,7 @@ public final class DataLoop {
 
   /// Runs `task` on the loop after `delay`.
   public Timers.Cancellable schedule(Duration delay, Runnable task) {
-    return timers.after(delay, Runnable::run, () -> post(task));
+    return scheduler.schedule(delay, task);
   }
 
   /// Passes the outcome of `future` to `callback` in a new task on the loop.
@@ -162,24 +172,11 @@ public final class DataLoop {
       post(() -> callback.accept(new CallOutcome.Failure<>(e)));
       return;
     }
-    CompletableFuture<T> result = new CompletableFuture<>();
-    Timers.Cancellable timer =
-        timers.after(
-            timeout,
-            Runnable::run,
-            () ->
-                result.completeExceptionally(
-                    DbException.withMessageSuffix(
-                        ErrorCode.DEADLINE_EXCEEDED, description + " took more than " + timeout)));
-    future.whenComplete((value, failure) -> {
-      timer.cancel();
-      if (failure == null) {
-        result.complete(value);
-      } else {
-        result.completeExceptionally(failure);
-      }
-    });
-    whenComplete(result, callback);
+    Supplier<DbException> timedOut =
+        () ->
+            DbException.withMessageSuffix(
+                ErrorCode.DEADLINE_EXCEEDED, description + " took more than " + timeout);
+    whenComplete(timeouts.withTimeout(timeout, future, timedOut), callback);
   }
 
   /// Runs a blocking task off the loop, and `callback` on it.
@@ -189,19 +186,7 @@ public final class DataLoop {
 
   /// Runs `task` on a thread that may block. The future does not complete on the loop.
   public <T> CompletableFuture<T> blocking(Supplier<T> task) {
-    CompletableFuture<T> future = new CompletableFuture<>();
-    try {
-      blocking.execute(() -> {
-        try {
-          future.complete(task.get());
-        } catch (RuntimeException e) {
-          future.completeExceptionally(e);
-        }
-      });
-    } catch (RejectedExecutionException e) {
-      future.completeExceptionally(e);
-    }
-    return future;
+    return Futures.submit(blocking, task);
   }
 
   /// Tests `condition` on the loop at each `interval`. The future completes on the loop: with true
@@ -210,22 +195,11 @@ public final class DataLoop {
       Duration interval, Duration maxWait, BooleanSupplier condition) {
     CompletableFuture<Boolean> met = new CompletableFuture<>();
     Deadline deadline = Deadline.after(clock, maxWait);
-    post(() -> poll(interval, deadline, condition, met));
+    post(() ->
+        scheduler
+            .poll(interval, condition, () -> deadline.hasPassed(clock))
+            .thenAccept(met::complete));
     return met;
-  }
-
-  private void poll(
-      Duration interval,
-      Deadline deadline,
-      BooleanSupplier condition,
-      CompletableFuture<Boolean> met) {
-    if (condition.getAsBoolean()) {
-      met.complete(true);
-    } else if (deadline.hasPassed(clock)) {
-      met.complete(false);
-    } else {
-      schedule(interval, () -> poll(interval, deadline, condition, met));
-    }
   }
 
   /// Rejects all further work.

@@ -4,11 +4,9 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Futures;
-import io.elanus.base.loop.Loop;
-import io.elanus.base.loop.Threads;
+import io.elanus.base.loop.Scheduler;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.role.coord.context.FencedStore;
-import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.wire.status.WireStatus;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -37,8 +35,7 @@ final class PersistedBound {
 
   private final String key;
   private final FencedStore store;
-  private final Threads threads;
-  private final Loop loop;
+  private final Scheduler scheduler;
   private final LongUnaryOperator boundFor;
   private final Object lock = new Object();
   private volatile long bound;
@@ -58,12 +55,10 @@ final class PersistedBound {
   private CompletableFuture<Void> nextFailure = new CompletableFuture<>();
 
   /// Creates a bound. `boundFor` adds headroom: it maps the required bound to the one to persist.
-  PersistedBound(
-      String key, FencedStore store, Threads threads, Loop loop, LongUnaryOperator boundFor) {
+  PersistedBound(String key, FencedStore store, Scheduler scheduler, LongUnaryOperator boundFor) {
     this.key = key;
     this.store = store;
-    this.threads = threads;
-    this.loop = loop;
+    this.scheduler = scheduler;
     this.boundFor = boundFor;
   }
 
@@ -174,7 +169,7 @@ final class PersistedBound {
           .addKeyValue("key", key)
           .setCause(cause)
           .log("failed to persist allocation bound, retrying");
-      threads.timers().after(BACKOFF.delay(attempt), LoopTimeouts.unlessClosed(loop), this::write);
+      scheduler.schedule(BACKOFF.delay(attempt), this::write);
     }
   }
 }

@@ -3,13 +3,13 @@ package io.elanus.role.coord.tso;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.role.coord.context.FencedStore;
 import io.elanus.role.coord.context.Leadership;
-import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.TsoService;
 import io.micrometer.core.instrument.FunctionCounter;
@@ -51,12 +51,12 @@ public final class Tso implements TsoService, AutoCloseable {
 
   private static final int MAX_COUNT = 1 << HybridTs.LOGICAL_BITS;
 
-  private final Threads threads;
   private final Clock clock;
   private final FencedStore store;
   private final ChannelTerms terms;
   private final Leadership leadership;
   private final Loop loop;
+  private final Scheduler scheduler;
   private final PersistedBound timestampBound;
   private final PersistedBound idBound;
   private final AtomicLong lastTimestamp = new AtomicLong();
@@ -74,16 +74,17 @@ public final class Tso implements TsoService, AutoCloseable {
       ChannelTerms terms,
       Leadership leadership,
       MeterRegistry metrics) {
-    this.threads = threads;
+
     this.leadership = leadership;
     this.clock = threads.clock();
     this.store = store;
     this.terms = terms;
     this.loop = threads.loop("coord/tso", MAILBOX_CAPACITY);
+    this.scheduler = Scheduler.onLoop(threads, loop);
     this.timestampBound =
         new PersistedBound(
-            TIMESTAMP_KEY, store, threads, loop, needed -> Math.max(needed, now()) + WINDOW);
-    this.idBound = new PersistedBound(ID_KEY, store, threads, loop, needed -> needed + ID_RANGE);
+            TIMESTAMP_KEY, store, scheduler, needed -> Math.max(needed, now()) + WINDOW);
+    this.idBound = new PersistedBound(ID_KEY, store, scheduler, needed -> needed + ID_RANGE);
     FunctionCounter.builder("elanus_rootcoord_timestamp_calls", calls, LongAdder::sum)
         .description("Number of successful timestamp allocation calls.")
         .register(metrics);
@@ -117,11 +118,7 @@ public final class Tso implements TsoService, AutoCloseable {
     return CompletableFuture.allOf(timestamps, ids)
         .thenRun(() -> {
           open = true;
-          refreshTimer =
-              threads
-                  .timers()
-                  .every(
-                      REFRESH_INTERVAL, LoopTimeouts.unlessClosed(loop), this::extendWindowIfLow);
+          refreshTimer = scheduler.every(REFRESH_INTERVAL, this::extendWindowIfLow);
         });
   }
 
@@ -206,8 +203,7 @@ public final class Tso implements TsoService, AutoCloseable {
             : timestampBound.extendOrFail(needed);
     CompletableFuture<TimestampRange> granted =
         extended.thenComposeAsync(_ -> allocTimestamp(context, request), loop);
-    return LoopTimeouts.withDeadline(
-        context.deadline(), threads, LoopTimeouts.unlessClosed(loop), granted);
+    return scheduler.withDeadline(context.deadline(), granted);
   }
 
   private static DbException deposedOwner(ChannelTerm owner) {
@@ -239,8 +235,7 @@ public final class Tso implements TsoService, AutoCloseable {
     }
     CompletableFuture<IdRange> ids =
         idBound.extend(-first).thenComposeAsync(_ -> allocId(context, request), loop);
-    return LoopTimeouts.withDeadline(
-        context.deadline(), threads, LoopTimeouts.unlessClosed(loop), ids);
+    return scheduler.withDeadline(context.deadline(), ids);
   }
 
   /// Makes all later timestamps exceed `ts`, a timestamp of another cluster whose data is adopted.

@@ -1,5 +1,6 @@
 package io.elanus.role.proxy.access;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.wire.service.CallContext;
@@ -54,11 +55,8 @@ final class AccessCache {
   }
 
   private CompletableFuture<RbacSnapshot> load(CallContext context) {
-    try {
-      return catalog.access(context, new CatalogService.FindAccess()).thenApply(RbacSnapshot::new);
-    } catch (RuntimeException e) {
-      return CompletableFuture.failedFuture(e);
-    }
+    return Futures.call(() -> catalog.access(context, new CatalogService.FindAccess()))
+        .thenApply(RbacSnapshot::new);
   }
 
   /// Returns whether the cache has not been cleared since [#get] returned `snapshot`.

@@ -3,6 +3,7 @@ package io.elanus.role.proxy.access;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.loop.WorkPool;
 import io.elanus.base.secret.Bcrypt;
@@ -101,11 +102,7 @@ final class PasswordVerifier implements AutoCloseable {
   }
 
   CompletableFuture<String> hash(String password) {
-    try {
-      return CompletableFuture.supplyAsync(() -> Bcrypt.hash(password, Bcrypt.COST), hasherPool);
-    } catch (RejectedExecutionException e) {
-      return CompletableFuture.failedFuture(e);
-    }
+    return Futures.submit(hasherPool, () -> Bcrypt.hash(password, Bcrypt.COST));
   }
 
   /// Returns whether `credentials` has the password of `user`, who is null if the name is unknown.

@@ -2,6 +2,7 @@ package io.elanus.role.proxy.cache;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.wire.service.CallContext;
@@ -90,12 +91,8 @@ public final class CollectionCache {
     // The load is shared, so it must not inherit one caller's deadline.
     CallContext loadContext =
         new CallContext(Deadline.after(clock, LOAD_TIMEOUT), context.requestId());
-    CompletableFuture<CatalogService.CollectionView> response;
-    try {
-      response = catalog.collection(loadContext, key);
-    } catch (RuntimeException e) {
-      response = CompletableFuture.failedFuture(e);
-    }
+    CompletableFuture<CatalogService.CollectionView> response =
+        Futures.call(() -> catalog.collection(loadContext, key));
     response.whenComplete((view, failure) -> {
       if (failure != null) {
         finishLoad(key, pending, /* found= */ null);

@@ -3,6 +3,7 @@ package io.elanus.role.proxy.cache;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Threads;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -169,15 +170,7 @@ public final class LookupLimiter implements AutoCloseable {
     }
     for (Call call : due) {
       waits.record(Duration.ofNanos(now - call.queuedNanos()));
-      call.sender()
-          .get()
-          .whenComplete((value, failure) -> {
-            if (failure == null) {
-              call.response().complete(value);
-            } else {
-              call.response().completeExceptionally(failure);
-            }
-          });
+      Futures.forward(call.sender().get(), call.response());
     }
   }
 

@@ -2,9 +2,12 @@ package io.elanus.role.proxy.context;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.RetryPolicy;
+import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.Clock;
+import io.elanus.base.time.Deadline;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.Timers;
 import io.elanus.wire.service.CallContext;
@@ -36,15 +39,12 @@ public final class RequestRetrier {
   private static final Duration MAX_RETRY_TIME = Duration.ofSeconds(60);
   private static final Duration MAX_LOAD_WAIT = Duration.ofSeconds(10);
 
-  private record Policy(
-      Predicate<DbException> retriable, ExponentialBackoff backoff, long giveUpNanos) {}
-
   private final Threads threads;
-  private final Executor executor;
+  private final Scheduler scheduler;
 
   public RequestRetrier(Threads threads, Executor executor) {
     this.threads = threads;
-    this.executor = executor;
+    this.scheduler = Scheduler.on(threads, executor);
   }
 
   public Clock clock() {
@@ -71,7 +71,8 @@ public final class RequestRetrier {
   /// Retries a read of shards after routing errors, and while the coordinator is changing.
   ///
   /// @param onNewRoute runs its argument when a route that is being fetched arrives. That ends one
-  ///   backoff early, so that a read continues as soon as its collection has reopened.
+  ///   backoff early, so that a read continues as soon as its collection has reopened. Only one,
+  ///   because a new route may fail like the old one.
   public <T> CompletableFuture<T> onReadRoutingError(
       CallContext context, Consumer<Runnable> onNewRoute, Supplier<CompletableFuture<T>> call) {
     return retry(context, RequestRetrier::isReadRoutingError, READ_BACKOFF, onNewRoute, call);
@@ -113,16 +114,26 @@ public final class RequestRetrier {
       ExponentialBackoff backoff,
       Consumer<Runnable> signal,
       Supplier<CompletableFuture<T>> call) {
-    CompletableFuture<T> result = new CompletableFuture<>();
-    long giveUpNanos = threads.clock().nanoTime() + MAX_RETRY_TIME.toNanos();
-    Policy policy = new Policy(retriable, backoff, giveUpNanos);
-    attempt(context, policy, signal, call, result, /* retries= */ 0);
-    return result;
+    Deadline giveUp = Deadline.after(clock(), MAX_RETRY_TIME);
+    RetryPolicy policy =
+        (cause, retries) -> {
+          DbException error = WireStatus.classify(cause);
+          Duration delay = backoff.delay(retries);
+          if (!retriable.test(error) || !hasTimeFor(context, delay) || giveUp.hasPassed(clock())) {
+            throw error;
+          }
+          return delay;
+        };
+    return scheduler.retry(call, policy, signal);
+  }
+
+  private boolean hasTimeFor(CallContext context, Duration delay) {
+    return context.deadline().remaining(clock()).compareTo(delay) > 0;
   }
 
   /// Runs `task` after `delay`, on the executor of retries.
   public Timers.Cancellable schedule(Duration delay, Runnable task) {
-    return threads.timers().after(delay, executor, task);
+    return scheduler.schedule(delay, task);
   }
 
   /// Runs a client's read as [#onStaleSnapshot] does, and also retries it if it had to yield its
@@ -146,7 +157,7 @@ public final class RequestRetrier {
         error ->
             error.code() == ErrorCode.RATE_LIMIT
                 && retries.incrementAndGet() <= MAX_MEMORY_RETRIES
-                && context.deadline().remaining(threads.clock()).compareTo(MEMORY_RETRY_MARGIN) > 0,
+                && hasTimeFor(context, MEMORY_RETRY_MARGIN),
         () -> onStaleSnapshot(attempt));
   }
 
@@ -171,43 +182,6 @@ public final class RequestRetrier {
         });
   }
 
-  /// Makes one call, then either completes `result` or schedules the next attempt after a backoff.
-  private <T> void attempt(
-      CallContext context,
-      Policy policy,
-      Consumer<Runnable> signal,
-      Supplier<CompletableFuture<T>> call,
-      CompletableFuture<T> result,
-      int retries) {
-    CompletableFuture<T> response;
-    try {
-      response = call.get();
-    } catch (RuntimeException e) {
-      response = CompletableFuture.failedFuture(e);
-    }
-    response.whenComplete((value, failure) -> {
-      if (failure == null) {
-        result.complete(value);
-        return;
-      }
-      Duration delay = policy.backoff.delay(retries);
-      boolean inTime =
-          context.deadline().remaining(threads.clock()).compareTo(delay) > 0
-              && threads.clock().nanoTime() - policy.giveUpNanos < 0;
-      DbException error = WireStatus.classify(failure);
-      if (!policy.retriable.test(error) || !inTime) {
-        result.completeExceptionally(error);
-        return;
-      }
-
-      CompletableFuture<Consumer<Runnable>> due = new CompletableFuture<>();
-      due.thenAccept(next -> attempt(context, policy, next, call, result, retries + 1));
-      schedule(delay, () -> due.complete(signal));
-      // Only once, because a new route may fail like the old one.
-      signal.accept(() -> schedule(Duration.ZERO, () -> due.complete(_ -> {})));
-    });
-  }
-
   /// Polls until `condition` is true. Fails with DEADLINE_EXCEEDED if the deadline comes first.
   public CompletableFuture<Void> pollUntil(
       CallContext context, Supplier<CompletableFuture<Boolean>> condition) {
@@ -223,13 +197,12 @@ public final class RequestRetrier {
             return CompletableFuture.completedFuture(null);
           }
           Duration delay = BACKOFF.delay(retries);
-          if (context.deadline().remaining(threads.clock()).compareTo(delay) <= 0) {
+          if (!hasTimeFor(context, delay)) {
             throw DbException.of(ErrorCode.DEADLINE_EXCEEDED);
           }
-          CompletableFuture<Void> paused = new CompletableFuture<>();
-          threads.timers().after(delay, executor, () -> paused.complete(null));
-
-          return paused.thenCompose(_ -> pollUntil(context, condition, retries + 1));
+          return scheduler
+              .delay(delay)
+              .thenCompose(_ -> pollUntil(context, condition, retries + 1));
         });
   }
 }

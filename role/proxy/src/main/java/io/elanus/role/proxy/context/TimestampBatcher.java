@@ -1,5 +1,6 @@
 package io.elanus.role.proxy.context;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
@@ -121,12 +122,9 @@ public final class TimestampBatcher {
             .map(Waiter::context)
             .reduce(TimestampBatcher::withLaterDeadline)
             .orElseThrow();
-    try {
-      return tso.allocTimestamp(
-          context, new TsoService.AllocTimestamp(batch.size(), /* tickFor= */ null));
-    } catch (RuntimeException e) {
-      return CompletableFuture.failedFuture(e);
-    }
+    return Futures.call(() ->
+        tso.allocTimestamp(
+            context, new TsoService.AllocTimestamp(batch.size(), /* tickFor= */ null)));
   }
 
   private static CallContext withLaterDeadline(CallContext first, CallContext second) {

@@ -3,6 +3,7 @@ package io.elanus.role.query.delegator;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.WorkPool;
 import io.elanus.base.trace.Span;
 import io.elanus.engine.index.vector.kernel.SimdSupport;
@@ -258,11 +259,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
     if (shard == null) {
       return CompletableFuture.failedFuture(ShardDelegator.unavailable(request.vchannel()));
     }
-    try {
-      return CompletableFuture.completedFuture(shard.status());
-    } catch (RuntimeException e) {
-      return CompletableFuture.failedFuture(e);
-    }
+    return Futures.call(() -> CompletableFuture.completedFuture(shard.status()));
   }
 
   /// Stops every shard. Idempotent.

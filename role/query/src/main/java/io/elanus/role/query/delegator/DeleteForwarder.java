@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
@@ -100,13 +101,9 @@ final class DeleteForwarder {
 
   private void attempt(
       NodeId node, ApplyDeletes deletes, CompletableFuture<Done> ack, boolean isRetry) {
-    CompletableFuture<Done> call;
-    try {
-      CallContext context = new CallContext(Deadline.after(clock, CALL_TIMEOUT), "forward deletes");
-      call = nodes.node(node).applyDeletes(context, deletes);
-    } catch (RuntimeException e) {
-      call = CompletableFuture.failedFuture(e);
-    }
+    CallContext context = new CallContext(Deadline.after(clock, CALL_TIMEOUT), "forward deletes");
+    CompletableFuture<Done> call =
+        Futures.call(() -> nodes.node(node).applyDeletes(context, deletes));
     call.whenComplete((_, error) -> {
       if (error == null || isNodeGone(error)) {
         ack.complete(Done.INSTANCE);

@@ -6,6 +6,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
@@ -180,13 +181,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
     CompletableFuture<T> result =
         scanned.thenCompose(_ -> execution.run(job.mergeBytes(), () -> job.result(execution)));
     Consumer<@Nullable Throwable> onComplete =
-        failure -> {
-          if (failure == null) {
-            scanned.complete(Done.INSTANCE);
-          } else {
-            scanned.completeExceptionally(failure);
-          }
-        };
+        failure -> Futures.complete(scanned, Done.INSTANCE, failure);
     execution.whenReserved(
         /* expectedBytes= */ 0,
         /* inline= */ false,

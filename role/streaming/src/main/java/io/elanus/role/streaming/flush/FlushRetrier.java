@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.random.Rng;
 import io.elanus.base.time.Clock;
@@ -13,11 +14,9 @@ import io.elanus.base.time.Timers;
 import io.elanus.wire.service.CallContext;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,6 +31,7 @@ final class FlushRetrier {
 
   private final String name;
   private final Loop loop;
+  private final Scheduler scheduler;
   private final Timers timers;
   private final Clock clock;
   private final Duration callTimeout;
@@ -39,12 +39,12 @@ final class FlushRetrier {
   private final ExponentialBackoff backoff;
   private final FlushMetrics metrics;
   private boolean stopped;
-  private Timers.Cancellable retryTimer = () -> {};
 
   FlushRetrier(
       String name, Loop loop, Threads threads, Rng rng, FlushConfig config, FlushMetrics metrics) {
     this.name = name;
     this.loop = loop;
+    this.scheduler = Scheduler.onLoop(threads, loop);
     this.timers = threads.timers();
     this.clock = threads.clock();
     this.callTimeout = config.reportTimeout();
@@ -55,7 +55,6 @@ final class FlushRetrier {
 
   void stop() {
     stopped = true;
-    retryTimer.cancel();
   }
 
   /// Runs `attempt` until it succeeds or fails with an error that matches `isPermanent`.
@@ -65,9 +64,12 @@ final class FlushRetrier {
       String operation,
       Predicate<DbException> isPermanent,
       Supplier<CompletableFuture<T>> attempt) {
-    CompletableFuture<T> result = new CompletableFuture<>();
-    run(new Job<>(operation, isPermanent, attempt, result), 0);
-    return result;
+    return scheduler.retry(
+        () -> attemptOnce(attempt),
+        (cause, retries) ->
+            cause instanceof DbException e && isPermanent.test(e)
+                ? null
+                : onRetry(operation, cause, retries));
   }
 
   /// Like [#call], but passes each attempt a context with a new deadline.
@@ -81,59 +83,38 @@ final class FlushRetrier {
         () -> attempt.apply(new CallContext(Deadline.after(clock, callTimeout), name)));
   }
 
-  private record Job<T>(
-      String operation,
-      Predicate<DbException> isPermanent,
-      Supplier<CompletableFuture<T>> attempt,
-      CompletableFuture<T> result) {}
-
-  private <T> void run(Job<T> job, int retries) {
-    if (stopped) {
-      return;
+  /// Returns a future that completes on the loop, or never after [#stop].
+  private <T> CompletableFuture<T> attemptOnce(Supplier<CompletableFuture<T>> attempt) {
+    CompletableFuture<T> outcome = new CompletableFuture<>();
+    if (!stopped) {
+      Futures.call(attempt)
+          .whenComplete((value, failure) ->
+              onLoop(() -> {
+                if (!stopped) {
+                  Futures.complete(outcome, value, failure);
+                }
+              }));
     }
-    CompletableFuture<T> attempted;
-    try {
-      attempted = job.attempt.get();
-    } catch (RuntimeException e) {
-      attempted = CompletableFuture.failedFuture(e);
-    }
-    attempted.whenComplete((value, failure) -> onLoop(() -> finish(job, retries, value, failure)));
+    return outcome;
   }
 
-  /// Handles the outcome of an attempt: completes the job, or retries it after the backoff plus up
-  /// to 50% of jitter.
-  private <T> void finish(Job<T> job, int retries, @Nullable T value, @Nullable Throwable failure) {
-    if (stopped) {
-      return;
-    }
-    if (failure == null) {
-      job.result.complete(value);
-      return;
-    }
-    Throwable cause = Futures.unwrap(failure);
-    if (cause instanceof DbException e && job.isPermanent.test(e)) {
-      job.result.completeExceptionally(e);
-      return;
-    }
+  /// Records a retry and returns its delay: the backoff plus up to 50% of jitter.
+  private Duration onRetry(String operation, Throwable cause, int retries) {
     metrics.recordRetry();
     Duration delay = backoff.delay(retries);
     Duration jittered = delay.plusMillis(rng.nextInt((int) Math.max(1, delay.toMillis() / 2)));
     log.atWarn()
         .addKeyValue("component", name)
         .addKeyValue("waitMs", jittered.toMillis())
-        .log("{} failed, retrying: {}", job.operation, String.valueOf(cause));
-    retryTimer = timers.after(jittered, loop, () -> run(job, retries + 1));
+        .log("{} failed, retrying: {}", operation, String.valueOf(cause));
+    return jittered;
   }
 
   private void onLoop(Runnable task) {
     if (loop.isCurrent()) {
       task.run();
-      return;
-    }
-    try {
-      loop.execute(task);
-    } catch (RejectedExecutionException e) {
-      log.atDebug().addKeyValue("component", name).log("closed with an attempt in flight");
+    } else {
+      loop.post(task, timers);
     }
   }
 

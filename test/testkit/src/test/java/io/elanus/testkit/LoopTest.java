@@ -1,20 +1,21 @@
-package io.elanus.role.coord.context;
+package io.elanus.testkit;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import io.elanus.base.loop.Loop;
-import io.elanus.testkit.TestThreads;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/// Tests which rejections the timer executor suppresses.
-class LoopTimeoutsTest {
+/// Tests the default methods of [Loop]. It lives here because it needs [TestThreads].
+class LoopTest {
   /// A loop whose queue holds one task. It is never driven, so that task stays queued.
   private final Loop loop = new TestThreads().loop("narrow", 1);
 
-  private final Executor executor = LoopTimeouts.unlessClosed(loop);
+  private final Executor executor = loop.unlessClosed();
 
   @Test
   void rejectsTaskWhenQueueIsFull() {
@@ -29,5 +30,16 @@ class LoopTimeoutsTest {
     loop.close();
 
     assertThatNoException().isThrownBy(() -> executor.execute(() -> {}));
+  }
+
+  @Test
+  void runsLastTaskOnceWhenClosedTwice() {
+    AtomicInteger runs = new AtomicInteger();
+
+    loop.closeAfter(runs::incrementAndGet);
+    loop.closeAfter(runs::incrementAndGet);
+
+    assertThat(runs).hasValue(1);
+    assertThat(loop.isClosed()).isTrue();
   }
 }
