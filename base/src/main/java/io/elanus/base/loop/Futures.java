@@ -1,5 +1,8 @@
 package io.elanus.base.loop;
 
+import java.util.Collection;
+import java.util.List;
+import java.util.function.Function;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -51,6 +54,21 @@ public final class Futures {
       result.completeExceptionally(e);
     }
     return result;
+  }
+
+  /// Returns a future that completes when all `futures` have, and fails if one of them has failed.
+  public static CompletableFuture<Void> allOf(Collection<? extends CompletableFuture<?>> futures) {
+    return CompletableFuture.allOf(futures.toArray(new CompletableFuture<?>[0]));
+  }
+
+  /// Starts `action` for each item in order, and waits as [#allOf(Collection)] does.
+  public static <T> CompletableFuture<Void> allOf(Collection<T> items, Function<T, CompletableFuture<?>> action) {
+    return allOf(items.stream().map(action).toList());
+  }
+
+  /// Like [#allOf(Collection)], but completes with the results in the order of `futures`.
+  public static <T> CompletableFuture<List<T>> allAsList(List<CompletableFuture<T>> futures) {
+    return allOf(futures).thenApply(_ -> futures.stream().map(CompletableFuture::join).toList());
   }
 
   /// Completes `target` with the value or the [unwrapped][#unwrap] failure of `source`.

@@ -1,5 +1,8 @@
 package io.elanus.base.loop;
 
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import io.elanus.base.error.DbException;
 import io.elanus.base.time.Timers;
 import java.time.Duration;
 import java.util.concurrent.Executor;
@@ -31,6 +34,20 @@ public interface Loop extends Executor, AutoCloseable {
     }
   }
 
+  /// Queues `request` and returns a future that mirrors its result. An exception that `request`
+  /// throws is a fault.
+  ///
+  /// @param unavailable supplies the failure if the mailbox is full or the loop is closed
+  default <T> CompletableFuture<T> submit(Supplier<CompletableFuture<T>> request, Supplier<DbException> unavailable) {
+    CompletableFuture<T> response = new CompletableFuture<>();
+    try {
+      execute(() -> Futures.forward(request.get(), response));
+    } catch (RejectedExecutionException e) {
+      response.completeExceptionally(unavailable.get().causedBy(e));
+    }
+    return response;
+  }
+
   /// Returns whether [#close] has been called.
   boolean isClosed();
 
@@ -41,12 +58,9 @@ public interface Loop extends Executor, AutoCloseable {
 
   /// Runs `last` after the queued tasks, unless the loop rejects it, and [closes][#close] the loop.
   default void closeAfter(Runnable last) {
-    try {
-      execute(last);
-    } catch (RejectedExecutionException _) {
-      // Typically closed already, in which case `last` has run.
-    }
-    close();
+    // A loop that rejects it is typically closed already, in which case `last` has run.
+ Tasks.tryExecute(this, last);
+ close();
   }
 
   /// Returns an executor for callbacks that must stay in order and may arrive after their owner has
@@ -66,12 +80,7 @@ public interface Loop extends Executor, AutoCloseable {
   /// Runs an event that has no caller to retry it. While the mailbox is full, it is retried through
   /// `timers`, so it may be overtaken. It is discarded if the loop is closed.
   default void post(Runnable event, Timers timers) {
-    try {
-      execute(event);
-    } catch (RejectedExecutionException e) {
-      if (!isClosed()) {
-        timers.after(Duration.ofMillis(20), Runnable::run, () -> post(event, timers));
-      }
-    }
-  }
+    if (!Tasks.tryExecute(this, event) && !isClosed()) {
+      timers.after(Duration.ofMillis(20), Runnable::run, () -> post(event, timers));
+    } }
 }

@@ -12,4 +12,10 @@ public interface RetryPolicy {
   /// @param cause the [unwrapped][Futures#unwrap] failure of the attempt
   /// @param retries the number of retries already made
   @Nullable Duration onFailure(Throwable cause, int retries);
+
+  /// Selects the 1st, 2nd, 4th, 8th and so on of consecutive `failures`, so that an outage does not
+  /// flood the log.
+  static boolean isWorthLogging(int failures) {
+    return Integer.bitCount(failures) == 1;
+  }
 }

@@ -4,8 +4,8 @@
 /// production, a deterministic implementation in tests and in the simulator. Mailboxes and pool
 /// queues are bounded, and an exception that escapes a task is reported as a fatal fault.
 ///
-/// [Scheduler] provides delays, timeouts, retries and polling, and [Futures] turns exceptions and
-/// rejected tasks into failed futures.
+/// [Scheduler] provides delays, timeouts, retries and polling. [Tasks] handles rejected tasks, and
+/// [Futures] combines futures and turns exceptions into failed ones.
 @NullMarked
 package io.elanus.base.loop;
 

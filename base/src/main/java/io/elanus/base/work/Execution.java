@@ -1,5 +1,6 @@
 package io.elanus.base.work;
 
+import io.elanus.base.loop.Tasks;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -130,11 +131,7 @@ public final class Execution {
         return;
       }
       addReserved(missing);
-      try {
-        execute(task);
-      } catch (RejectedExecutionException e) {
-        onFailure.accept(DbException.of(ErrorCode.TOO_MANY_REQUESTS).causedBy(e));
-      }
+      Tasks.executeOrFail(this::execute, task, onFailure);
     });
   }
 

@@ -1,5 +1,6 @@
 package io.elanus.base.work;
 
+import io.elanus.base.loop.Tasks;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.loop.WorkPool;
@@ -74,9 +75,7 @@ public final class FairPool implements AutoCloseable {
         }
         substitutes.busy++;
       }
-      try {
-        substitutes.pool.execute(() -> drain(substitutes, take(substitutes)));
-      } catch (RejectedExecutionException e) {
+      if (!Tasks.tryExecute(substitutes.pool, () -> drain(substitutes, take(substitutes)))) {
         synchronized (FairPool.this) {
           substitutes.busy--; // The pool is closed. The regular threads drain the queues.
         }

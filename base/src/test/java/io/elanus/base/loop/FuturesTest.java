@@ -2,6 +2,7 @@ package io.elanus.base.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -60,5 +61,27 @@ class FuturesTest {
     Futures.forward(CompletableFuture.failedFuture(new CompletionException(failure)), target);
 
     assertThat(target.handle((_, thrown) -> thrown)).isCompletedWithValue(failure);
+  }
+
+  @Test
+  void allAsListKeepsOrderOfFutures() {
+    CompletableFuture<String> first = new CompletableFuture<>();
+    var all = Futures.allAsList(List.of(first, CompletableFuture.completedFuture("second")));
+
+    first.complete("first");
+
+    assertThat(all).isCompletedWithValue(List.of("first", "second"));
+  }
+
+  @Test
+  void allOfWaitsForEveryActionBeforeItFails() {
+    CompletableFuture<String> slow = new CompletableFuture<>();
+    Throwable failure = new IllegalStateException();
+    var all = Futures.allOf(List.of(1, 2), item -> item == 1 ? CompletableFuture.failedFuture(failure) : slow);
+    assertThat(all).isNotDone();
+
+    slow.complete("done");
+
+    assertThat(all.exceptionNow()).isSameAs(failure);
   }
 }

@@ -1,5 +1,6 @@
 package io.elanus.frontend.log;
 
+import io.elanus.base.loop.Tasks;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
@@ -60,9 +61,7 @@ public final class LogQueue {
       }
       draining = new CompletableFuture<>();
     }
-    try {
-      writer.execute(this::drain);
-    } catch (RejectedExecutionException e) {
+    if (!Tasks.tryExecute(writer, this::drain)) {
       synchronized (this) {
         endDrain(); // The log is closed.
       }

@@ -174,14 +174,10 @@ public final class ChannelRouter implements StreamingService, AutoCloseable {
     }
     List<CompletableFuture<Done>> responses = new ArrayList<>(parts.size());
     parts.forEach((pchannel, vchannels) -> {
-      try {
-        ForgetBroadcast part = new ForgetBroadcast(request.broadcastId(), vchannels);
-        responses.add(owner(pchannel).forgetBroadcast(context, part));
-      } catch (DbException e) {
-        responses.add(CompletableFuture.failedFuture(e));
-      }
+      ForgetBroadcast part = new ForgetBroadcast(request.broadcastId(), vchannels);
+ responses.add(Futures.call(() -> owner(pchannel).forgetBroadcast(context, part)));
     });
-    return CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new))
+    return Futures.allOf(responses)
         .thenApply(_ -> Done.INSTANCE);
   }
 

@@ -1,5 +1,6 @@
 package io.elanus.server.node;
 
+import io.elanus.base.loop.Futures;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
@@ -38,11 +39,7 @@ final class MemberSurvey {
   synchronized CompletableFuture<List<NodeReport>> run() {
     if (latest.isDone()) {
       CallContext context = new CallContext(Deadline.after(clock, TIMEOUT), "survey");
-      List<CompletableFuture<NodeReport>> reports =
-          members.all().stream().map(member -> ask(context, member)).toList();
-      latest =
-          CompletableFuture.allOf(reports.toArray(CompletableFuture[]::new))
-              .thenApply(_ -> reports.stream().map(CompletableFuture::join).toList());
+      latest = Futures.allAsList(members.all().stream().map(member -> ask(context, member)).toList());
     }
     return latest.copy();
   }

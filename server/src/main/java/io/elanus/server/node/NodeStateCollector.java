@@ -1,5 +1,6 @@
 package io.elanus.server.node;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.IndexParamKeys;
@@ -148,7 +149,7 @@ final class NodeStateCollector implements ManagementHandler.Sources {
         active.catalogView().collections().stream()
             .map(meta -> collection(active, context, meta))
             .toList();
-    return CompletableFuture.allOf(futures.toArray(CompletableFuture[]::new))
+    return Futures.allOf(futures)
         .thenApply(_ -> futures.stream().flatMap(future -> future.join().stream()).toList());
   }
 

@@ -1,5 +1,6 @@
 package io.elanus.server.node;
 
+import io.elanus.base.loop.Tasks;
 import io.elanus.base.error.DbException;
 import io.elanus.base.fs.StoreHealth;
 import io.elanus.base.loop.Threads;
@@ -64,13 +65,7 @@ final class StorageMonitor implements AutoCloseable {
     WorkPool thread = threads.pool("server/probe", /* threads= */ 1, /* queueBound= */ 1);
     probeThreads.add(thread);
     Executor unlessClosed =
-        task -> {
-          try {
-            thread.execute(task);
-          } catch (RejectedExecutionException e) {
-            log.atDebug().log("the probe of {} has stopped", store);
-          }
-        };
+        task -> Tasks.tryExecute(thread, task);
     timers.add(threads.timers().every(PROBE_INTERVAL, unlessClosed, () -> run(store, probe)));
   }
 

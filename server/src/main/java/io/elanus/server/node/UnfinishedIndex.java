@@ -1,5 +1,6 @@
 package io.elanus.server.node;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.wire.meta.CollectionMeta;
@@ -35,7 +36,7 @@ record UnfinishedIndex(CollectionMeta collection, IndexStatus status) {
           done.thenCompose(_ -> {
             List<CompletableFuture<List<UnfinishedIndex>>> calls =
                 batch.stream().map(each -> find(coordinator, context, each)).toList();
-            return CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new))
+            return Futures.allOf(calls)
                 .thenRun(() -> calls.forEach(call -> found.addAll(call.join())));
           });
     }

@@ -1,5 +1,6 @@
 package io.elanus.server.transport;
 
+import io.elanus.base.loop.Tasks;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -207,9 +208,7 @@ final class RequestScope {
 
   /// Runs `task` on the event loop, unless the server has shut down.
   void execute(Runnable task) {
-    try {
-      loop.execute(task);
-    } catch (RejectedExecutionException e) {
+    if (!Tasks.tryExecute(loop, task)) {
       releaseMemory();
     }
   }

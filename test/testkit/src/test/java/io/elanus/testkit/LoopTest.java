@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 
+import java.util.concurrent.CompletableFuture;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.DbException;
 import io.elanus.base.loop.Loop;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -41,5 +44,27 @@ class LoopTest {
 
     assertThat(runs).hasValue(1);
     assertThat(loop.isClosed()).isTrue();
+  }
+
+  @Test
+  void submitMirrorsResultOfRequest() {
+    var response = loop.submit(() -> CompletableFuture.completedFuture(loop.isCurrent()), LoopTest::unavailable);
+
+    loop.close();
+
+    assertThat(response).isCompletedWithValue(true);
+  }
+
+  @Test
+  void submitFailsWithGivenErrorAfterLoopIsClosed() {
+    loop.close();
+
+    var response = loop.submit(CompletableFuture<String>::new, LoopTest::unavailable);
+
+    assertThat(((DbException) response.exceptionNow()).code()).isEqualTo(ErrorCode.SERVICE_UNAVAILABLE);
+  }
+
+  private static DbException unavailable() {
+    return DbException.of(ErrorCode.SERVICE_UNAVAILABLE);
   }
 }

@@ -126,4 +126,47 @@ class SchedulerTest {
     threads.advance(SECOND);
     assertThat(attemptsOnLoop).hasSize(3);
   }
+
+  @Test
+  void retryWhileHandlesOutcomesOnLoop() {
+    CompletableFuture<String> first = new CompletableFuture<>();
+    var attempts = List.of(first, CompletableFuture.completedFuture("done")).iterator();
+    List<Boolean> onLoop = new ArrayList<>();
+    scheduler.retryWhile(() -> true, attempts::next, (_, _) -> {
+      onLoop.add(loop.isCurrent());
+      return SECOND;
+    }).thenRun(() -> onLoop.add(loop.isCurrent()));
+
+    first.completeExceptionally(failure);
+    threads.advance(SECOND.multipliedBy(2));
+
+    assertThat(onLoop).containsExactly(true, true);
+  }
+
+  @Test
+  void retryWhileMakesNoAttemptOnceUnwanted() {
+    AtomicBoolean wanted = new AtomicBoolean(true);
+    var result = scheduler.retryWhile(wanted::get, this::fail, (_, _) -> {
+      wanted.set(false);
+      return SECOND;
+    });
+
+    threads.advance(SECOND.multipliedBy(5));
+
+    assertThat(attemptsOnLoop).hasSize(1);
+    assertThat(result).isNotDone();
+  }
+
+  @Test
+  void retryWhileDiscardsUnwantedOutcome() {
+    AtomicBoolean wanted = new AtomicBoolean(true);
+    CompletableFuture<String> attempt = new CompletableFuture<>();
+    var result = scheduler.retryWhile(wanted::get, () -> attempt, (_, _) -> SECOND);
+
+    wanted.set(false);
+    attempt.complete("late");
+    threads.advance(SECOND);
+
+    assertThat(result).isNotDone();
+  }
 }

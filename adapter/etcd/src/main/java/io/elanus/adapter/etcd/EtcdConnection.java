@@ -145,11 +145,7 @@ final class EtcdConnection implements AutoCloseable {
 
   private static <T> CompletableFuture<T> invoke(
       Function<Client, CompletableFuture<T>> call, Client target) {
-    try {
-      return call.apply(target);
-    } catch (RuntimeException e) {
-      return CompletableFuture.failedFuture(e);
-    }
+    return Futures.call(() -> call.apply(target));
   }
 
   private synchronized void onResponse(Client from) {

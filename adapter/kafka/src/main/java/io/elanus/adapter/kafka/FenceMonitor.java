@@ -261,11 +261,6 @@ final class FenceMonitor implements AutoCloseable {
   public void close() {
     closed = true;
     idleTimer.cancel();
-    try {
-      loop.execute(this::run);
-    } catch (RejectedExecutionException e) {
-      log.atDebug().log("already closed");
-    }
-    loop.close();
+    loop.closeAfter(this::run);
   }
 }

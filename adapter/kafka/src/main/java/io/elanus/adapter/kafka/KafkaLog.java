@@ -1,5 +1,6 @@
 package io.elanus.adapter.kafka;
 
+import io.elanus.base.loop.Tasks;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -312,9 +313,7 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
   }
 
   private void scheduleCompletion() {
-    try {
-      deps.completions.execute(this::completeBatches);
-    } catch (RejectedExecutionException e) {
+    if (!Tasks.tryExecute(deps.completions, this::completeBatches)) {
       markClosed(WalErrors.closed(pchannel));
       completeBatches();
     }

@@ -1,5 +1,6 @@
 package io.elanus.adapter.kafka;
 
+import io.elanus.base.loop.Futures;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -215,8 +216,7 @@ public final class KafkaWal implements WalBackend {
     }
     openLogs.forEach(KafkaLog::close);
     try {
-      CompletableFuture.allOf(
-              openLogs.stream().map(KafkaLog::drained).toArray(CompletableFuture[]::new))
+      Futures.allOf(openLogs, KafkaLog::drained)
           .get(config.requestTimeout().toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

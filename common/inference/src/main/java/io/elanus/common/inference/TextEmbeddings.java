@@ -1,5 +1,6 @@
 package io.elanus.common.inference;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
@@ -140,7 +141,7 @@ public final class TextEmbeddings implements AutoCloseable {
           output.id(),
           runner.run(function, output, texts).thenApply(vectors -> column(output, vectors)));
     }
-    return CompletableFuture.allOf(columns.values().toArray(CompletableFuture[]::new))
+    return Futures.allOf(columns.values())
         .thenApply(_ -> {
           Map<FieldId, Column> all = new TreeMap<>(rows.columns());
           columns.forEach((id, column) -> all.put(id, column.join()));

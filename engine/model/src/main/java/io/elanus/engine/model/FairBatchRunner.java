@@ -1,5 +1,6 @@
 package io.elanus.engine.model;
 
+import io.elanus.base.loop.Tasks;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -61,11 +62,7 @@ final class FairBatchRunner<T> {
   }
 
   private void schedule() {
-    try {
-      pool.execute(key, Cancellation.NONE, this::runNextBatch);
-    } catch (RejectedExecutionException e) {
-      fail(DbException.of(ErrorCode.TOO_MANY_REQUESTS).causedBy(e));
-    }
+    Tasks.executeOrFail(task -> pool.execute(key, Cancellation.NONE, task), this::runNextBatch, this::fail);
   }
 
   private void runNextBatch() {

@@ -1,5 +1,6 @@
 package io.elanus.role.coord;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PChannel;
@@ -292,7 +293,7 @@ public final class Coordinator implements AutoCloseable {
         collection.vchannels().forEach(vchannel -> statuses.add(shardStatus(context, vchannel)));
       }
     }
-    return CompletableFuture.allOf(statuses.toArray(CompletableFuture[]::new))
+    return Futures.allOf(statuses)
         .thenApply(_ ->
             statuses.stream()
                 .flatMap(status -> status.join().stream())

@@ -198,18 +198,13 @@ public final class DataNode implements DataNodeService, AutoCloseable {
   private <T> CompletableFuture<T> run(
       WorkPool pool, TaskMetrics metrics, CallContext context, Function<Workspace, T> task) {
     CompletableFuture<T> response = new CompletableFuture<>();
-    try {
-      pool.execute(() -> {
-        if (context.deadline().hasPassed(clock)) {
+    Tasks.executeOrFail(pool, () -> { if (context.deadline().hasPassed(clock)) {
           response.completeExceptionally(
               DbException.withMessageSuffix(ErrorCode.DEADLINE_EXCEEDED, context.requestId()));
           return;
         }
         execute(context, task, metrics, response);
-      });
-    } catch (RejectedExecutionException e) {
-      response.completeExceptionally(DbException.of(ErrorCode.TOO_MANY_REQUESTS).causedBy(e));
-    }
+      }, response::completeExceptionally);
     return response;
   }
 

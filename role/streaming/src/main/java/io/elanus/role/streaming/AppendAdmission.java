@@ -1,5 +1,6 @@
 package io.elanus.role.streaming;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Scheduler;
@@ -95,10 +96,7 @@ final class AppendAdmission {
     Waiter waiter = new Waiter(context, requests, bytes);
     waiter.poll();
     return waiter.admitted.thenCompose(permit ->
-        CompletableFuture.allOf(
-                requests.stream()
-                    .map(request -> sequencer.append(context, request))
-                    .toArray(CompletableFuture[]::new))
+        Futures.allOf(requests, request -> sequencer.append(context, request))
             .whenComplete((_, _) -> permit.close())
             .thenApply(_ -> Done.INSTANCE));
   }

@@ -1,5 +1,6 @@
 package io.elanus.role.streaming;
 
+import io.elanus.base.loop.Futures;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -346,7 +347,7 @@ public final class StreamingNode implements StreamingService, WalTail, AutoClose
               ? CompletableFuture.failedFuture(notAvailable(pchannel, "this node does not own it"))
               : channel.sequencer().forgetBroadcast(request.broadcastId(), vchannels));
     });
-    return CompletableFuture.allOf(forgotten.toArray(CompletableFuture[]::new))
+    return Futures.allOf(forgotten)
         .thenApply(_ -> Done.INSTANCE);
   }
 
@@ -419,8 +420,7 @@ public final class StreamingNode implements StreamingService, WalTail, AutoClose
     synchronized (lock) {
       open = List.copyOf(slots.values());
     }
-    return CompletableFuture.allOf(
-        open.stream().map(slot -> closeSlot(slot, reason)).toArray(CompletableFuture[]::new));
+    return Futures.allOf(open, slot -> closeSlot(slot, reason));
   }
 
   /// Closes all channels and waits up to ten seconds for them. Idempotent.

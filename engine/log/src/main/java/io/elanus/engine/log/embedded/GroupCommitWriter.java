@@ -1,5 +1,6 @@
 package io.elanus.engine.log.embedded;
 
+import io.elanus.base.loop.Tasks;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.MessageId;
@@ -198,9 +199,7 @@ final class GroupCommitWriter {
   }
 
   private void schedule() {
-    try {
-      writer.execute(this::drain);
-    } catch (RejectedExecutionException e) {
+    if (!Tasks.tryExecute(writer, this::drain)) {
       List<Work> rejected;
       synchronized (queueLock) {
         rejected = List.copyOf(queue);

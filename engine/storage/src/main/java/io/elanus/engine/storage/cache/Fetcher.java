@@ -1,5 +1,6 @@
 package io.elanus.engine.storage.cache;
 
+import io.elanus.base.loop.Tasks;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -98,9 +99,7 @@ final class Fetcher implements AutoCloseable {
   /// Runs `work` on the pool, and passes its failure or null to `onDone` in any case.
   void submit(String key, Runnable work, Consumer<@Nullable Throwable> onDone) {
     Deadline deadline = Deadline.after(clock, timeout);
-    try {
-      pool.execute(() -> {
-        Throwable error = null;
+    Runnable request = () -> { Throwable error = null;
         try {
           // Requests that piled up during an outage must not delay those that follow it.
           if (deadline.hasPassed(clock)) {
@@ -111,8 +110,8 @@ final class Fetcher implements AutoCloseable {
           error = e;
         }
         onDone.accept(error);
-      });
-    } catch (RejectedExecutionException e) {
+      };
+ if (!Tasks.tryExecute(pool, request)) {
       onDone.accept(failure(key, "too many requests are waiting for the object store"));
     }
   }

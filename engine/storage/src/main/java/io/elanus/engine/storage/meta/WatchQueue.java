@@ -1,5 +1,6 @@
 package io.elanus.engine.storage.meta;
 
+import io.elanus.base.loop.Tasks;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -96,9 +97,7 @@ public final class WatchQueue implements AutoCloseable {
 
   /// Submits a delivery task to the listener's executor.
   public void schedule() {
-    try {
-      executor.execute(this::deliver);
-    } catch (RejectedExecutionException e) {
+    if (!Tasks.tryExecute(executor, this::deliver)) {
       // The executor is full or closed. The next event triggers another attempt.
       synchronized (lock) {
         scheduled = false;

@@ -1,5 +1,7 @@
 package io.elanus.role.coord.balance;
 
+import io.elanus.base.loop.Futures;
+import io.elanus.base.loop.RetryPolicy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
@@ -19,6 +21,7 @@ import io.elanus.role.coord.context.CoordinatorDeps;
 import io.elanus.role.coord.context.FencedStore;
 import io.elanus.role.coord.tso.ChannelTerms;
 import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.service.Done;
 import io.elanus.wire.service.ServiceRegistry;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.StreamingService.CloseChannel;
@@ -197,7 +200,7 @@ public final class ChannelAssigner implements AutoCloseable {
               .thenAccept(open ->
                   open.channels().forEach(each -> ticks.put(each.channel(), each.lastTick()))));
     }
-    return CompletableFuture.allOf(polls.toArray(CompletableFuture[]::new))
+    return Futures.allOf(polls)
         .handleAsync(
             (_, _) -> channels.values().stream().map(channel -> view(channel, ticks)).toList(),
             loop);
@@ -381,38 +384,36 @@ public final class ChannelAssigner implements AutoCloseable {
     log.atInfo().addKeyValue("channels", unavailable.size()).log("assigning channels");
     for (int from = 0; from < unavailable.size(); from += MAX_CHANNELS_PER_TXN) {
       int to = Math.min(unavailable.size(), from + MAX_CHANNELS_PER_TXN);
-      persist(unavailable.subList(from, to), /* retries= */ 0);
+      persist(unavailable.subList(from, to));
     }
   }
 
   /// Stores the assignments and then opens the channels. A retry writes the same values, because a
   /// failed attempt may still take effect.
-  private void persist(List<Channel> batch, int retries) {
-    if (closed) {
-      return;
-    }
+  private void persist(List<Channel> batch) {
     Txn.Builder txn = Txn.builder();
     for (Channel channel : batch) {
       txn.put(
           ChannelAssignment.PREFIX + channel.pchannel.name(),
           WireJson.write(new ChannelAssignment(channel.pchannel, channel.owner(), channel.term)));
     }
-    store
-        .commit(txn)
-        .whenCompleteAsync(
-            (_, failure) -> {
-              if (failure == null) {
-                batch.forEach(channel -> transition(channel, State.OPENING));
-                batch.forEach(this::open);
-                requestReconcile(); // An owner may have left or started to stop meanwhile.
-              } else if (!store.isDeposed()) {
-                if (isWorthLogging(retries)) {
-                  log.atWarn().setCause(failure).log("failed to persist assignments, retrying");
-                }
-                scheduler.schedule(backoff(retries), () -> persist(batch, retries + 1));
-              }
-            },
-            onLoop);
+    scheduler
+        .retryWhile(() -> !closed, () -> store.commit(txn), this::onPersistFailed)
+        .thenRun(() -> {
+          batch.forEach(channel -> transition(channel, State.OPENING));
+          batch.forEach(this::open);
+          requestReconcile(); // An owner may have left or started to stop meanwhile.
+        });
+  }
+
+  private @Nullable Duration onPersistFailed(Throwable cause, int retries) {
+    if (store.isDeposed()) {
+      return null;
+    }
+    if (RetryPolicy.isWorthLogging(retries + 1)) {
+      log.atWarn().setCause(cause).log("failed to persist assignments, retrying");
+    }
+    return backoff(retries);
   }
 
   private void open(Channel channel) {
@@ -472,29 +473,22 @@ public final class ChannelAssigner implements AutoCloseable {
   /// does not serve the channel must confirm, since a delayed call could still open it there.
   private void release(Channel channel) {
     transition(channel, State.RELEASING);
-    sendClose(channel, /* retries= */ 0);
+    long version = channel.version();
+    scheduler
+        .retryWhile(() -> isCurrent(channel, version), () -> sendClose(channel), (cause, retries) -> {
+          logFailure("close", channel, retries, WireStatus.classify(cause));
+          return backoff(retries);
+        })
+        .thenRun(() -> {
+          nodes.recordResponse(channel.owner());
+          transition(channel, State.UNAVAILABLE);
+          requestReconcile();
+        });
   }
 
-  private void sendClose(Channel channel, int retries) {
-    long version = channel.version();
+  private CompletableFuture<Done> sendClose(Channel channel) {
     CloseChannel request = new CloseChannel(channel.pchannel, channel.term);
-    nodes
-        .call(channel.owner(), CALL_TIMEOUT, (client, context) -> client.close(context, request))
-        .whenCompleteAsync(
-            (_, failure) -> {
-              if (!isCurrent(channel, version)) {
-                return;
-              }
-              if (failure == null) {
-                nodes.recordResponse(channel.owner());
-                transition(channel, State.UNAVAILABLE);
-                requestReconcile();
-              } else {
-                logFailure("close", channel, retries, WireStatus.classify(failure));
-                retry(channel, backoff(retries), () -> sendClose(channel, retries + 1));
-              }
-            },
-            onLoop);
+    return nodes.call(channel.owner(), CALL_TIMEOUT, (client, context) -> client.close(context, request));
   }
 
   // ---- Retrying
@@ -519,13 +513,10 @@ public final class ChannelAssigner implements AutoCloseable {
         });
   }
 
-  /// Selects the attempts whose number is a power of two, to avoid flooding the log.
-  private static boolean isWorthLogging(int retries) {
-    return Integer.bitCount(retries + 1) == 1;
-  }
+  
 
   private static void logFailure(String call, Channel channel, int retries, DbException error) {
-    if (isWorthLogging(retries)) {
+    if (RetryPolicy.isWorthLogging(retries + 1)) {
       log.atWarn()
           .addKeyValue("pchannel", channel.pchannel)
           .addKeyValue("node", channel.node)

@@ -83,7 +83,7 @@ final class ChannelBalancer {
     moving(moves).forEach(channel -> involved.add(channel.owner()));
     long version = version();
     probing = true;
-    CompletableFuture.allOf(involved.stream().map(this::probe).toArray(CompletableFuture[]::new))
+    Futures.allOf(involved, this::probe)
         .whenCompleteAsync(
             (_, failure) -> {
               probing = false;

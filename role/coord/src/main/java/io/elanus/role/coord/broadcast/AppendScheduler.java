@@ -1,5 +1,6 @@
 package io.elanus.role.coord.broadcast;
 
+import io.elanus.base.loop.RetryPolicy;
 import io.elanus.base.id.BroadcastId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Futures;
@@ -186,8 +187,7 @@ final class AppendScheduler {
     Duration delay = BACKOFF.jitteredDelay(task.appendAttempts, deps.rng());
     task.appendAttempts++;
     deps.telemetry().metrics().appendRetried();
-    // Log the first failure and every tenth after it.
-    if (task.appendAttempts % 10 == 1) {
+    if (RetryPolicy.isWorthLogging(task.appendAttempts)) {
       log.atWarn()
           .addKeyValue("broadcast", task.id())
           .addKeyValue("type", task.type())

@@ -154,94 +154,64 @@ public final class Broadcaster implements AutoCloseable {
       return CompletableFuture.failedFuture(
           DbException.withFields(ErrorCode.TOO_MANY_REQUESTS, "limit", MAX_ACTIVE));
     }
-    CompletableFuture<BroadcastHandle> handle = new CompletableFuture<>();
-    handle.whenComplete((_, failure) -> {
-      if (failure != null) {
-        active.decrementAndGet();
-      }
-    });
-    scheduler
+    return scheduler
         .withDeadline(context.deadline(), deps.services().ready().get())
+        .thenCompose(_ -> submit(() -> locks.acquire(context, keys, requiredRole)))
+        .thenApply(guard -> new BroadcastHandle(this, guard, context))
         .whenComplete((_, failure) -> {
           if (failure != null) {
-            handle.completeExceptionally(Futures.unwrap(failure));
-          } else {
-            runOnLoop(handle, () -> Futures.forward(lock(context, keys, requiredRole), handle));
+            active.decrementAndGet();
           }
         });
-    return handle;
-  }
-
-  private CompletableFuture<BroadcastHandle> lock(
-      CallContext context, List<ResourceKey> keys, ClusterRole requiredRole) {
-    return locks
-        .acquire(context, keys, requiredRole)
-        .thenApply(guard -> new BroadcastHandle(this, guard, context));
   }
 
   /// Implements [BroadcastHandle#close].
   void release(ResourceLockTable.Request guard) {
     active.decrementAndGet();
-    try {
-      loop.execute(guard::release);
-    } catch (RejectedExecutionException e) {
-      log.debug("skipped releasing locks because the broadcaster is closed", e);
-    }
+    unlock(guard);
+  }
+
+  private void unlock(ResourceLockTable.Request guard) {
+    loop.post(guard::release, deps.threads().timers());
   }
 
   /// Implements [BroadcastHandle#broadcast].
   CompletableFuture<BroadcastResult> broadcast(
       ResourceLockTable.Request guard, Deadline deadline, BroadcastMessage message) {
-    CompletableFuture<BroadcastResult> result = new CompletableFuture<>();
-    result.whenComplete((_, _) -> active.decrementAndGet());
-    runOnLoop(
-        result,
-        () -> {
-          try {
-            allocateIdAndRegister(guard, deadline, message, result);
-          } catch (RuntimeException e) {
-            guard.release();
-            result.completeExceptionally(e);
+    return submit(() -> Futures.call(() -> allocateId(guard, message)))
+        .whenComplete((_, failure) -> {
+          if (failure != null) {
+            unlock(guard);
           }
-        });
-    return result;
+        })
+        .thenCompose(id -> submit(() -> registerOrUnlock(id, guard, deadline, message)))
+        .whenComplete((_, _) -> active.decrementAndGet());
   }
 
-  private void allocateIdAndRegister(
-      ResourceLockTable.Request guard,
-      Deadline deadline,
-      BroadcastMessage message,
-      CompletableFuture<BroadcastResult> result) {
+  private CompletableFuture<BroadcastId> allocateId(ResourceLockTable.Request guard, BroadcastMessage message) {
+    checkRunning();
+    message.validate(guard.keys());
+    return deps.services()
+        .tso()
+        .allocId(CallContext.background("broadcast"), new AllocId(1))
+        .thenApply(ids -> new BroadcastId(ids.first()));
+  }
+
+  private CompletableFuture<BroadcastResult> registerOrUnlock(
+      BroadcastId id, ResourceLockTable.Request guard, Deadline deadline, BroadcastMessage message) {
+    try {
+      checkRunning();
+      return register(id, guard, deadline, message);
+    } catch (RuntimeException e) {
+      guard.release();
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  private void checkRunning() {
     if (stopped) {
       throw closedError();
     }
-    message.validate(guard.keys());
-    deps.services()
-        .tso()
-        .allocId(CallContext.background("broadcast"), new AllocId(1))
-        .whenCompleteAsync(
-            (ids, failure) -> {
-              if (failure != null || stopped) {
-                guard.release();
-                result.completeExceptionally(
-                    failure == null ? closedError() : Futures.unwrap(failure));
-                return;
-              }
-              try {
-                Futures.forward(
-                    register(new BroadcastId(ids.first()), guard, deadline, message), result);
-              } catch (RuntimeException e) {
-                guard.release();
-                result.completeExceptionally(e);
-              }
-            },
-            loop)
-        .whenComplete((_, rejected) -> {
-          // The stage above never runs if the loop was closed during the allocation.
-          if (rejected != null) {
-            result.completeExceptionally(closedError().causedBy(rejected));
-          }
-        });
   }
 
   /// Looks up the idempotency key and registers the task in one step of the event loop, so two
@@ -266,7 +236,7 @@ public final class Broadcaster implements AutoCloseable {
               .formatted(encoded.length, FencedStore.MAX_VALUE_BYTES));
     }
     tasks.add(task);
-    persist(task, encoded, /* attempt= */ 0);
+    persist(task, encoded);
     return task.done;
   }
 
@@ -279,42 +249,38 @@ public final class Broadcaster implements AutoCloseable {
 
   /// Retries until the outcome is known. If the locks were released while the task might be stored,
   /// recovery could find two pending tasks with conflicting keys.
-  private void persist(BroadcastTask task, byte[] encoded, int attempt) {
-    if (stopped) {
-      return;
-    }
-    deps.store()
-        .put(BroadcastTaskCodec.key(task.id()), encoded)
-        .whenCompleteAsync(
-            (_, failure) -> {
-              if (failure == null) {
-                tasks.completePhase(task, BroadcastTimeline.Phase.PERSIST);
-                appends.submit(task);
-              } else {
-                onPersistFailed(task, encoded, attempt, Futures.unwrap(failure));
-              }
-            },
-            loop);
+  private void persist(BroadcastTask task, byte[] encoded) {
+    scheduler
+        .retryWhile(
+            () -> !stopped,
+            () -> deps.store().put(BroadcastTaskCodec.key(task.id()), encoded),
+            (cause, retries) -> onPersistFailed(task, cause, retries))
+        .thenRun(() -> {
+          tasks.completePhase(task, BroadcastTimeline.Phase.PERSIST);
+          appends.submit(task);
+        });
   }
 
-  private void onPersistFailed(BroadcastTask task, byte[] encoded, int attempt, Throwable cause) {
+  /// Returns the delay before the next attempt, or null if there is none.
+  private @Nullable Duration onPersistFailed(BroadcastTask task, Throwable cause, int retries) {
     if (deps.store().isDeposed()) {
       onDeposed();
-    } else if (attempt == 0
+      return null;
+    }
+    if (retries == 0
         && cause instanceof DbException rejected
         && rejected.code() == ErrorCode.TOO_MANY_REQUESTS) {
       // The store rejected the only attempt, so the task is certainly not stored.
       tasks.remove(task);
       task.done.completeExceptionally(rejected);
       task.releaseLocks();
-    } else {
-      log.atWarn()
-          .addKeyValue("broadcast", task.id())
-          .setCause(cause)
-          .log("failed to persist broadcast task, retrying");
-      scheduler.schedule(
-          BACKOFF.jitteredDelay(attempt, deps.rng()), () -> persist(task, encoded, attempt + 1));
+      return null;
     }
+    log.atWarn()
+        .addKeyValue("broadcast", task.id())
+        .setCause(cause)
+        .log("failed to persist broadcast task, retrying");
+    return BACKOFF.jitteredDelay(retries, deps.rng());
   }
 
   /// Acknowledges that a consumer has processed its copy of an AckSyncUp or replicated broadcast.
@@ -343,25 +309,18 @@ public final class Broadcaster implements AutoCloseable {
   }
 
   private CompletableFuture<Done> submitAck(Supplier<CompletableFuture<Done>> ack) {
-    CompletableFuture<Done> response = new CompletableFuture<>();
-    runOnLoop(
-        response,
-        () -> {
-          // Before recovery the task would look finished, and the acknowledgement would be lost.
-          if (stopped || !recovered) {
-            response.completeExceptionally(
-                stopped
-                    ? closedError()
-                    : DbException.withMessagePrefix(ErrorCode.SERVICE_NOT_READY, "broadcaster"));
-            return;
-          }
-          try {
-            Futures.forward(ack.get(), response);
-          } catch (RuntimeException e) {
-            response.completeExceptionally(DbException.invalid(String.valueOf(e.getMessage())));
-          }
-        });
-    return response;
+    return submit(() -> {
+      // Before recovery the task would look finished, and the acknowledgement would be lost.
+      if (stopped || !recovered) {
+        return CompletableFuture.failedFuture(
+            stopped ? closedError() : DbException.withMessagePrefix(ErrorCode.SERVICE_NOT_READY, "broadcaster"));
+      }
+      try {
+        return ack.get();
+      } catch (RuntimeException e) {
+        return CompletableFuture.failedFuture(DbException.invalid(String.valueOf(e.getMessage())));
+      }
+    });
   }
 
   private void onAppended(BroadcastTask task) {
@@ -419,11 +378,7 @@ public final class Broadcaster implements AutoCloseable {
         appends.submit(task);
       }
     }
-    CompletableFuture.allOf(
-            backlog.unfinished().stream()
-                .filter(task -> !task.isReplicated())
-                .map(task -> task.done)
-                .toArray(CompletableFuture<?>[]::new))
+    Futures.allOf(backlog.unfinished().stream().filter(task -> !task.isReplicated()).toList(), task -> task.done)
         .thenRun(() -> recoveredTasksApplied.complete(null));
   }
 
@@ -494,18 +449,11 @@ public final class Broadcaster implements AutoCloseable {
     return DbException.withMessageSuffix(ErrorCode.SERVICE_UNAVAILABLE, "broadcaster is closed");
   }
 
-  /// Runs `step` on the event loop, or fails `result` if the loop rejects it.
-  private void runOnLoop(CompletableFuture<?> result, Runnable step) {
-    try {
-      loop.execute(step);
-    } catch (RejectedExecutionException e) {
-      result.completeExceptionally(closedError().causedBy(e));
-    }
+  private <T> CompletableFuture<T> submit(Supplier<CompletableFuture<T>> step) {
+    return loop.submit(step, Broadcaster::closedError);
   }
 
   private <T> CompletableFuture<T> readOnLoop(Supplier<T> read) {
-    CompletableFuture<T> result = new CompletableFuture<>();
-    runOnLoop(result, () -> result.complete(read.get()));
-    return result;
+    return submit(() -> CompletableFuture.completedFuture(read.get()));
   }
 }

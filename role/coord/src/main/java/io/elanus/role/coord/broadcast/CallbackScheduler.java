@@ -1,5 +1,6 @@
 package io.elanus.role.coord.broadcast;
 
+import io.elanus.base.loop.RetryPolicy;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Scheduler;
@@ -195,8 +196,7 @@ final class CallbackScheduler {
     Duration delay = BACKOFF.jitteredDelay(task.callbackAttempts, deps.rng());
     task.callbackAttempts++;
     deps.telemetry().metrics().callbackRetried();
-    // Log the first two failures and then every tenth.
-    if (task.callbackAttempts < 3 || task.callbackAttempts % 10 == 0) {
+    if (RetryPolicy.isWorthLogging(task.callbackAttempts)) {
       log.atWarn()
           .addKeyValue("broadcast", task.id())
           .addKeyValue("type", task.type())

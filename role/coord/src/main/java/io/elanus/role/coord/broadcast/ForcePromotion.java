@@ -1,5 +1,6 @@
 package io.elanus.role.coord.broadcast;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.wire.message.Message;
 import java.util.ArrayList;
@@ -49,7 +50,7 @@ final class ForcePromotion {
         complete(task);
       }
     }
-    CompletableFuture.allOf(unfinished.toArray(CompletableFuture[]::new))
+    Futures.allOf(unfinished)
         .thenRunAsync(() -> callbacks.onAcked(promotion), loop);
   }
 

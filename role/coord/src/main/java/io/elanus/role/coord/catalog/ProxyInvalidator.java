@@ -1,5 +1,6 @@
 package io.elanus.role.coord.catalog;
 
+import io.elanus.base.loop.RetryPolicy;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.Futures;
@@ -83,7 +84,7 @@ public final class ProxyInvalidator {
   private Duration onFailure(Round round, Throwable cause, int retries) {
     List<NodeId> unconfirmed =
         proxies.nodes().stream().filter(node -> !round.confirmed().contains(node)).toList();
-    if (retries % 50 == 0) {
+    if (RetryPolicy.isWorthLogging(retries + 1)) {
       log.atWarn()
           .addKeyValue("proxies", unconfirmed)
           .addKeyValue("attempt", retries + 1)
@@ -110,6 +111,6 @@ public final class ProxyInvalidator {
                 .thenRun(() -> round.confirmed().add(node)));
       }
     }
-    return CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new));
+    return Futures.allOf(responses);
   }
 }

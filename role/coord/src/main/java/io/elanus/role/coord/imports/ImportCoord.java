@@ -1,5 +1,6 @@
 package io.elanus.role.coord.imports;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
@@ -196,9 +197,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     return deps.loop()
         .submit(() -> {
           started = true;
-          List<CompletableFuture<Void>> timestamps =
-              runs.values().stream().map(ImportRun::assignTimestamp).toList();
-          return CompletableFuture.allOf(timestamps.toArray(new CompletableFuture<?>[0]));
+          return Futures.allOf(runs.values(), ImportRun::assignTimestamp);
         })
         .thenCompose(_ ->
             deps.loop()

@@ -1,5 +1,6 @@
 package io.elanus.role.coord.load;
 
+import io.elanus.base.loop.RetryPolicy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.id.NodeId;
@@ -430,7 +431,7 @@ final class DelegatorSession {
     failures++;
     failureReason = String.valueOf(error.getMessage());
     notBeforeNanos = loop.nanoTime() + backoff.delayAfterFailures(failures).toNanos();
-    if (Integer.bitCount(failures) == 1) { // Only at powers of two, to avoid flooding the log.
+    if (RetryPolicy.isWorthLogging(failures)) {
       log.atWarn()
           .addKeyValue("call", description)
           .addKeyValue("failures", failures)

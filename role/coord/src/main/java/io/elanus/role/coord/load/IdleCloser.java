@@ -1,5 +1,6 @@
 package io.elanus.role.coord.load;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.NodeId;
 import io.elanus.role.coord.task.CallOutcome;
@@ -99,7 +100,7 @@ final class IdleCloser {
         }
       }
     }
-    return CompletableFuture.allOf(statuses.toArray(CompletableFuture[]::new))
+    return Futures.allOf(statuses)
         .thenApply(_ ->
             Duration.ofMillis(
                 statuses.stream().mapToLong(status -> status.join().idleMs()).min().orElse(0)));

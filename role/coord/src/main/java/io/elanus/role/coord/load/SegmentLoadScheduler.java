@@ -1,5 +1,6 @@
 package io.elanus.role.coord.load;
 
+import io.elanus.base.loop.RetryPolicy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
@@ -282,8 +283,7 @@ final class SegmentLoadScheduler {
     distribution.failures.put(
         copy,
         new LoadFailure(count, error, loadContext.loop.nanoTime() + delay.toNanos(), skipped));
-    if (Integer.bitCount(count) == 1) {
-      // Only at powers of two, to avoid flooding the log.
+    if (RetryPolicy.isWorthLogging(count)) {
       log.atWarn()
           .addKeyValue("collection", collection)
           .addKeyValue("segment", copy.segment())

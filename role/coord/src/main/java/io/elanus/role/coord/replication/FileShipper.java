@@ -1,5 +1,6 @@
 package io.elanus.role.coord.replication;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.SegmentId;
 import io.elanus.engine.storage.object.ObjectKeys;
@@ -193,10 +194,7 @@ final class FileShipper {
     return Calls.forEach(
             Calls.chunks(IntStream.range(0, last).boxed().toList(), PARALLEL_PARTS),
             parts ->
-                CompletableFuture.allOf(
-                    parts.stream()
-                        .map(part -> uploadPart(file, to, part))
-                        .toArray(CompletableFuture[]::new)))
+                Futures.allOf(parts, part -> uploadPart(file, to, part)))
         .thenCompose(_ -> uploadPart(file, to, last));
   }
 

@@ -1,5 +1,6 @@
 package io.elanus.role.coord.replication;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.time.Clock;
@@ -81,8 +82,7 @@ public record ReplicationDeps(
                     .pollLog(call, new PollLog(pchannel, MessageId.NONE, /* waitMs= */ 0))
                     .thenApply(log -> new ChannelLog(pchannel, log)))
             .toList();
-    return CompletableFuture.allOf(logs.toArray(CompletableFuture[]::new))
-        .thenApply(_ -> logs.stream().map(CompletableFuture::join).toList());
+    return Futures.allAsList(logs);
   }
 
   /// Summarizes the local data.

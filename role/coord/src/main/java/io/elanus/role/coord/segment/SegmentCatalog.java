@@ -1,5 +1,6 @@
 package io.elanus.role.coord.segment;
 
+import io.elanus.base.loop.RetryPolicy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
@@ -182,9 +183,7 @@ public final class SegmentCatalog {
       response.complete(result);
       return;
     }
-    commit(
-        change,
-        /* failures= */ 0,
+    loop.whenComplete(loop.scheduler().retry(() -> store.commit(change.txn()), this::onCommitFailed),
         outcome -> {
           if (outcome instanceof CallOutcome.Failure<?>(var error)) {
             runNext(collection);
@@ -204,27 +203,18 @@ public final class SegmentCatalog {
 
   /// Retries a write until its outcome is known. If a write that was applied were treated as
   /// failed, later changes would contradict the state that a restart reads.
-  private void commit(SegmentChange change, int failures, Consumer<CallOutcome<Void>> callback) {
-    loop.whenComplete(
-        store.commit(change.txn()),
-        outcome -> {
-          // IO_FAILED leaves the outcome unknown, and no later error can settle it.
-          if (!(outcome instanceof CallOutcome.Failure<Void>(var error))
-              || store.isDeposed()
-              || (failures == 0 && error.code() != ErrorCode.IO_FAILED)) {
-            callback.accept(outcome);
-            return;
-          }
-          if (failures % 10 == 0) {
-            log.atWarn()
-                .addKeyValue("attempt", failures + 1)
-                .setCause(error)
-                .log("outcome of segment metadata write is unknown; retrying");
-          }
-          loop.schedule(
-              COMMIT_BACKOFF.delayAfterFailures(failures + 1),
-              () -> commit(change, failures + 1, callback));
-        });
+  private @Nullable Duration onCommitFailed(Throwable cause, int retries) {
+    // IO_FAILED leaves the outcome unknown, and no later error can settle it.
+    if (store.isDeposed() || (retries == 0 && CallOutcome.errorOf(cause).code() != ErrorCode.IO_FAILED)) {
+      return null;
+    }
+    if (RetryPolicy.isWorthLogging(retries + 1)) {
+      log.atWarn()
+          .addKeyValue("attempt", retries + 1)
+          .setCause(cause)
+          .log("outcome of segment metadata write is unknown; retrying");
+    }
+    return COMMIT_BACKOFF.delay(retries);
   }
 
   private void runNext(CollectionId collection) {

@@ -1,5 +1,6 @@
 package io.elanus.role.coord.segment;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
@@ -43,7 +44,7 @@ public final class SegmentSealer {
     for (VChannel vchannel : collection.vchannels()) {
       responses.put(vchannel, wal.unflushedSegments(context, new FindUnflushedSegments(vchannel)));
     }
-    return CompletableFuture.allOf(responses.values().toArray(CompletableFuture[]::new))
+    return Futures.allOf(responses.values())
         .thenApply(_ -> {
           Map<VChannel, List<UnflushedSegment>> shards = new TreeMap<>();
           responses.forEach(
@@ -64,7 +65,7 @@ public final class SegmentSealer {
       responses.add(
           wal.append(context, new AppendRequest(vchannel, List.of(message), /* atomic= */ false)));
     }
-    return CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new))
+    return Futures.allOf(responses)
         .thenApply(_ -> {
           TreeSet<SegmentId> sealed = new TreeSet<>();
           HybridTs tick = HybridTs.MAX;

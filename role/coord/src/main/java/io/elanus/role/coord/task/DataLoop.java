@@ -1,5 +1,6 @@
 package io.elanus.role.coord.task;
 
+import io.elanus.base.loop.Tasks;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -71,19 +72,13 @@ public final class DataLoop {
   ///   SERVICE_UNAVAILABLE after [#close].
   public <T> CompletableFuture<T> submit(Supplier<CompletableFuture<T>> request) {
     CompletableFuture<T> response = new CompletableFuture<>();
-    try {
-      loop.runOrExecute(() -> respond(request, response));
-    } catch (RejectedExecutionException e) {
-      response.completeExceptionally(rejection(e));
-    }
+    Tasks.executeOrFail(loop::runOrExecute, () -> respond(request, response),
+      rejected -> response.completeExceptionally(closed ? stopping() : rejected));
     return response;
   }
 
-  private DbException rejection(RejectedExecutionException e) {
-    return closed
-        ? DbException.withMessageSuffix(ErrorCode.SERVICE_UNAVAILABLE, "coordinator is stopping")
-            .causedBy(e)
-        : DbException.of(ErrorCode.TOO_MANY_REQUESTS).causedBy(e);
+  private static DbException stopping() {
+    return DbException.withMessageSuffix(ErrorCode.SERVICE_UNAVAILABLE, "coordinator is stopping");
   }
 
   private static <T> void respond(

@@ -1,5 +1,6 @@
 package io.elanus.role.proxy.cache;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.FieldId;
@@ -83,15 +84,11 @@ public final class RouteCache {
   }
 
   private CompletableFuture<CollectionRoute> load(CallContext context, CollectionId id) {
-    try {
-      CompletableFuture<QueryCoordService.ShardList> shards =
+    return Futures.call(() -> { CompletableFuture<QueryCoordService.ShardList> shards =
           query.shards(context, new QueryCoordService.FindShards(id));
       CompletableFuture<DataCoordService.IndexList> indexes =
           data.indexes(context, new DataCoordService.ListIndexes(id));
-      return shards.thenCombine(indexes, this::route);
-    } catch (RuntimeException e) {
-      return CompletableFuture.failedFuture(e);
-    }
+      return shards.thenCombine(indexes, this::route); });
   }
 
   private CollectionRoute route(

@@ -1,5 +1,6 @@
 package io.elanus.role.proxy.node;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PartitionId;
@@ -80,7 +81,7 @@ record CollectionLookup(ProxyDeps deps) {
           for (PartitionId partition : partitions) {
             counts.add(count(context, new DataCoordService.CountRows(cached.id(), partition)));
           }
-          return CompletableFuture.allOf(counts.toArray(CompletableFuture[]::new))
+          return Futures.allOf(counts)
               .thenApply(done ->
                   new DataCoordService.RowCount(
                       counts.stream().mapToLong(c -> c.join().rows()).sum()));

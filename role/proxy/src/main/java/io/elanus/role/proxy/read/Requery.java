@@ -1,5 +1,6 @@
 package io.elanus.role.proxy.read;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.VChannel;
@@ -231,8 +232,7 @@ public record Requery(
                   : new ReadRequest.Query(scope, batchGuarantee, filter, fields, /* limit= */ -1)
                       .withOutputLimit(shardReader.maxOutputBytes())));
     }
-    return CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new))
-        .thenApply(_ -> calls.stream().map(CompletableFuture::join).toList());
+    return Futures.allAsList(calls);
   }
 
   private static boolean isOneToOne(Plan plan, List<ReadResponse> responses) {

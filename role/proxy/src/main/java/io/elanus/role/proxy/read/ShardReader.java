@@ -1,5 +1,6 @@
 package io.elanus.role.proxy.read;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.Invariant;
@@ -298,18 +299,11 @@ public final class ShardReader {
     if (calls.size() == 1) {
       return calls.get(0).thenApply(List::of);
     }
-    return CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new))
+    return Futures.allAsList(calls)
         .whenComplete((_, failure) -> {
           if (failure != null) {
             discard(context, calls);
           }
-        })
-        .thenApply(done -> {
-          List<ReadResponse> responses = new ArrayList<>(calls.size());
-          for (CompletableFuture<ReadResponse> read : calls) {
-            responses.add(read.join());
-          }
-          return responses;
         });
   }
 

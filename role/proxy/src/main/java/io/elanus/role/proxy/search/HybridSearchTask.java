@@ -1,5 +1,6 @@
 package io.elanus.role.proxy.search;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
@@ -183,12 +184,7 @@ public final class HybridSearchTask {
 
     private CompletableFuture<List<ReducedHits>> searchAll(
         List<FieldId> fields, ReadRequest.Guarantee guarantee) {
-      List<CompletableFuture<ReducedHits>> running = new ArrayList<>();
-      for (SearchPlan plan : searches) {
-        running.add(executor.search(context, collection, plan, fields, guarantee));
-      }
-      return CompletableFuture.allOf(running.toArray(CompletableFuture[]::new))
-          .thenApply(_ -> running.stream().map(CompletableFuture::join).toList());
+      return Futures.allAsList(searches.stream().map(plan -> executor.search(context, collection, plan, fields, guarantee)).toList());
     }
 
     private CompletableFuture<Fused> rank(List<ReducedHits> all) {

@@ -1,5 +1,6 @@
 package io.elanus.role.proxy.search;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
@@ -60,9 +61,6 @@ final class QueryEmbedder {
       CachedCollection collection,
       List<SearchRequest> requests,
       CallContext context) {
-    List<CompletableFuture<SearchRequest>> all = new ArrayList<>(requests.size());
-    requests.forEach(request -> all.add(embed(deps, collection, request, context)));
-    return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new))
-        .thenApply(_ -> all.stream().map(CompletableFuture::join).toList());
+    return Futures.allAsList(requests.stream().map(request -> embed(deps, collection, request, context)).toList());
   }
 }

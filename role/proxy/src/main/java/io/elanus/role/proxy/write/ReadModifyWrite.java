@@ -1,5 +1,6 @@
 package io.elanus.role.proxy.write;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.memory.Reservation;
@@ -109,7 +110,7 @@ final class ReadModifyWrite {
               }
             }
           }
-          return CompletableFuture.allOf(commits.toArray(CompletableFuture[]::new));
+          return Futures.allOf(commits);
         });
   }
 

@@ -1,5 +1,6 @@
 package io.elanus.role.proxy.write;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.VChannel;
@@ -140,7 +141,7 @@ public final class WalWriter {
       if (appends.size() == 1) {
         return appends.get(0);
       }
-      return CompletableFuture.allOf(appends.toArray(CompletableFuture[]::new))
+      return Futures.allOf(appends)
           .thenApply(done -> {
             HybridTs last = HybridTs.ZERO;
             for (CompletableFuture<HybridTs> append : appends) {

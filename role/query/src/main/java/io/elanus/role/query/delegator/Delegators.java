@@ -196,10 +196,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
   @Override
   public CompletableFuture<Done> unwatch(CallContext context, UnwatchShard request) {
     fence(new Key(request.vchannel(), request.replica()), request.version());
-    return CompletableFuture.allOf(
-            select(request.vchannel(), request.replica()).stream()
-                .map(ShardDelegator::stop)
-                .toArray(CompletableFuture[]::new))
+    return Futures.allOf(select(request.vchannel(), request.replica()), ShardDelegator::stop)
         .thenApply(_ -> Done.INSTANCE);
   }
 

@@ -1,5 +1,6 @@
 package io.elanus.role.query.delegator;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.time.Timers;
@@ -78,7 +79,7 @@ final class DeleteApplier {
               .forEach((node, segments) ->
                   deletes.forEach(
                       delete -> acks.add(forwarder.send(node, delete.toRequest(segments)))));
-          CompletableFuture.allOf(acks.toArray(new CompletableFuture<?>[0]))
+          Futures.allOf(acks)
               .thenRun(() -> onLoop(() -> replay(chunks, joining, onApplied, onFailure)));
         },
         onFailure);

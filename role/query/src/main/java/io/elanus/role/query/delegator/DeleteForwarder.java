@@ -161,7 +161,7 @@ final class DeleteForwarder {
   void advanceWhenAcked(HybridTs tick) {
     @Nullable CompletableFuture<Void> acks = null;
     if (!inFlight.isEmpty()) {
-      acks = CompletableFuture.allOf(inFlight.toArray(new CompletableFuture<?>[0]));
+      acks = Futures.allOf(inFlight);
       inFlight = new ArrayList<>();
     }
     if (pendingTicks.isEmpty() && (acks == null || acks.isDone())) {

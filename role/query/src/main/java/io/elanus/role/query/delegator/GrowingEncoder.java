@@ -1,5 +1,6 @@
 package io.elanus.role.query.delegator;
 
+import io.elanus.base.loop.Tasks;
 import io.elanus.base.error.DbException;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.loop.WorkPool;
@@ -29,19 +30,19 @@ final class GrowingEncoder implements AutoCloseable {
     if (!segment.claimEncoding() || !segment.retain()) {
       return;
     }
-    try {
-      pool.execute(() -> {
-        try {
-          segment.encode(schema.approximateFields());
-        } catch (DbException e) {
-          // The segment was released, or there is no room. Rows without codes are all scored.
-          log.debug("stopped encoding a growing segment", e);
-        } finally {
-          segment.release();
-        }
-      });
-    } catch (RejectedExecutionException e) {
+    if (!Tasks.tryExecute(pool, () -> encode(segment, schema))) {
       segment.encode(Map.of()); // Only gives up the claim, so that the next append retries.
+      segment.release();
+    }
+  }
+
+  private static void encode(GrowingSegment segment, ShardSchema schema) {
+    try {
+      segment.encode(schema.approximateFields());
+    } catch (DbException e) {
+      // The segment was released, or there is no room. Rows without codes are all scored.
+      log.debug("stopped encoding a growing segment", e);
+    } finally {
       segment.release();
     }
   }

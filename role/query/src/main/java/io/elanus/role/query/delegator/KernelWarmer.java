@@ -1,5 +1,6 @@
 package io.elanus.role.query.delegator;
 
+import io.elanus.base.loop.Tasks;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.id.FieldId;
@@ -49,9 +50,7 @@ final class KernelWarmer implements AutoCloseable {
       MetricType metric = metrics.get(field.id());
       if (metric != null && field.type() == DataType.FLOAT_VECTOR && warmed.add(metric)) {
         int dim = Math.min(field.dim(), MAX_DIM + field.dim() % 32);
-        try {
-          pool.execute(() -> search(metric, dim));
-        } catch (RejectedExecutionException e) {
+        if (!Tasks.tryExecute(pool, () -> search(metric, dim))) {
           return; // The node is shutting down.
         }
       }

@@ -1,5 +1,6 @@
 package io.elanus.role.query.delegator;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.error.DbException;
@@ -76,7 +77,7 @@ final class OutputFetcher {
       // The join does not block: readers are opened only after all calls have completed.
       rowSources.add(field -> readerOf(call.join().fields(), field));
     }
-    return CompletableFuture.allOf(calls.toArray(new CompletableFuture<?>[0]))
+    return Futures.allOf(calls)
         .thenCompose(_ ->
             execution.submit(
                 /* expectedBytes= */ 0,

@@ -1,5 +1,6 @@
 package io.elanus.role.query.delegator;
 
+import io.elanus.base.loop.Tasks;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
@@ -408,16 +409,14 @@ final class ShardDelegator implements WalTail.Listener {
   /// no read uses an older view. A version that is not newer changes nothing, but still waits for
   /// those reads.
   CompletableFuture<CompletableFuture<Void>> update(UpdateView request) {
+    return loop.submit(() -> enqueue(request), this::unavailable);
+  }
+
+  private CompletableFuture<CompletableFuture<Void>> enqueue(UpdateView request) {
     CompletableFuture<CompletableFuture<Void>> result = new CompletableFuture<>();
-    try {
-      loop.execute(() -> {
-        updates.add(new PendingUpdate(request, result));
-        if (updates.size() == 1) {
-          processUpdates();
-        }
-      });
-    } catch (RejectedExecutionException e) {
-      result.completeExceptionally(unavailable().causedBy(e));
+    updates.add(new PendingUpdate(request, result));
+    if (updates.size() == 1) {
+      processUpdates();
     }
     return result;
   }
@@ -665,12 +664,8 @@ final class ShardDelegator implements WalTail.Listener {
 
   CompletableFuture<Done> stop() {
     CompletableFuture<Done> result = new CompletableFuture<>();
-    try {
-      loop.execute(() -> {
-        close(unavailable());
-        result.complete(Done.INSTANCE);
-      });
-    } catch (RejectedExecutionException e) {
+    Runnable stop = () -> { close(unavailable()); result.complete(Done.INSTANCE); };
+ if (!Tasks.tryExecute(loop, stop)) {
       result.complete(Done.INSTANCE); // The loop is already closed.
     }
     return result;

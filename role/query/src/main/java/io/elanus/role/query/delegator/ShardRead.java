@@ -1,5 +1,6 @@
 package io.elanus.role.query.delegator;
 
+import io.elanus.base.loop.Tasks;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -187,11 +188,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
   public final void onReady() {
     readyNanos = clock.nanoTime();
     waitSpan.end();
-    try {
-      execution.execute(() -> begin(/* onPool= */ true));
-    } catch (RejectedExecutionException e) {
-      onFailure(DbException.of(ErrorCode.TOO_MANY_REQUESTS).causedBy(e));
-    }
+    Tasks.executeOrFail(execution::execute, () -> begin(/* onPool= */ true), this::onFailure);
   }
 
   @Override
@@ -335,13 +332,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
     SortedMap<NodeId, List<SegmentId>> route = view().remote().copies();
     pendingParts.set(1 + route.size());
     route.forEach((node, segments) -> {
-      CompletableFuture<?> call;
-      try {
-        call = callRemote(node, shard.deps().nodes().node(node), segments);
-      } catch (RuntimeException e) {
-        call = CompletableFuture.failedFuture(e);
-      }
-      call.whenComplete((done, error) -> onPartComplete(error));
+      Futures.call(() -> callRemote(node, shard.deps().nodes().node(node), segments)).whenComplete((done, error) -> onPartComplete(error));
     });
   }
 
@@ -362,12 +353,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
   }
 
   private void runOnPool(Runnable task) {
-    try {
-      execution.execute(task);
-    } catch (RejectedExecutionException e) {
-      completeWith(
-          CompletableFuture.failedFuture(DbException.of(ErrorCode.TOO_MANY_REQUESTS).causedBy(e)));
-    }
+    Tasks.executeOrFail(execution::execute, task, error -> completeWith(CompletableFuture.failedFuture(error)));
   }
 
   private void mergeAll() {

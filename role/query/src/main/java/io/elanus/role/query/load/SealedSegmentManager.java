@@ -1,5 +1,7 @@
 package io.elanus.role.query.load;
 
+import io.elanus.base.loop.Futures;
+import io.elanus.base.loop.Tasks;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PartitionId;
@@ -89,10 +91,7 @@ final class SealedSegmentManager implements AutoCloseable {
       }
       request.segments().forEach(this::addPending);
     }
-    return CompletableFuture.allOf(
-            request.segments().stream()
-                .map(id -> runPending(id, () -> releaseNow(id)))
-                .toArray(CompletableFuture<?>[]::new))
+    return Futures.allOf(request.segments(), id -> runPending(id, () -> releaseNow(id)))
         .thenApply(_ -> Done.INSTANCE);
   }
 
@@ -169,19 +168,13 @@ final class SealedSegmentManager implements AutoCloseable {
   /// Runs `work`, for which [#addPending] was called, on the segment's loop.
   private <T> CompletableFuture<T> runPending(SegmentId id, Supplier<T> work) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    try {
-      loopOf(id)
-          .execute(() -> {
+    Tasks.executeOrFail(loopOf(id), () -> {
             try {
               result.complete(runThenRemovePending(id, work));
             } catch (RuntimeException e) {
               result.completeExceptionally(e);
             }
-          });
-    } catch (RejectedExecutionException e) {
-      removePending(id);
-      result.completeExceptionally(DbException.of(ErrorCode.TOO_MANY_REQUESTS).causedBy(e));
-    }
+          }, rejected -> { removePending(id); result.completeExceptionally(rejected); });
     return result;
   }
 
@@ -234,9 +227,7 @@ final class SealedSegmentManager implements AutoCloseable {
     if (reads.isEmpty()) {
       return;
     }
-    try {
-      warmups.execute(() -> reads.forEach(read -> runIfLoaded(segment, read)));
-    } catch (RejectedExecutionException e) {
+    if (!Tasks.tryExecute(warmups, () -> reads.forEach(read -> runIfLoaded(segment, read)))) {
       log.atInfo()
           .addKeyValue("segment", segment.id())
           .log("warm-up queue is full, skipping warm-up");

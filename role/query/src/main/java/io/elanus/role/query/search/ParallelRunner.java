@@ -1,5 +1,6 @@
 package io.elanus.role.query.search;
 
+import io.elanus.base.loop.Tasks;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.work.Execution;
@@ -86,16 +87,9 @@ public final class ParallelRunner implements Runnable {
     }
   }
 
-  /// Moves this worker to the end of the pool's queue. Returns false if it must keep running.
+  /// Moves this worker to the end of the pool's queue. Returns false if it must keep running,
+  /// as it must when the queue is full.
   private boolean requeue() {
-    if (failure.get() != null || nextUnit.get() >= units) {
-      return false;
-    }
-    try {
-      execution.execute(this);
-      return true;
-    } catch (RejectedExecutionException e) {
-      return false; // The queue is full, so keep running on this thread.
-    }
+    return failure.get() == null && nextUnit.get() < units && Tasks.tryExecute(execution::execute, this);
   }
 }

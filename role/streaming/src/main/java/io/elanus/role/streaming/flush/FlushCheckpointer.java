@@ -1,5 +1,6 @@
 package io.elanus.role.streaming.flush;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.VChannel;
@@ -170,7 +171,7 @@ final class FlushCheckpointer {
       }
     }
     List<VChannel> obsolete = List.copyOf(dropped);
-    return CompletableFuture.allOf(reports.toArray(CompletableFuture[]::new))
+    return Futures.allOf(reports)
         .thenApply(_ -> reports.stream().flatMap(report -> report.join().stream()).toList())
         .thenCompose(accepted -> persist(accepted, obsolete));
   }

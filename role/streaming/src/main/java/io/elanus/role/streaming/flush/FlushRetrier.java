@@ -30,9 +30,7 @@ final class FlushRetrier {
   private static final Duration INITIAL_BACKOFF = Duration.ofMillis(50);
 
   private final String name;
-  private final Loop loop;
   private final Scheduler scheduler;
-  private final Timers timers;
   private final Clock clock;
   private final Duration callTimeout;
   private final Rng rng;
@@ -43,9 +41,7 @@ final class FlushRetrier {
   FlushRetrier(
       String name, Loop loop, Threads threads, Rng rng, FlushConfig config, FlushMetrics metrics) {
     this.name = name;
-    this.loop = loop;
     this.scheduler = Scheduler.onLoop(threads, loop);
-    this.timers = threads.timers();
     this.clock = threads.clock();
     this.callTimeout = config.reportTimeout();
     this.rng = rng;
@@ -64,8 +60,7 @@ final class FlushRetrier {
       String operation,
       Predicate<DbException> isPermanent,
       Supplier<CompletableFuture<T>> attempt) {
-    return scheduler.retry(
-        () -> attemptOnce(attempt),
+    return scheduler.retryWhile(() -> !stopped, attempt,
         (cause, retries) ->
             cause instanceof DbException e && isPermanent.test(e)
                 ? null
@@ -83,20 +78,7 @@ final class FlushRetrier {
         () -> attempt.apply(new CallContext(Deadline.after(clock, callTimeout), name)));
   }
 
-  /// Returns a future that completes on the loop, or never after [#stop].
-  private <T> CompletableFuture<T> attemptOnce(Supplier<CompletableFuture<T>> attempt) {
-    CompletableFuture<T> outcome = new CompletableFuture<>();
-    if (!stopped) {
-      Futures.call(attempt)
-          .whenComplete((value, failure) ->
-              onLoop(() -> {
-                if (!stopped) {
-                  Futures.complete(outcome, value, failure);
-                }
-              }));
-    }
-    return outcome;
-  }
+  
 
   /// Records a retry and returns its delay: the backoff plus up to 50% of jitter.
   private Duration onRetry(String operation, Throwable cause, int retries) {
@@ -110,13 +92,7 @@ final class FlushRetrier {
     return jittered;
   }
 
-  private void onLoop(Runnable task) {
-    if (loop.isCurrent()) {
-      task.run();
-    } else {
-      loop.post(task, timers);
-    }
-  }
+  
 
   /// Returns whether the coordinator does not know the collection or its channel.
   static boolean isCollectionMissing(DbException e) {

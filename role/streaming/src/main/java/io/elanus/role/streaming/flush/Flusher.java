@@ -1,5 +1,6 @@
 package io.elanus.role.streaming.flush;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.FaultHandler;
@@ -365,7 +366,7 @@ public final class Flusher {
         all.add(work);
       }
     }
-    return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new));
+    return Futures.allOf(all);
   }
 
   /// Keeps the pending messages during a wait only if there is memory for them; otherwise they are
@@ -511,8 +512,7 @@ public final class Flusher {
   /// Handles FlushAll. The segments were already sealed by preceding Flush messages.
   private CompletableFuture<?> flushAllDeltas() {
     shards.keySet().forEach(checkpointer::markDue);
-    return CompletableFuture.allOf(
-        shards.values().stream().map(uploader::flushDeltas).toArray(CompletableFuture[]::new));
+    return Futures.allOf(shards.values(), uploader::flushDeltas);
   }
 
   private @Nullable CompletableFuture<?> applyToShard(ShardFlushState shard, PendingMessage item) {

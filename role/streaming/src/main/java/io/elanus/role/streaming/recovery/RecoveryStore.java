@@ -1,5 +1,6 @@
 package io.elanus.role.streaming.recovery;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PChannel;
@@ -154,10 +155,7 @@ public final class RecoveryStore {
     Txn.Builder all = Txn.builder();
     points.forEach(point -> all.put(flushKey(point.vchannel()), WireJson.write(point)));
     dropped.forEach(vchannel -> all.delete(flushKey(vchannel)));
-    return CompletableFuture.allOf(
-        TxnSplitter.split(all.build(), Txn.builder().build()).stream()
-            .map(this::write)
-            .toArray(CompletableFuture[]::new));
+    return Futures.allOf(TxnSplitter.split(all.build(), Txn.builder().build()), this::write);
   }
 
   private String flushKey(VChannel vchannel) {

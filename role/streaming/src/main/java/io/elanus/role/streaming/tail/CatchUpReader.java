@@ -1,5 +1,6 @@
 package io.elanus.role.streaming.tail;
 
+import io.elanus.base.loop.Futures;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.VChannel;
@@ -174,7 +175,7 @@ final class CatchUpReader {
         deliveries.add(cursor.onChunk(units, tick, chunk.next));
       }
     }
-    return CompletableFuture.allOf(deliveries.toArray(CompletableFuture[]::new));
+    return Futures.allOf(deliveries);
   }
 
   private synchronized List<TailCursor> takeCursorsIn(Chunk chunk, TailCursor leader) {

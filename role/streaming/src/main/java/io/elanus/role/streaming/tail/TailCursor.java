@@ -1,5 +1,6 @@
 package io.elanus.role.streaming.tail;
 
+import io.elanus.base.loop.Tasks;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.MessageId;
@@ -148,9 +149,7 @@ public final class TailCursor implements WalTail.Subscription {
     if (cancelled || !pumpQueued.compareAndSet(false, true)) {
       return;
     }
-    try {
-      loop.execute(this::pump);
-    } catch (RejectedExecutionException e) {
+    if (!Tasks.tryExecute(loop, this::pump)) {
       // The mailbox is full. The next publication or periodic tick wakes the cursor again.
       pumpQueued.set(false);
       tail.wakeLater(this);
@@ -250,17 +249,14 @@ public final class TailCursor implements WalTail.Subscription {
   }
 
   private void submit(Runnable task, CompletableFuture<Boolean> done, int attempts) {
-    try {
-      loop.execute(() -> {
-        try {
-          if (!cancelled) {
+    Runnable delivery = () -> { try { if (!cancelled) {
             task.run();
           }
         } finally {
           done.complete(true);
         }
-      });
-    } catch (RejectedExecutionException e) {
+      };
+ if (!Tasks.tryExecute(loop, delivery)) {
       if (attempts == 0 || cancelled || loop.isClosed()) {
         cancel(); // A closed or overloaded reader must not block truncation.
         done.complete(false);

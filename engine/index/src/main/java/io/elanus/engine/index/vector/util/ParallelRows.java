@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector.util;
 
+import io.elanus.base.loop.Tasks;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.engine.index.vector.BuildContext;
@@ -48,9 +49,7 @@ public final class ParallelRows {
     ParallelRows rows = new ParallelRows(from, to, context);
     int helpers = Math.min(context.parallelism() - 1, (to - from) / BATCH_ROWS);
     for (int i = 0; i < helpers; i++) {
-      try {
-        context.executor().execute(() -> rows.help(factory));
-      } catch (RejectedExecutionException e) {
+      if (!Tasks.tryExecute(context.executor(), () -> rows.help(factory))) {
         // The calling thread does the work if the pool is full.
         break;
       }
