@@ -2,12 +2,12 @@ package io.elanus.base.loop;
 
 import java.util.Collection;
 import java.util.List;
-import java.util.function.Function;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -62,7 +62,8 @@ public final class Futures {
   }
 
   /// Starts `action` for each item in order, and waits as [#allOf(Collection)] does.
-  public static <T> CompletableFuture<Void> allOf(Collection<T> items, Function<T, CompletableFuture<?>> action) {
+  public static <T> CompletableFuture<Void> allOf(
+      Collection<T> items, Function<T, CompletableFuture<?>> action) {
     return allOf(items.stream().map(action).toList());
   }
 

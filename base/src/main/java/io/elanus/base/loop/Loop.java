@@ -1,12 +1,12 @@
 package io.elanus.base.loop;
 
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import io.elanus.base.error.DbException;
 import io.elanus.base.time.Timers;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
 
 /// An event loop that runs tasks one at a time in submission order. State that is confined to a
 /// loop needs no locks, although successive tasks may run on different threads.
@@ -38,7 +38,8 @@ public interface Loop extends Executor, AutoCloseable {
   /// throws is a fault.
   ///
   /// @param unavailable supplies the failure if the mailbox is full or the loop is closed
-  default <T> CompletableFuture<T> submit(Supplier<CompletableFuture<T>> request, Supplier<DbException> unavailable) {
+  default <T> CompletableFuture<T> submit(
+      Supplier<CompletableFuture<T>> request, Supplier<DbException> unavailable) {
     CompletableFuture<T> response = new CompletableFuture<>();
     try {
       execute(() -> Futures.forward(request.get(), response));
@@ -59,8 +60,8 @@ public interface Loop extends Executor, AutoCloseable {
   /// Runs `last` after the queued tasks, unless the loop rejects it, and [closes][#close] the loop.
   default void closeAfter(Runnable last) {
     // A loop that rejects it is typically closed already, in which case `last` has run.
- Tasks.tryExecute(this, last);
- close();
+    Tasks.tryExecute(this, last);
+    close();
   }
 
   /// Returns an executor for callbacks that must stay in order and may arrive after their owner has
@@ -82,5 +83,6 @@ public interface Loop extends Executor, AutoCloseable {
   default void post(Runnable event, Timers timers) {
     if (!Tasks.tryExecute(this, event) && !isClosed()) {
       timers.after(Duration.ofMillis(20), Runnable::run, () -> post(event, timers));
-    } }
+    }
+  }
 }

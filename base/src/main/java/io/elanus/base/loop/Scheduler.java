@@ -121,8 +121,8 @@ public final class Scheduler {
     return retry.result;
   }
 
-  /// Like [#retry(Supplier, RetryPolicy)], for a caller on this scheduler's event loop. `policy` and
-  /// the continuations of the future run on the loop too, so they may use its state.
+  /// Like [#retry(Supplier, RetryPolicy)], for a caller on this scheduler's event loop. `policy`
+  /// and the continuations of the future run on the loop too, so they may use its state.
   ///
   /// @param isWanted tested before and after each attempt. Once it is false, the attempt's outcome
   ///   is discarded and the future never completes.
@@ -131,14 +131,18 @@ public final class Scheduler {
     return retry(() -> attemptIf(isWanted, attempt), policy);
   }
 
-  private <T> CompletableFuture<T> attemptIf(BooleanSupplier isWanted, Supplier<CompletableFuture<T>> attempt) {
+  private <T> CompletableFuture<T> attemptIf(
+      BooleanSupplier isWanted, Supplier<CompletableFuture<T>> attempt) {
     CompletableFuture<T> outcome = new CompletableFuture<>();
     if (isWanted.getAsBoolean()) {
-      Futures.call(attempt).whenCompleteAsync((value, failure) -> {
-        if (isWanted.getAsBoolean()) {
-          Futures.complete(outcome, value, failure);
-        }
-      }, executor);
+      Futures.call(attempt)
+          .whenCompleteAsync(
+              (value, failure) -> {
+                if (isWanted.getAsBoolean()) {
+                  Futures.complete(outcome, value, failure);
+                }
+              },
+              executor);
     }
     return outcome;
   }

@@ -1,12 +1,9 @@
 package io.elanus.base.work;
 
-import io.elanus.base.loop.Tasks;
 import io.elanus.base.cancel.Cancellation;
-import io.elanus.base.error.DbException;
-import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Tasks;
 import io.elanus.base.memory.Reservation;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;

@@ -1,7 +1,7 @@
 package io.elanus.base.work;
 
-import io.elanus.base.loop.Tasks;
 import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.loop.Tasks;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.loop.WorkPool;
 import io.elanus.base.memory.DiskWait;

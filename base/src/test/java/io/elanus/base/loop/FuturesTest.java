@@ -77,7 +77,9 @@ class FuturesTest {
   void allOfWaitsForEveryActionBeforeItFails() {
     CompletableFuture<String> slow = new CompletableFuture<>();
     Throwable failure = new IllegalStateException();
-    var all = Futures.allOf(List.of(1, 2), item -> item == 1 ? CompletableFuture.failedFuture(failure) : slow);
+    var all =
+        Futures.allOf(
+            List.of(1, 2), item -> item == 1 ? CompletableFuture.failedFuture(failure) : slow);
     assertThat(all).isNotDone();
 
     slow.complete("done");

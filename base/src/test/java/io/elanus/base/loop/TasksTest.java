@@ -12,7 +12,10 @@ import org.junit.jupiter.api.Test;
 
 /// Tests how rejected tasks are reported.
 class TasksTest {
-  private static final Executor FULL = _ -> { throw new RejectedExecutionException(); };
+  private static final Executor FULL =
+      _ -> {
+        throw new RejectedExecutionException();
+      };
 
   @Test
   void tryExecuteReportsWhetherTaskWasQueued() {

@@ -175,10 +175,9 @@ public final class ChannelRouter implements StreamingService, AutoCloseable {
     List<CompletableFuture<Done>> responses = new ArrayList<>(parts.size());
     parts.forEach((pchannel, vchannels) -> {
       ForgetBroadcast part = new ForgetBroadcast(request.broadcastId(), vchannels);
- responses.add(Futures.call(() -> owner(pchannel).forgetBroadcast(context, part)));
+      responses.add(Futures.call(() -> owner(pchannel).forgetBroadcast(context, part)));
     });
-    return Futures.allOf(responses)
-        .thenApply(_ -> Done.INSTANCE);
+    return Futures.allOf(responses).thenApply(_ -> Done.INSTANCE);
   }
 
   /// Fails with `UNIMPLEMENTED`: the coordinator opens channels by calling a node directly.

@@ -1,7 +1,7 @@
 package io.elanus.server.node;
 
-import io.elanus.base.loop.Futures;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.server.cluster.Membership;
@@ -39,7 +39,8 @@ final class MemberSurvey {
   synchronized CompletableFuture<List<NodeReport>> run() {
     if (latest.isDone()) {
       CallContext context = new CallContext(Deadline.after(clock, TIMEOUT), "survey");
-      latest = Futures.allAsList(members.all().stream().map(member -> ask(context, member)).toList());
+      latest =
+          Futures.allAsList(members.all().stream().map(member -> ask(context, member)).toList());
     }
     return latest.copy();
   }

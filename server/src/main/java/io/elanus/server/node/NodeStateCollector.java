@@ -1,8 +1,8 @@
 package io.elanus.server.node;
 
-import io.elanus.base.loop.Futures;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;

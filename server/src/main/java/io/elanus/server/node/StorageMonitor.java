@@ -1,8 +1,8 @@
 package io.elanus.server.node;
 
-import io.elanus.base.loop.Tasks;
 import io.elanus.base.error.DbException;
 import io.elanus.base.fs.StoreHealth;
+import io.elanus.base.loop.Tasks;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.loop.WorkPool;
 import io.elanus.base.time.Timers;
@@ -14,7 +14,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -64,8 +63,7 @@ final class StorageMonitor implements AutoCloseable {
     // A pool of its own, so that closing can interrupt a probe.
     WorkPool thread = threads.pool("server/probe", /* threads= */ 1, /* queueBound= */ 1);
     probeThreads.add(thread);
-    Executor unlessClosed =
-        task -> Tasks.tryExecute(thread, task);
+    Executor unlessClosed = task -> Tasks.tryExecute(thread, task);
     timers.add(threads.timers().every(PROBE_INTERVAL, unlessClosed, () -> run(store, probe)));
   }
 

@@ -1,7 +1,7 @@
 package io.elanus.server.node;
 
-import io.elanus.base.loop.Futures;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.service.CallContext;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 
-import java.util.concurrent.CompletableFuture;
-import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Loop;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -48,7 +48,9 @@ class LoopTest {
 
   @Test
   void submitMirrorsResultOfRequest() {
-    var response = loop.submit(() -> CompletableFuture.completedFuture(loop.isCurrent()), LoopTest::unavailable);
+    var response =
+        loop.submit(
+            () -> CompletableFuture.completedFuture(loop.isCurrent()), LoopTest::unavailable);
 
     loop.close();
 
@@ -61,7 +63,8 @@ class LoopTest {
 
     var response = loop.submit(CompletableFuture<String>::new, LoopTest::unavailable);
 
-    assertThat(((DbException) response.exceptionNow()).code()).isEqualTo(ErrorCode.SERVICE_UNAVAILABLE);
+    assertThat(((DbException) response.exceptionNow()).code())
+        .isEqualTo(ErrorCode.SERVICE_UNAVAILABLE);
   }
 
   private static DbException unavailable() {

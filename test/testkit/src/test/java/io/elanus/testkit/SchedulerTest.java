@@ -132,10 +132,15 @@ class SchedulerTest {
     CompletableFuture<String> first = new CompletableFuture<>();
     var attempts = List.of(first, CompletableFuture.completedFuture("done")).iterator();
     List<Boolean> onLoop = new ArrayList<>();
-    scheduler.retryWhile(() -> true, attempts::next, (_, _) -> {
-      onLoop.add(loop.isCurrent());
-      return SECOND;
-    }).thenRun(() -> onLoop.add(loop.isCurrent()));
+    scheduler
+        .retryWhile(
+            () -> true,
+            attempts::next,
+            (_, _) -> {
+              onLoop.add(loop.isCurrent());
+              return SECOND;
+            })
+        .thenRun(() -> onLoop.add(loop.isCurrent()));
 
     first.completeExceptionally(failure);
     threads.advance(SECOND.multipliedBy(2));
@@ -146,10 +151,14 @@ class SchedulerTest {
   @Test
   void retryWhileMakesNoAttemptOnceUnwanted() {
     AtomicBoolean wanted = new AtomicBoolean(true);
-    var result = scheduler.retryWhile(wanted::get, this::fail, (_, _) -> {
-      wanted.set(false);
-      return SECOND;
-    });
+    var result =
+        scheduler.retryWhile(
+            wanted::get,
+            this::fail,
+            (_, _) -> {
+              wanted.set(false);
+              return SECOND;
+            });
 
     threads.advance(SECOND.multipliedBy(5));
 

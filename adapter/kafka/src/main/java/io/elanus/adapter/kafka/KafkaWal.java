@@ -1,10 +1,10 @@
 package io.elanus.adapter.kafka;
 
-import io.elanus.base.loop.Futures;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Threads;
 import io.elanus.engine.log.WalBackend;

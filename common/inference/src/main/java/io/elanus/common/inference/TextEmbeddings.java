@@ -1,12 +1,12 @@
 package io.elanus.common.inference;
 
-import io.elanus.base.loop.Futures;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;

@@ -1,14 +1,11 @@
 package io.elanus.engine.model;
 
-import io.elanus.base.loop.Tasks;
 import io.elanus.base.cancel.Cancellation;
-import io.elanus.base.error.DbException;
-import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Tasks;
 import io.elanus.base.work.FairPool;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Function;
@@ -62,7 +59,8 @@ final class FairBatchRunner<T> {
   }
 
   private void schedule() {
-    Tasks.executeOrFail(task -> pool.execute(key, Cancellation.NONE, task), this::runNextBatch, this::fail);
+    Tasks.executeOrFail(
+        task -> pool.execute(key, Cancellation.NONE, task), this::runNextBatch, this::fail);
   }
 
   private void runNextBatch() {

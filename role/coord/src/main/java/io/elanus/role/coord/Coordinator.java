@@ -1,10 +1,10 @@
 package io.elanus.role.coord;
 
-import io.elanus.base.loop.Futures;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Scheduler;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.MemoryUse;
@@ -210,18 +210,20 @@ public final class Coordinator implements AutoCloseable {
         .thenCompose(_ -> queryCoord.start())
         .thenCompose(_ -> importCoord.start())
         .thenCompose(_ -> replicator.start())
-        .thenRun(() -> {
-          rootCoord.setServing(true);
-          broadcaster
-              .whenRecoveredTasksApplied()
-              .thenRun(() -> dataCoord.startGarbageCollection(broadcaster::isChanging));
-          long micros = (deps.runtime().clock().nanoTime() - startNanos) / 1000;
-          log.atInfo()
-              .addKeyValue("term", store.term())
-              .addKeyValue("collections", rootCoord.catalog().collections().size())
-              .addKeyValue("micros", micros)
-              .log("coordinator started");
-        });
+        .thenRun(() -> startServing(startNanos));
+  }
+
+  private void startServing(long startNanos) {
+    rootCoord.setServing(true);
+    broadcaster
+        .whenRecoveredTasksApplied()
+        .thenRun(() -> dataCoord.startGarbageCollection(broadcaster::isChanging));
+    long micros = (deps.runtime().clock().nanoTime() - startNanos) / 1000;
+    log.atInfo()
+        .addKeyValue("term", store.term())
+        .addKeyValue("collections", rootCoord.catalog().collections().size())
+        .addKeyValue("micros", micros)
+        .log("coordinator started");
   }
 
   public TsoService tso() {

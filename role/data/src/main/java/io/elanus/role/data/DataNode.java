@@ -3,6 +3,7 @@ package io.elanus.role.data;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Tasks;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.loop.WorkPool;
 import io.elanus.base.memory.MemoryBudget;
@@ -26,7 +27,6 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -198,13 +198,17 @@ public final class DataNode implements DataNodeService, AutoCloseable {
   private <T> CompletableFuture<T> run(
       WorkPool pool, TaskMetrics metrics, CallContext context, Function<Workspace, T> task) {
     CompletableFuture<T> response = new CompletableFuture<>();
-    Tasks.executeOrFail(pool, () -> { if (context.deadline().hasPassed(clock)) {
-          response.completeExceptionally(
-              DbException.withMessageSuffix(ErrorCode.DEADLINE_EXCEEDED, context.requestId()));
-          return;
-        }
-        execute(context, task, metrics, response);
-      }, response::completeExceptionally);
+    Tasks.executeOrFail(
+        pool,
+        () -> {
+          if (context.deadline().hasPassed(clock)) {
+            response.completeExceptionally(
+                DbException.withMessageSuffix(ErrorCode.DEADLINE_EXCEEDED, context.requestId()));
+            return;
+          }
+          execute(context, task, metrics, response);
+        },
+        response::completeExceptionally);
     return response;
   }
 

@@ -1,12 +1,12 @@
 package io.elanus.role.streaming;
 
-import io.elanus.base.loop.Futures;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
@@ -347,8 +347,7 @@ public final class StreamingNode implements StreamingService, WalTail, AutoClose
               ? CompletableFuture.failedFuture(notAvailable(pchannel, "this node does not own it"))
               : channel.sequencer().forgetBroadcast(request.broadcastId(), vchannels));
     });
-    return Futures.allOf(forgotten)
-        .thenApply(_ -> Done.INSTANCE);
+    return Futures.allOf(forgotten).thenApply(_ -> Done.INSTANCE);
   }
 
   // ---- WalTail

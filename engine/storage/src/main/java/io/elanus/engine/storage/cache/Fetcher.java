@@ -1,9 +1,9 @@
 package io.elanus.engine.storage.cache;
 
-import io.elanus.base.loop.Tasks;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Tasks;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.loop.WorkPool;
 import io.elanus.base.memory.DiskWait;
@@ -17,7 +17,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -99,19 +98,21 @@ final class Fetcher implements AutoCloseable {
   /// Runs `work` on the pool, and passes its failure or null to `onDone` in any case.
   void submit(String key, Runnable work, Consumer<@Nullable Throwable> onDone) {
     Deadline deadline = Deadline.after(clock, timeout);
-    Runnable request = () -> { Throwable error = null;
-        try {
-          // Requests that piled up during an outage must not delay those that follow it.
-          if (deadline.hasPassed(clock)) {
-            throw timedOut(key);
+    Runnable request =
+        () -> {
+          Throwable error = null;
+          try {
+            // Requests that piled up during an outage must not delay those that follow it.
+            if (deadline.hasPassed(clock)) {
+              throw timedOut(key);
+            }
+            work.run();
+          } catch (RuntimeException | Error e) {
+            error = e;
           }
-          work.run();
-        } catch (RuntimeException | Error e) {
-          error = e;
-        }
-        onDone.accept(error);
-      };
- if (!Tasks.tryExecute(pool, request)) {
+          onDone.accept(error);
+        };
+    if (!Tasks.tryExecute(pool, request)) {
       onDone.accept(failure(key, "too many requests are waiting for the object store"));
     }
   }

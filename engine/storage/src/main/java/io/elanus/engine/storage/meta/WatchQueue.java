@@ -1,13 +1,12 @@
 package io.elanus.engine.storage.meta;
 
-import io.elanus.base.loop.Tasks;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Tasks;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /// A bounded event queue for one [WatchListener], for use by [MetaStore] implementations. It

@@ -1,12 +1,12 @@
 package io.elanus.role.coord.balance;
 
-import io.elanus.base.loop.Futures;
-import io.elanus.base.loop.RetryPolicy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.RetryPolicy;
 import io.elanus.base.loop.Scheduler;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.HybridTs;
@@ -475,10 +475,13 @@ public final class ChannelAssigner implements AutoCloseable {
     transition(channel, State.RELEASING);
     long version = channel.version();
     scheduler
-        .retryWhile(() -> isCurrent(channel, version), () -> sendClose(channel), (cause, retries) -> {
-          logFailure("close", channel, retries, WireStatus.classify(cause));
-          return backoff(retries);
-        })
+        .retryWhile(
+            () -> isCurrent(channel, version),
+            () -> sendClose(channel),
+            (cause, retries) -> {
+              logFailure("close", channel, retries, WireStatus.classify(cause));
+              return backoff(retries);
+            })
         .thenRun(() -> {
           nodes.recordResponse(channel.owner());
           transition(channel, State.UNAVAILABLE);
@@ -488,7 +491,8 @@ public final class ChannelAssigner implements AutoCloseable {
 
   private CompletableFuture<Done> sendClose(Channel channel) {
     CloseChannel request = new CloseChannel(channel.pchannel, channel.term);
-    return nodes.call(channel.owner(), CALL_TIMEOUT, (client, context) -> client.close(context, request));
+    return nodes.call(
+        channel.owner(), CALL_TIMEOUT, (client, context) -> client.close(context, request));
   }
 
   // ---- Retrying
@@ -512,8 +516,6 @@ public final class ChannelAssigner implements AutoCloseable {
           }
         });
   }
-
-  
 
   private static void logFailure(String call, Channel channel, int retries, DbException error) {
     if (RetryPolicy.isWorthLogging(retries + 1)) {

@@ -1,10 +1,10 @@
 package io.elanus.role.coord.broadcast;
 
-import io.elanus.base.loop.RetryPolicy;
 import io.elanus.base.id.BroadcastId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.RetryPolicy;
 import io.elanus.base.loop.Scheduler;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.ExponentialBackoff;

@@ -28,7 +28,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -188,7 +187,8 @@ public final class Broadcaster implements AutoCloseable {
         .whenComplete((_, _) -> active.decrementAndGet());
   }
 
-  private CompletableFuture<BroadcastId> allocateId(ResourceLockTable.Request guard, BroadcastMessage message) {
+  private CompletableFuture<BroadcastId> allocateId(
+      ResourceLockTable.Request guard, BroadcastMessage message) {
     checkRunning();
     message.validate(guard.keys());
     return deps.services()
@@ -198,7 +198,10 @@ public final class Broadcaster implements AutoCloseable {
   }
 
   private CompletableFuture<BroadcastResult> registerOrUnlock(
-      BroadcastId id, ResourceLockTable.Request guard, Deadline deadline, BroadcastMessage message) {
+      BroadcastId id,
+      ResourceLockTable.Request guard,
+      Deadline deadline,
+      BroadcastMessage message) {
     try {
       checkRunning();
       return register(id, guard, deadline, message);
@@ -313,7 +316,9 @@ public final class Broadcaster implements AutoCloseable {
       // Before recovery the task would look finished, and the acknowledgement would be lost.
       if (stopped || !recovered) {
         return CompletableFuture.failedFuture(
-            stopped ? closedError() : DbException.withMessagePrefix(ErrorCode.SERVICE_NOT_READY, "broadcaster"));
+            stopped
+                ? closedError()
+                : DbException.withMessagePrefix(ErrorCode.SERVICE_NOT_READY, "broadcaster"));
       }
       try {
         return ack.get();
@@ -378,7 +383,9 @@ public final class Broadcaster implements AutoCloseable {
         appends.submit(task);
       }
     }
-    Futures.allOf(backlog.unfinished().stream().filter(task -> !task.isReplicated()).toList(), task -> task.done)
+    Futures.allOf(
+            backlog.unfinished().stream().filter(task -> !task.isReplicated()).toList(),
+            task -> task.done)
         .thenRun(() -> recoveredTasksApplied.complete(null));
   }
 

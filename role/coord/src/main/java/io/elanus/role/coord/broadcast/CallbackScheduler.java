@@ -1,8 +1,8 @@
 package io.elanus.role.coord.broadcast;
 
-import io.elanus.base.loop.RetryPolicy;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.RetryPolicy;
 import io.elanus.base.loop.Scheduler;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.HybridTs;

@@ -50,8 +50,7 @@ final class ForcePromotion {
         complete(task);
       }
     }
-    Futures.allOf(unfinished)
-        .thenRunAsync(() -> callbacks.onAcked(promotion), loop);
+    Futures.allOf(unfinished).thenRunAsync(() -> callbacks.onAcked(promotion), loop);
   }
 
   private void complete(BroadcastTask task) {

@@ -90,30 +90,34 @@ public final class Catalog implements CatalogView {
       FencedStore store, RbacDefaults defaults, String clusterId, HybridTs now) {
     return store
         .prefix(CatalogKeys.ROOT)
-        .thenCompose(stored -> {
-          stored.entries().forEach(entry -> loadEntry(entry.key(), entry.value(), clusterId));
-          Message.AlterAccess missing = rbac.finishLoading(defaults);
-          boolean isNew = !databases.containsKey(DatabaseMeta.DEFAULT_NAME);
-          if (!isNew && missing.equals(Message.AlterAccess.NONE)) {
-            return CompletableFuture.completedFuture(null);
-          }
-          DatabaseMeta defaultDatabase =
-              new DatabaseMeta(DatabaseMeta.DEFAULT_ID, DatabaseMeta.DEFAULT_NAME, Map.of(), now);
-          Txn.Builder txn = Txn.builder();
-          if (isNew) {
-            txn.put(CatalogKeys.database(defaultDatabase.id()), WireJson.write(defaultDatabase));
-          }
-          rbac.write(missing, txn);
-          return store
-              .commit(txn)
-              .thenRun(() -> {
-                if (isNew) {
-                  putDatabase(defaultDatabase);
-                }
-                rbac.apply(missing);
-              });
-        })
+        .thenAccept(stored ->
+            stored.entries().forEach(entry -> loadEntry(entry.key(), entry.value(), clusterId)))
+        .thenCompose(_ -> createMissingDefaults(store, defaults, now))
         .thenRun(() -> rbac.apply(defaults.builtInRolesChange()));
+  }
+
+  private CompletableFuture<Void> createMissingDefaults(
+      FencedStore store, RbacDefaults defaults, HybridTs now) {
+    Message.AlterAccess missing = rbac.finishLoading(defaults);
+    boolean isNew = !databases.containsKey(DatabaseMeta.DEFAULT_NAME);
+    if (!isNew && missing.equals(Message.AlterAccess.NONE)) {
+      return CompletableFuture.completedFuture(null);
+    }
+    DatabaseMeta defaultDatabase =
+        new DatabaseMeta(DatabaseMeta.DEFAULT_ID, DatabaseMeta.DEFAULT_NAME, Map.of(), now);
+    Txn.Builder txn = Txn.builder();
+    if (isNew) {
+      txn.put(CatalogKeys.database(defaultDatabase.id()), WireJson.write(defaultDatabase));
+    }
+    rbac.write(missing, txn);
+    return store
+        .commit(txn)
+        .thenRun(() -> {
+          if (isNew) {
+            putDatabase(defaultDatabase);
+          }
+          rbac.apply(missing);
+        });
   }
 
   private void loadEntry(String key, byte[] value, String clusterId) {

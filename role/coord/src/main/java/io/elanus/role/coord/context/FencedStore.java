@@ -65,24 +65,24 @@ public final class FencedStore {
   ///
   /// @return the new term. Fails with SERVICE_UNAVAILABLE if another coordinator wins the race.
   public CompletableFuture<Long> acquireTerm() {
+    return store.get(TERM_KEY).thenCompose(this::incrementTerm);
+  }
+
+  private CompletableFuture<Long> incrementTerm(Optional<KeyValue> current) {
+    long next = current.map(FencedStore::termOf).orElse(0L) + 1;
+    byte[] value = Long.toString(next).getBytes(StandardCharsets.UTF_8);
+    Txn.Builder txn = Txn.builder().put(TERM_KEY, value);
+    current.ifPresentOrElse(
+        kv -> txn.ifModRevision(TERM_KEY, kv.modRevision()), () -> txn.ifAbsent(TERM_KEY));
     return store
-        .get(TERM_KEY)
-        .thenCompose(current -> {
-          long next = current.map(FencedStore::termOf).orElse(0L) + 1;
-          byte[] value = Long.toString(next).getBytes(StandardCharsets.UTF_8);
-          Txn.Builder txn = Txn.builder().put(TERM_KEY, value);
-          current.ifPresentOrElse(
-              kv -> txn.ifModRevision(TERM_KEY, kv.modRevision()), () -> txn.ifAbsent(TERM_KEY));
-          return store
-              .txn(txn.build())
-              .thenApply(result -> {
-                if (!result.succeeded()) {
-                  throw deposedError("another coordinator acquired term " + next);
-                }
-                term = next;
-                termValue = value;
-                return next;
-              });
+        .txn(txn.build())
+        .thenApply(result -> {
+          if (!result.succeeded()) {
+            throw deposedError("another coordinator acquired term " + next);
+          }
+          term = next;
+          termValue = value;
+          return next;
         });
   }
 

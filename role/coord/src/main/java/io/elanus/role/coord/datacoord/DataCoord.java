@@ -141,12 +141,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   @Override
   public CompletableFuture<Void> start() {
     return CompletableFuture.allOf(segments.open(), jobs.open())
-        .thenCompose(_ ->
-            loop.submit(() -> {
-              resumeBackgroundWork();
-              return CompletableFuture.completedFuture(Done.INSTANCE);
-            }))
-        .thenAccept(_ -> {});
+        .thenCompose(_ -> loop.run(this::resumeBackgroundWork));
   }
 
   /// Derives the pending index builds, drops and compactions from the recovered state.

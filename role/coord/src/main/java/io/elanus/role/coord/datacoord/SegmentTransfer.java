@@ -95,10 +95,10 @@ public final class SegmentTransfer {
                     .map(CollectionMeta::id)
                     .noneMatch(imports.get()::isRegistering))
         .thenCompose(_ ->
-            loop.submit(() -> {
+            loop.supply(() -> {
               Map<CollectionId, SnapshotMeta.Contents> contents = new TreeMap<>();
               collections.forEach(each -> contents.put(each.id(), capturer.pin(each, ticks)));
-              return CompletableFuture.completedFuture(contents);
+              return contents;
             }));
   }
 

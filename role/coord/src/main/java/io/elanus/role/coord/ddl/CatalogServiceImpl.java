@@ -180,12 +180,15 @@ final class CatalogServiceImpl implements CatalogService {
   @Override
   public CompletableFuture<CollectionView> collection(CallContext context, FindCollection request) {
     return ifServing(() -> view(find(request)))
-        .thenCompose(view -> {
-          CompletableFuture<Void> fence = fences.pending(view.meta().id());
-          return fence == null
-              ? CompletableFuture.completedFuture(view)
-              : fence.thenCompose(_ -> collection(context, request));
-        });
+        .thenCompose(view -> rereadIfFenced(context, request, view));
+  }
+
+  private CompletableFuture<CollectionView> rereadIfFenced(
+      CallContext context, FindCollection request, CollectionView view) {
+    CompletableFuture<Void> fence = fences.pending(view.meta().id());
+    return fence == null
+        ? CompletableFuture.completedFuture(view)
+        : fence.thenCompose(_ -> collection(context, request));
   }
 
   private CollectionMeta find(FindCollection request) {

@@ -220,17 +220,7 @@ final class DdlRunner {
                 .thenApply(TsoService.IdRange::first);
     return first
         .thenComposeAsync(
-            id -> {
-              BroadcastMessage message = change.message().apply(id).withProperties(properties);
-              Runnable release =
-                  isAlwaysAdmitted(message.body())
-                      ? () -> {}
-                      : budget.admit(broadcaster.preview(message));
-              return handle
-                  .broadcast(message)
-                  .whenComplete((_, _) -> release.run())
-                  .thenApply(result -> responseOf(result, message.body()));
-            },
+            id -> admitAndBroadcast(handle, change.message().apply(id).withProperties(properties)),
             broadcaster.executor())
         .whenCompleteAsync(
             (_, _) -> {
@@ -238,6 +228,16 @@ final class DdlRunner {
               change.onFinished().run();
             },
             broadcaster.executor());
+  }
+
+  private CompletableFuture<DdlResponse> admitAndBroadcast(
+      BroadcastHandle handle, BroadcastMessage message) {
+    Runnable release =
+        isAlwaysAdmitted(message.body()) ? () -> {} : budget.admit(broadcaster.preview(message));
+    return handle
+        .broadcast(message)
+        .whenComplete((_, _) -> release.run())
+        .thenApply(result -> responseOf(result, message.body()));
   }
 
   /// Returns whether a change may exceed the [MetadataBudget]. These add at most a small record to

@@ -84,9 +84,7 @@ final class FileResourceDdl {
       return runner.noOpResponse(context);
     }
     return CompletableFuture.supplyAsync(() -> read(request), blocking)
-        .thenCompose(bytes ->
-            tso.allocId(context, new AllocId(1))
-                .thenApplyAsync(ids -> storeCopy(ids.first(), request, bytes), blocking))
+        .thenCompose(bytes -> storeUnderNewId(context, request, bytes))
         .thenCompose(added ->
             runner.run(
                 context,
@@ -94,6 +92,12 @@ final class FileResourceDdl {
                 DdlLocks.CLUSTER,
                 DdlIdempotency.inCluster(MessageType.ADD_FILE_RESOURCE),
                 () -> checkAdd(added)));
+  }
+
+  private CompletableFuture<FileResourceMeta> storeUnderNewId(
+      CallContext context, AddFileResource request, byte[] bytes) {
+    return tso.allocId(context, new AllocId(1))
+        .thenApplyAsync(ids -> storeCopy(ids.first(), request, bytes), blocking);
   }
 
   private byte[] read(AddFileResource request) {

@@ -68,35 +68,34 @@ final class ImportDdl {
         .thenCompose(collectionId ->
             collectionId.isEmpty()
                 ? runner.noOpResponse(context)
-                : end(context, request, collectionId.get())
-                    .thenCompose(response ->
-                        imports
-                            .validateEnd(request.jobId(), request.commit())
-                            .thenApply(_ -> response)));
+                : end(context, request, collectionId.get()));
   }
 
   private CompletableFuture<DdlResponse> end(
       CallContext context, EndImport request, CollectionId collection) {
-    try {
-      return runner.run(
-          context,
-          request,
-          _ -> {
-            CollectionMeta meta = require(collection);
-            return LockPattern.COLLECTION.of(meta.owner().databaseName(), meta.name());
-          },
-          DdlIdempotency.inCluster(MessageType.END_IMPORT),
-          () ->
-              DdlPlan.change(
-                  request.commit() && catalog.replicationState().hasSecondaries()
-                      ? runner.route(
-                          new Message.CommitImport(request.jobId(), collection),
-                          require(collection))
-                      : runner.route(
-                          new Message.EndImport(request.jobId(), collection, request.commit()))));
-    } catch (DbException e) {
-      return CompletableFuture.failedFuture(e);
-    }
+    CompletableFuture<DdlResponse> ended = broadcastEnd(context, request, collection);
+    return ended
+        .thenCompose(_ -> imports.validateEnd(request.jobId(), request.commit()))
+        .thenCompose(_ -> ended);
+  }
+
+  private CompletableFuture<DdlResponse> broadcastEnd(
+      CallContext context, EndImport request, CollectionId collection) {
+    return runner.run(
+        context,
+        request,
+        _ -> {
+          CollectionMeta meta = require(collection);
+          return LockPattern.COLLECTION.of(meta.owner().databaseName(), meta.name());
+        },
+        DdlIdempotency.inCluster(MessageType.END_IMPORT),
+        () ->
+            DdlPlan.change(
+                request.commit() && catalog.replicationState().hasSecondaries()
+                    ? runner.route(
+                        new Message.CommitImport(request.jobId(), collection), require(collection))
+                    : runner.route(
+                        new Message.EndImport(request.jobId(), collection, request.commit()))));
   }
 
   private CollectionMeta require(CollectionId id) {

@@ -1,6 +1,7 @@
 package io.elanus.role.coord.ddl;
 
 import io.elanus.base.error.DbException;
+import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.replication.Replicator;
 import io.elanus.role.coord.replication.TopologyChecks;
@@ -80,20 +81,21 @@ final class ReplicationDdl {
       return CompletableFuture.failedFuture(changedConcurrently());
     }
     ReplicateConfig after = request.config().withTokensOf(before);
-    return checks
-        .prepare(context, after)
-        .thenCompose(_ -> tso.allocTimestamp(context, new AllocTimestamp(1, /* tickFor= */ null)))
-        .thenCompose(now ->
-            run(
-                context,
-                request,
-                () -> {
-                  if (!catalog.replication().equals(before)) {
-                    throw changedConcurrently();
-                  }
-                  return DdlPlan.change(runner.route(checks.change(after, now.first())));
-                }))
-        .thenCompose(response -> checks.awaitLinks(context).thenApply(_ -> response));
+    CompletableFuture<DdlResponse> changed =
+        checks
+            .prepare(context, after)
+            .thenCompose(
+                _ -> tso.allocTimestamp(context, new AllocTimestamp(1, /* tickFor= */ null)))
+            .thenCompose(
+                now -> run(context, request, () -> checkChange(before, after, now.first())));
+    return changed.thenCompose(_ -> checks.awaitLinks(context)).thenCompose(_ -> changed);
+  }
+
+  private DdlPlan checkChange(ReplicateConfig before, ReplicateConfig after, HybridTs now) {
+    if (!catalog.replication().equals(before)) {
+      throw changedConcurrently();
+    }
+    return DdlPlan.change(runner.route(checks.change(after, now)));
   }
 
   private static DbException changedConcurrently() {

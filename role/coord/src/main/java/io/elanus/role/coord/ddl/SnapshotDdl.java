@@ -226,9 +226,10 @@ final class SnapshotDdl {
   private CompletableFuture<DdlResponse> restore(
       CallContext context, RestoreExternalSnapshot request) {
     // New auto-generated keys must exceed those that another cluster gave these rows.
-    return readExport(request.uri())
-        .thenCompose(snapshot ->
-            tso.advanceIdsToNow().thenCompose(_ -> restore(context, request, snapshot)));
+    CompletableFuture<SnapshotMeta> snapshot = readExport(request.uri());
+    return snapshot
+        .thenCompose(_ -> tso.advanceIdsToNow())
+        .thenCompose(_ -> restore(context, request, snapshot.join()));
   }
 
   /// Reads the manifest of an exported snapshot and checks that it is consistent. The proxy
@@ -272,10 +273,9 @@ final class SnapshotDdl {
         request,
         DdlLocks.collectionName(request.targetDatabase(), request.target()),
         DdlIdempotency.inDatabase(MessageType.CREATE_COLLECTION, request.targetDatabase()),
-        () -> {
-          return collections.restore(
-              snapshot, /* exported= */ true, request.targetDatabase(), request.target());
-        });
+        () ->
+            collections.restore(
+                snapshot, /* exported= */ true, request.targetDatabase(), request.target()));
   }
 
   /// Copies a snapshot to a directory in the object store. DropSnapshot is rejected while this

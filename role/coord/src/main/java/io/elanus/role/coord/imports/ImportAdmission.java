@@ -7,7 +7,6 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.role.coord.context.MetadataBudget;
 import io.elanus.role.coord.context.MetadataBudget.Share;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -98,10 +97,5 @@ public final class ImportAdmission {
       release(collection);
     }
     return collection != null;
-  }
-
-  /// Returns the ids of the unfinished jobs in ascending order.
-  synchronized List<Long> jobs() {
-    return List.copyOf(jobs.keySet());
   }
 }

@@ -1,11 +1,11 @@
 package io.elanus.role.coord.imports;
 
-import io.elanus.base.loop.Futures;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.broadcast.AckCallback.Effect;
@@ -49,7 +49,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -81,15 +80,24 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   /// The unfinished jobs.
   private final TreeMap<Long, ImportRun> runs = new TreeMap<>();
 
-  /// The ids of persisted jobs, which a repeated ack callback must not reset.
-  private final Set<Long> persistedJobs = new ConcurrentSkipListSet<>();
+  /// What other loops may know of each persisted job. Only the data loop writes it. An ack callback
+  /// holds its resource keys until that write, so the next callback for the job sees it.
+  private final Map<Long, Published> published = new ConcurrentSkipListMap<>();
 
-  /// Maps the id of each unfinished restore job to that of its snapshot. Restores of exported
-  /// snapshots are omitted.
-  private final Map<Long, Long> restoring = new ConcurrentSkipListMap<>();
+  /// The state of a job as ack callbacks and DDL validation see it.
+  ///
+  /// @param decided whether its commit or abort has been broadcast. The first decision wins on
+  ///   every cluster.
+  /// @param restoring the local snapshot that it still reads, if any
+  private record Published(boolean finished, boolean decided, @Nullable Long restoring) {
+    Published asDecided() {
+      return new Published(finished, /* decided= */ true, restoring);
+    }
 
-  /// The jobs whose commit or abort has been broadcast. The first decision wins on every cluster.
-  private final Set<Long> decided = new ConcurrentSkipListSet<>();
+    Published asFinished() {
+      return new Published(/* finished= */ true, decided, /* restoring= */ null);
+    }
+  }
 
   private volatile @Nullable ImportLog outcomes;
   private boolean started;
@@ -109,7 +117,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
             context.deps().nodes().dataNodes(),
             (call, id, collection, outcome) ->
                 Objects.requireNonNull(outcomes)
-                    .publish(call, collection, outcome, () -> decided.contains(id)));
+                    .publish(call, collection, outcome, () -> isDecided(id)));
     this.config = config;
     this.history =
         new ImportHistory(
@@ -147,7 +155,8 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
 
   private boolean recoverJob(long id, ImportJob job, int storedBytes) {
     if (job.phase().isFinished()) {
-      persistedJobs.add(id);
+      published.put(
+          id, new Published(/* finished= */ true, /* decided= */ false, /* restoring= */ null));
       history.recover(new FinishedJob(job, storedBytes));
       return false;
     }
@@ -165,7 +174,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
 
   private <T> ImportJobStore.Reader<T> recoverDecision(BiConsumer<ImportRun, T> apply) {
     return (id, decision, storedBytes) -> {
-      decided.add(id);
+      markDecided(id);
       return recover(apply).accept(id, decision, storedBytes);
     };
   }
@@ -184,28 +193,36 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   private ImportRun addRun(ImportJob job) {
     ImportRun run = new ImportRun(deps, slots, job, this::onJobFinished);
     runs.put(job.id(), run);
-    persistedJobs.add(job.id());
     admission().add(job.id(), run.collection());
-    if (job.source() != null && job.source().exported() == null) {
-      restoring.put(job.id(), job.source().snapshotId());
-    }
+    ImportJob.SnapshotSource source = job.source();
+    Long restoring = source != null && source.exported() == null ? source.snapshotId() : null;
+    published.put(job.id(), new Published(/* finished= */ false, /* decided= */ false, restoring));
     return run;
+  }
+
+  private void markDecided(long id) {
+    published.computeIfPresent(id, (_, job) -> job.asDecided());
+  }
+
+  private boolean isDecided(long id) {
+    Published job = published.get(id);
+    return job != null && job.decided();
   }
 
   @Override
   public CompletableFuture<Void> start() {
-    return deps.loop()
-        .submit(() -> {
-          started = true;
-          return Futures.allOf(runs.values(), ImportRun::assignTimestamp);
-        })
-        .thenCompose(_ ->
-            deps.loop()
-                .submit(() -> {
-                  history.start();
-                  List.copyOf(runs.values()).forEach(ImportRun::step);
-                  return CompletableFuture.completedFuture(null);
-                }));
+    DataLoop loop = deps.loop();
+    return loop.submit(this::assignTimestamps).thenCompose(_ -> loop.run(this::resume));
+  }
+
+  private CompletableFuture<Void> assignTimestamps() {
+    started = true;
+    return Futures.allOf(runs.values(), ImportRun::assignTimestamp);
+  }
+
+  private void resume() {
+    history.start();
+    List.copyOf(runs.values()).forEach(ImportRun::step);
   }
 
   @Override
@@ -241,7 +258,8 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   }
 
   private void putIfNew(ImportJob job, Txn.Builder txn) {
-    if (!persistedJobs.contains(job.id())) {
+    // A repeated ack callback must not reset the job.
+    if (!published.containsKey(job.id())) {
       ImportJobStore.addJob(job, txn::put);
     }
   }
@@ -277,24 +295,26 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
 
   @Override
   public boolean isRestoring(long snapshotId) {
-    return restoring.containsValue(snapshotId);
+    return published.values().stream().anyMatch(job -> Objects.equals(job.restoring(), snapshotId));
   }
 
   /// Persists a commit or abort in the broadcast's final transaction, so that the next coordinator
   /// applies it if this one crashes.
   Effect onEndImportAcked(Message.EndImport message) {
-    if (decided.contains(message.jobId())) {
+    Published job = published.get(message.jobId());
+    if (job != null && job.decided()) {
       return Effect.none();
     }
     Txn.Builder txn = Txn.builder();
-    if (persistedJobs.contains(message.jobId())) {
+    if (job != null) {
       ImportJobStore.addEndRequest(message, txn::put);
     }
     return new Effect(txn, () -> decide(message.jobId(), run -> run.end(message)));
   }
 
   private Effect onCommitAcked(Message.CommitImport message, AckedBroadcast acked) {
-    if (decided.contains(message.jobId()) || !persistedJobs.contains(message.jobId())) {
+    Published job = published.get(message.jobId());
+    if (job == null || job.decided()) {
       return Effect.none();
     }
     Txn.Builder txn = Txn.builder();
@@ -311,7 +331,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
             deps.store().unload(jobId); // The job finished before the decision was stored.
             return CompletableFuture.completedFuture(null);
           }
-          decided.add(jobId);
+          markDecided(jobId);
           return apply.apply(run);
         });
   }
@@ -332,7 +352,6 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   }
 
   private CompletableFuture<Void> onJobPersisted(ImportJob job) {
-    persistedJobs.add(job.id());
     return deps.loop()
         .submit(() -> {
           if (history.get(job.id()) != null) {
@@ -360,7 +379,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     if (!admission().remove(run.job().id())) {
       return; // A resync has discarded the job.
     }
-    restoring.remove(run.job().id());
+    published.computeIfPresent(run.job().id(), (_, job) -> job.asFinished());
     // Registered segments belong to the collection and must not be deleted.
     if (run.job().registered() == 0) {
       run.discardAll();
@@ -395,9 +414,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
       run.close();
     }
     history.remove(id);
-    persistedJobs.remove(id);
-    decided.remove(id);
-    restoring.remove(id);
+    published.remove(id);
     admission().remove(id);
     return deps.store().delete(id);
   }
@@ -423,12 +440,16 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
             throw DbException.withMessageSuffix(
                 ErrorCode.SERVICE_UNAVAILABLE, "import job " + jobId + " is still committing");
           }
-          ImportRun run = runs.get(jobId);
-          return run == null
-              ? deps.store().read(jobId).thenApply(found -> exportOf(found.orElse(null)))
-              : CompletableFuture.completedFuture(
-                  exportOf(new ImportJobStore.Records(run.job(), run.files())));
+          return deps.loop().submit(() -> exportSettled(jobId));
         });
+  }
+
+  private CompletableFuture<Export> exportSettled(long jobId) {
+    ImportRun run = runs.get(jobId);
+    return run == null
+        ? deps.store().read(jobId).thenApply(found -> exportOf(found.orElse(null)))
+        : CompletableFuture.completedFuture(
+            exportOf(new ImportJobStore.Records(run.job(), run.files())));
   }
 
   private static Export exportOf(ImportJobStore.@Nullable Records records) {
@@ -489,7 +510,10 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
 
   /// Returns the ids of the jobs that have been neither committed nor aborted.
   public List<Long> undecidedJobs() {
-    return admission().jobs().stream().filter(id -> !decided.contains(id)).toList();
+    return published.entrySet().stream()
+        .filter(job -> !job.getValue().finished() && !job.getValue().decided())
+        .map(Map.Entry::getKey)
+        .toList();
   }
 
   @Override
@@ -607,12 +631,11 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   ///   IMPORT_FAILED if the job does not allow it, or IMPORT_SYSTEM_FAILED if the job is unknown.
   public CompletableFuture<Optional<CollectionId>> validateEnd(long jobId, boolean commit) {
     return deps.loop()
-        .submit(() -> {
+        .supply(() -> {
           ImportJob job = require(jobId);
-          return CompletableFuture.completedFuture(
-              job.validateEnd(commit)
-                  ? Optional.of(job.request().target().collectionId())
-                  : Optional.empty());
+          return job.validateEnd(commit)
+              ? Optional.of(job.request().target().collectionId())
+              : Optional.empty();
         });
   }
 
@@ -687,13 +710,11 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   /// Returns the matching restore jobs. Fails with IMPORT_SYSTEM_FAILED for an unknown job id.
   public CompletableFuture<RestoreList> restores(FindImports request) {
     return deps.loop()
-        .submit(() ->
-            CompletableFuture.completedFuture(
-                new RestoreList(
-                    select(request, /* restoreJobs= */ true, "restore job not found: jobID=")
-                        .stream()
-                        .map(this::restoreStatus)
-                        .toList())));
+        .supply(() ->
+            new RestoreList(
+                select(request, /* restoreJobs= */ true, "restore job not found: jobID=").stream()
+                    .map(this::restoreStatus)
+                    .toList()));
   }
 
   private RestoreStatus restoreStatus(ImportJob job) {

@@ -102,7 +102,7 @@ final class ImportJobStore {
     store
         .range(range, type == ImportJob.class ? JOBS_PER_PAGE : RESULTS_PER_PAGE)
         .thenCompose(page ->
-            loop.submit(() -> {
+            loop.run(() -> {
               for (KeyValue entry : page.entries()) {
                 T value = WireJson.read(entry.value(), type);
                 if (reader.accept(jobIdOf(entry.key()), value, entry.value().length)) {
@@ -116,9 +116,12 @@ final class ImportJobStore {
               } else {
                 done.complete(null);
               }
-              return CompletableFuture.completedFuture(null);
             }))
-        .exceptionally(done::completeExceptionally);
+        .whenComplete((_, failure) -> {
+          if (failure != null) {
+            done.completeExceptionally(failure);
+          }
+        });
   }
 
   /// Reads the records of one job; empty if it has been deleted.
@@ -126,10 +129,11 @@ final class ImportJobStore {
     // The job is read last, because it is deleted together with its files.
     return store
         .range(KeyRange.prefix(key(FILES, jobId) + "/"), Integer.MAX_VALUE)
-        .thenCompose(files ->
-            store
-                .get(key(JOBS, jobId))
-                .thenApply(job -> job.map(found -> decode(found, files.entries()))));
+        .thenCompose(files -> readJob(jobId, files.entries()));
+  }
+
+  private CompletableFuture<Optional<Records>> readJob(long jobId, List<KeyValue> files) {
+    return store.get(key(JOBS, jobId)).thenApply(job -> job.map(found -> decode(found, files)));
   }
 
   private static Records decode(KeyValue job, List<KeyValue> files) {

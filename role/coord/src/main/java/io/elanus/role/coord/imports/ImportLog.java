@@ -55,11 +55,9 @@ public final class ImportLog {
           CollectionMeta current = catalog.collection(collection.id());
           if (isDecided.getAsBoolean() || current == null || !keysOf(current).equals(keys)) {
             handle.close();
-            return CompletableFuture.completedFuture(false);
+            return CompletableFuture.completedFuture(null);
           }
-          return handle
-              .broadcast(router.route(outcome, collection.vchannels()))
-              .thenApply(_ -> true);
+          return handle.broadcast(router.route(outcome, collection.vchannels()));
         });
   }
 

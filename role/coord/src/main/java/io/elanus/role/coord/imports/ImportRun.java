@@ -161,14 +161,7 @@ final class ImportRun {
   }
 
   private CompletableFuture<Void> persistTimestamp(ImportJob next) {
-    return deps.store()
-        .putJob(next)
-        .thenCompose(_ ->
-            deps.loop()
-                .submit(() -> {
-                  job = next;
-                  return CompletableFuture.completedFuture(null);
-                }));
+    return deps.store().putJob(next).thenCompose(_ -> deps.loop().run(() -> job = next));
   }
 
   /// Starts the next action of the current phase. It is safe to call at any time.
@@ -341,11 +334,10 @@ final class ImportRun {
         .putFile(job.id(), file)
         .thenCompose(_ ->
             deps.loop()
-                .submit(() -> {
+                .run(() -> {
                   if (commitCopies == null) {
                     progress.put(file);
                   }
-                  return CompletableFuture.completedFuture(null);
                 }));
   }
 

@@ -1,8 +1,8 @@
 package io.elanus.role.coord.load;
 
-import io.elanus.base.loop.Futures;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.NodeId;
+import io.elanus.base.loop.Futures;
 import io.elanus.role.coord.task.CallOutcome;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DelegatorService.FindShardStatus;

@@ -125,14 +125,12 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     return tso.allocTimestamp(
             CallContext.background("view versions"), new AllocTimestamp(1, /* tickFor= */ null))
         .thenCompose(range ->
-            loop.submit(() -> {
+            loop.run(() -> {
               startedTs = range.first();
               loadContext.epoch = range.first().value();
               loadContext.advanceVersionTo(range.first().value());
               begin();
-              return CompletableFuture.completedFuture(loads.size());
-            }))
-        .thenAccept(_ -> {});
+            }));
   }
 
   private void begin() {
@@ -483,10 +481,10 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
 
   /// Returns the QueryNodes in the current views of each loaded collection.
   public CompletableFuture<SortedMap<CollectionId, SortedSet<NodeId>>> servingNodes() {
-    return loop.submit(() -> {
+    return loop.supply(() -> {
       SortedMap<CollectionId, SortedSet<NodeId>> nodes = new TreeMap<>();
       loads.forEach((id, load) -> nodes.put(id, load.servingNodes()));
-      return CompletableFuture.completedFuture(nodes);
+      return nodes;
     });
   }
 

@@ -1,11 +1,11 @@
 package io.elanus.role.coord.load;
 
-import io.elanus.base.loop.RetryPolicy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.loop.RetryPolicy;
 import io.elanus.role.coord.load.SegmentDistribution.CopyId;
 import io.elanus.role.coord.load.SegmentDistribution.LoadFailure;
 import io.elanus.role.coord.load.SegmentDistribution.LoadedCopy;

@@ -176,19 +176,20 @@ final class CopyReceiver {
   }
 
   private CompletableFuture<?> create(Message.CreateCollection create) {
-    CollectionId id = create.collection().id();
     // The lock waits for the same broadcast of an earlier coordinator.
-    return lock(create)
-        .thenCompose(handle -> {
-          CompletableFuture<?> created =
-              deps.catalog().collection(id) != null
-                  ? Calls.done()
-                  : deps.segments()
-                      .reclaim(id)
-                      .thenCompose(
-                          _ -> handle.broadcast(deps.router().route(create, shardsOf(create))));
-          return created.whenComplete((_, _) -> handle.close());
-        });
+    return lock(create).thenCompose(handle -> createAndUnlock(create, handle));
+  }
+
+  private CompletableFuture<?> createAndUnlock(
+      Message.CreateCollection create, BroadcastHandle handle) {
+    CollectionId id = create.collection().id();
+    CompletableFuture<?> created =
+        deps.catalog().collection(id) != null
+            ? Calls.done()
+            : deps.segments()
+                .reclaim(id)
+                .thenCompose(_ -> handle.broadcast(deps.router().route(create, shardsOf(create))));
+    return created.whenComplete((_, _) -> handle.close());
   }
 
   CompletableFuture<?> restore(RestoreSegments request) {

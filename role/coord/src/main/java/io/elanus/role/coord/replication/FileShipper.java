@@ -1,8 +1,8 @@
 package io.elanus.role.coord.replication;
 
-import io.elanus.base.loop.Futures;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.loop.Futures;
 import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.role.coord.segment.ObjectPaths;
@@ -124,24 +124,24 @@ final class FileShipper {
 
   /// Uploads segments under new ids of the secondary, and returns their metadata there.
   CompletableFuture<List<SegmentMeta>> copySegments(List<SegmentMeta> segments) {
-    return allocateIds(segments.size())
-        .thenCompose(first -> {
-          List<SegmentMeta> copies =
-              indexesOf(segments).stream()
-                  .map(i -> mapping.map(segments.get(i), new SegmentId(first + i)))
-                  .toList();
-          return copyDirectories(segments, copies).thenApply(_ -> copies);
-        });
+    CompletableFuture<List<SegmentMeta>> copies =
+        allocateIds(segments.size())
+            .thenApply(first ->
+                indexesOf(segments).stream()
+                    .map(i -> mapping.map(segments.get(i), new SegmentId(first + i)))
+                    .toList());
+    return copies.thenCompose(to -> copyDirectories(segments, to)).thenCompose(_ -> copies);
   }
 
   /// Uploads delta logs under new ids of the secondary, and returns their metadata there.
   CompletableFuture<List<DeltaLogMeta>> copyDeltas(List<DeltaLogMeta> deltas) {
-    return allocateIds(deltas.size())
-        .thenCompose(first -> {
-          List<DeltaLogMeta> copies =
-              indexesOf(deltas).stream().map(i -> mapping.map(deltas.get(i), first + i)).toList();
-          return copyObjects(deltas, copies).thenApply(_ -> copies);
-        });
+    CompletableFuture<List<DeltaLogMeta>> copies =
+        allocateIds(deltas.size())
+            .thenApply(first ->
+                indexesOf(deltas).stream()
+                    .map(i -> mapping.map(deltas.get(i), first + i))
+                    .toList());
+    return copies.thenCompose(to -> copyObjects(deltas, to)).thenCompose(_ -> copies);
   }
 
   private static List<Integer> indexesOf(List<?> items) {
@@ -193,8 +193,7 @@ final class FileShipper {
     int last = PutObject.partCount(file.sizeBytes()) - 1;
     return Calls.forEach(
             Calls.chunks(IntStream.range(0, last).boxed().toList(), PARALLEL_PARTS),
-            parts ->
-                Futures.allOf(parts, part -> uploadPart(file, to, part)))
+            parts -> Futures.allOf(parts, part -> uploadPart(file, to, part)))
         .thenCompose(_ -> uploadPart(file, to, last));
   }
 

@@ -6,7 +6,9 @@ import io.elanus.role.coord.datacoord.SegmentTransfer;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageCodec;
 import io.elanus.wire.message.WalMessage;
+import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.ReplicateConfig;
+import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.meta.SnapshotMeta;
 import io.elanus.wire.service.ReplicationRequest.BeginCopy;
 import io.elanus.wire.service.ReplicationRequest.FinishCopy;
@@ -106,20 +108,24 @@ final class InitialCopy {
   /// deletes.
   private CompletableFuture<Void> copyRows(CollectionId collection, SnapshotMeta.Contents files) {
     return Calls.forEach(
-            Calls.chunks(files.deltas(), FILES_PER_CALL),
-            chunk ->
-                shipper
-                    .copyDeltas(chunk)
-                    .thenCompose(deltas ->
-                        shipper.send(new RestoreSegments(id, collection, List.of(), deltas), 0)))
+            Calls.chunks(files.deltas(), FILES_PER_CALL), chunk -> copyDeltas(collection, chunk))
         .thenCompose(_ ->
             Calls.forEach(
                 Calls.chunks(files.segments(), FILES_PER_CALL),
-                chunk ->
-                    shipper
-                        .copySegments(chunk)
-                        .thenCompose(segments ->
-                            shipper.send(
-                                new RestoreSegments(id, collection, segments, List.of()), 0))));
+                chunk -> copySegments(collection, chunk)));
+  }
+
+  private CompletableFuture<?> copyDeltas(CollectionId collection, List<DeltaLogMeta> deltas) {
+    return shipper
+        .copyDeltas(deltas)
+        .thenCompose(
+            copies -> shipper.send(new RestoreSegments(id, collection, List.of(), copies), 0));
+  }
+
+  private CompletableFuture<?> copySegments(CollectionId collection, List<SegmentMeta> segments) {
+    return shipper
+        .copySegments(segments)
+        .thenCompose(
+            copies -> shipper.send(new RestoreSegments(id, collection, copies, List.of()), 0));
   }
 }

@@ -387,29 +387,30 @@ final class Link implements LogSession.Owner {
         .thenCompose(_ ->
             calls.retrying(
                 Calls.TIMEOUT, _ -> shared.store().save(id(), LinkProgress.uncopied(target.id()))))
-        .thenCompose(_ -> {
-          retain(
-              Collections.nCopies(
-                  deps.pchannels().size(), WalRetention.Retained.EVERYTHING.from()));
-          SyncPoints.Expectation point = shared.syncPoints().expect(copyId);
-          return calls
-              .once(SyncPoints.MAX_WAIT, point::broadcast)
-              .thenCompose(capture -> {
-                List<MessageId> starts =
-                    deps.pchannels().stream()
-                        .map(each -> capture.copyOn(each).position().next())
-                        .toList();
-                retain(starts);
-                follow(starts.stream().map(LinkProgress.Position::startingAt).toList());
-                return running
-                    .transfer(capture)
-                    .thenCompose(_ ->
-                        calls.retrying(Calls.TIMEOUT, _ -> shared.store().save(id(), progress())))
-                    .thenCompose(_ -> running.finish(capture.image()));
-              })
-              .whenComplete((_, _) -> point.close())
-              .thenAccept(_ -> failedCopies = 0);
-        });
+        .thenCompose(_ -> copyFromSyncPoint(running, calls, copyId))
+        .thenRun(() -> failedCopies = 0);
+  }
+
+  private CompletableFuture<?> copyFromSyncPoint(InitialCopy running, Calls calls, long copyId) {
+    retain(Collections.nCopies(deps.pchannels().size(), WalRetention.Retained.EVERYTHING.from()));
+    SyncPoints.Expectation point = shared.syncPoints().expect(copyId);
+    return calls
+        .once(SyncPoints.MAX_WAIT, point::broadcast)
+        .thenCompose(capture -> transfer(running, calls, capture))
+        .whenComplete((_, _) -> point.close());
+  }
+
+  /// Starts following the logs after the sync point, and sends what precedes it.
+  private CompletableFuture<?> transfer(
+      InitialCopy running, Calls calls, SyncPoints.Capture capture) {
+    List<MessageId> starts =
+        deps.pchannels().stream().map(each -> capture.copyOn(each).position().next()).toList();
+    retain(starts);
+    follow(starts.stream().map(LinkProgress.Position::startingAt).toList());
+    return running
+        .transfer(capture)
+        .thenCompose(_ -> calls.retrying(Calls.TIMEOUT, _ -> shared.store().save(id(), progress())))
+        .thenCompose(_ -> running.finish(capture.image()));
   }
 
   private void retain(@Nullable List<MessageId> starts) {

@@ -14,6 +14,8 @@ final class ProgressStore {
   private static final String PREFIX = "replication/progress/";
 
   private final FencedStore store;
+
+  /// Written by the thread that completes a write.
   private final Map<String, LinkProgress> stored = new ConcurrentSkipListMap<>();
 
   /// Orders the writes, so that those of a replaced link cannot overtake its successor's.

@@ -1,8 +1,8 @@
 package io.elanus.role.coord.replication;
 
-import io.elanus.base.loop.Futures;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.object.ObjectStore;

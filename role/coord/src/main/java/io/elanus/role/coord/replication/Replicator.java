@@ -198,12 +198,11 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
 
   @Override
   public CompletableFuture<Retained> retained(CallContext context, FindRetained request) {
-    return loop.submit(() -> {
+    return loop.supply(() -> {
       // A switchover starts links at its own message, of which the catalog learns only later.
       boolean changing = deps.broadcaster().isChangingTopology();
       reconcile();
-      return CompletableFuture.completedFuture(
-          changing ? Retained.EVERYTHING : new Retained(retainedFrom(request.pchannel())));
+      return changing ? Retained.EVERYTHING : new Retained(retainedFrom(request.pchannel()));
     });
   }
 
@@ -369,19 +368,23 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
     boolean isMember =
         member != null && member.connection().uri().equals(target.connection().uri());
     PeerClient peer = new PeerClient(deps, target, isMember ? topology : ReplicateConfig.NONE);
-    return checks
-        .describe(calls, peer, target, topology)
-        .thenCompose(remote -> plan(calls, peer, remote))
-        .thenCompose(plan -> {
-          if (request.apply() && plan.warning() != null && !request.force()) {
-            throw DbException.invalid(
-                plan.warning()
-                    + ", so it probably has the newer data; to discard it anyway, add --force");
-          }
-          return (request.apply() ? discard(calls, peer, target.id(), topology) : Calls.done())
-              .thenApply(_ -> plan);
-        })
+    CompletableFuture<ResyncPlan> plan =
+        checks
+            .describe(calls, peer, target, topology)
+            .thenCompose(remote -> plan(calls, peer, remote));
+    return plan.thenAccept(found -> checkConfirmed(request, found))
+        .thenCompose(
+            _ -> request.apply() ? discard(calls, peer, target.id(), topology) : Calls.done())
+        .thenCompose(_ -> plan)
         .whenComplete((_, _) -> peer.close());
+  }
+
+  private static void checkConfirmed(Resync request, ResyncPlan plan) {
+    if (request.apply() && plan.warning() != null && !request.force()) {
+      throw DbException.invalid(
+          plan.warning()
+              + ", so it probably has the newer data; to discard it anyway, add --force");
+    }
   }
 
   private CompletableFuture<ResyncPlan> plan(Calls calls, PeerClient peer, ClusterState remote) {

@@ -86,23 +86,28 @@ final class Verifier {
     BroadcastGate gate = link.gate();
     SyncPoints.Expectation point = syncPoints.expect(id);
     gate.holdAfter(id);
-    return calls
-        .once(Calls.TIMEOUT, context -> peer.send(context, new ExpectSyncPoint(link.epoch(), id)))
-        .thenCompose(_ -> calls.once(SyncPoints.MAX_WAIT, point::broadcast))
-        .thenCompose(capture ->
-            calls
-                .once(SyncPoints.MAX_WAIT, context -> peer.send(context, new AwaitSyncPoint(id)))
-                .thenApply(_ -> capture))
+    CompletableFuture<SyncPoints.Capture> capture =
+        calls
+            .once(
+                Calls.TIMEOUT, context -> peer.send(context, new ExpectSyncPoint(link.epoch(), id)))
+            .thenCompose(_ -> calls.once(SyncPoints.MAX_WAIT, point::broadcast));
+    return capture
+        .thenCompose(_ ->
+            calls.once(SyncPoints.MAX_WAIT, context -> peer.send(context, new AwaitSyncPoint(id))))
         .whenComplete((_, _) -> gate.release())
-        .thenCompose(capture ->
-            calls
-                .once(
-                    CHECKSUM_TIMEOUT,
-                    context -> peer.call(context, new ComputeChecksums(id), Checksums.class))
-                .thenCombine(
-                    checksums(calls, capture, link.mapping()),
-                    (remote, local) -> compare(capture, local, remote, link.id())))
+        .thenCompose(_ -> compareChecksums(calls, link, peer, id, capture.join()))
         .whenComplete((_, _) -> point.close());
+  }
+
+  private CompletableFuture<Verification> compareChecksums(
+      Calls calls, Link link, PeerClient peer, long id, SyncPoints.Capture capture) {
+    return calls
+        .once(
+            CHECKSUM_TIMEOUT,
+            context -> peer.call(context, new ComputeChecksums(id), Checksums.class))
+        .thenCombine(
+            checksums(calls, capture, link.mapping()),
+            (remote, local) -> compare(capture, local, remote, link.id()));
   }
 
   private Verification compare(

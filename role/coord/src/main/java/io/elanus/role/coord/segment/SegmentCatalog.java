@@ -1,9 +1,9 @@
 package io.elanus.role.coord.segment;
 
-import io.elanus.base.loop.RetryPolicy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.loop.RetryPolicy;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.RangeResult;
@@ -183,7 +183,8 @@ public final class SegmentCatalog {
       response.complete(result);
       return;
     }
-    loop.whenComplete(loop.scheduler().retry(() -> store.commit(change.txn()), this::onCommitFailed),
+    loop.whenComplete(
+        loop.scheduler().retry(() -> store.commit(change.txn()), this::onCommitFailed),
         outcome -> {
           if (outcome instanceof CallOutcome.Failure<?>(var error)) {
             runNext(collection);
@@ -205,7 +206,8 @@ public final class SegmentCatalog {
   /// failed, later changes would contradict the state that a restart reads.
   private @Nullable Duration onCommitFailed(Throwable cause, int retries) {
     // IO_FAILED leaves the outcome unknown, and no later error can settle it.
-    if (store.isDeposed() || (retries == 0 && CallOutcome.errorOf(cause).code() != ErrorCode.IO_FAILED)) {
+    if (store.isDeposed()
+        || (retries == 0 && CallOutcome.errorOf(cause).code() != ErrorCode.IO_FAILED)) {
       return null;
     }
     if (RetryPolicy.isWorthLogging(retries + 1)) {

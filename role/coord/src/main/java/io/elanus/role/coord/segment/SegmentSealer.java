@@ -1,8 +1,8 @@
 package io.elanus.role.coord.segment;
 
-import io.elanus.base.loop.Futures;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.HybridTs;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;

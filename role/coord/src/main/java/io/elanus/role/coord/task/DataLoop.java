@@ -1,12 +1,12 @@
 package io.elanus.role.coord.task;
 
-import io.elanus.base.loop.Tasks;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Scheduler;
+import io.elanus.base.loop.Tasks;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
@@ -15,7 +15,6 @@ import io.elanus.wire.service.CallContext;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -72,9 +71,24 @@ public final class DataLoop {
   ///   SERVICE_UNAVAILABLE after [#close].
   public <T> CompletableFuture<T> submit(Supplier<CompletableFuture<T>> request) {
     CompletableFuture<T> response = new CompletableFuture<>();
-    Tasks.executeOrFail(loop::runOrExecute, () -> respond(request, response),
-      rejected -> response.completeExceptionally(closed ? stopping() : rejected));
+    Tasks.executeOrFail(
+        loop::runOrExecute,
+        () -> respond(request, response),
+        rejected -> response.completeExceptionally(closed ? stopping() : rejected));
     return response;
+  }
+
+  /// Like [#submit], for a request that completes in one step.
+  public <T> CompletableFuture<T> supply(Supplier<T> request) {
+    return submit(() -> CompletableFuture.completedFuture(request.get()));
+  }
+
+  /// Like [#supply], for a request without a result.
+  public CompletableFuture<Void> run(Runnable request) {
+    return submit(() -> {
+      request.run();
+      return CompletableFuture.completedFuture(null);
+    });
   }
 
   private static DbException stopping() {

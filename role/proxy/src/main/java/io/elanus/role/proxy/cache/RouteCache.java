@@ -1,10 +1,10 @@
 package io.elanus.role.proxy.cache;
 
-import io.elanus.base.loop.Futures;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.wire.meta.IndexMeta;
@@ -84,11 +84,13 @@ public final class RouteCache {
   }
 
   private CompletableFuture<CollectionRoute> load(CallContext context, CollectionId id) {
-    return Futures.call(() -> { CompletableFuture<QueryCoordService.ShardList> shards =
+    return Futures.call(() -> {
+      CompletableFuture<QueryCoordService.ShardList> shards =
           query.shards(context, new QueryCoordService.FindShards(id));
       CompletableFuture<DataCoordService.IndexList> indexes =
           data.indexes(context, new DataCoordService.ListIndexes(id));
-      return shards.thenCombine(indexes, this::route); });
+      return shards.thenCombine(indexes, this::route);
+    });
   }
 
   private CollectionRoute route(

@@ -1,9 +1,9 @@
 package io.elanus.role.proxy.node;
 
-import io.elanus.base.loop.Futures;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PartitionId;
+import io.elanus.base.loop.Futures;
 import io.elanus.role.proxy.api.CollectionTarget;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;

@@ -1,9 +1,9 @@
 package io.elanus.role.proxy.read;
 
-import io.elanus.base.loop.Futures;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.work.WorkScope;

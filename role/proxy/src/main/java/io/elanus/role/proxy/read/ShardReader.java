@@ -1,12 +1,12 @@
 package io.elanus.role.proxy.read;
 
-import io.elanus.base.loop.Futures;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.trace.Span;

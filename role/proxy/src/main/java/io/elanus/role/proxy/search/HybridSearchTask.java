@@ -1,10 +1,10 @@
 package io.elanus.role.proxy.search;
 
-import io.elanus.base.loop.Futures;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.time.HybridTs;
@@ -184,7 +184,10 @@ public final class HybridSearchTask {
 
     private CompletableFuture<List<ReducedHits>> searchAll(
         List<FieldId> fields, ReadRequest.Guarantee guarantee) {
-      return Futures.allAsList(searches.stream().map(plan -> executor.search(context, collection, plan, fields, guarantee)).toList());
+      return Futures.allAsList(
+          searches.stream()
+              .map(plan -> executor.search(context, collection, plan, fields, guarantee))
+              .toList());
     }
 
     private CompletableFuture<Fused> rank(List<ReducedHits> all) {

@@ -10,7 +10,6 @@ import io.elanus.role.proxy.api.SearchRequest;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.wire.service.CallContext;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -61,6 +60,7 @@ final class QueryEmbedder {
       CachedCollection collection,
       List<SearchRequest> requests,
       CallContext context) {
-    return Futures.allAsList(requests.stream().map(request -> embed(deps, collection, request, context)).toList());
+    return Futures.allAsList(
+        requests.stream().map(request -> embed(deps, collection, request, context)).toList());
   }
 }

@@ -1,8 +1,8 @@
 package io.elanus.role.proxy.write;
 
-import io.elanus.base.loop.Futures;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.proxy.cache.CachedCollection;

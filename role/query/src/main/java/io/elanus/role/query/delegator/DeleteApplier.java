@@ -1,7 +1,7 @@
 package io.elanus.role.query.delegator;
 
-import io.elanus.base.loop.Futures;
 import io.elanus.base.error.Invariant;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.time.Timers;
 import io.elanus.role.query.delegator.DeleteBuffer.Chunk;

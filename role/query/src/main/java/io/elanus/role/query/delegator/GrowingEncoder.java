@@ -1,12 +1,11 @@
 package io.elanus.role.query.delegator;
 
-import io.elanus.base.loop.Tasks;
 import io.elanus.base.error.DbException;
+import io.elanus.base.loop.Tasks;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.loop.WorkPool;
 import io.elanus.engine.segment.growing.GrowingSegment;
 import java.util.Map;
-import java.util.concurrent.RejectedExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -1,9 +1,9 @@
 package io.elanus.role.query.delegator;
 
-import io.elanus.base.loop.Tasks;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.id.FieldId;
+import io.elanus.base.loop.Tasks;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.loop.WorkPool;
 import io.elanus.base.random.Rng;
@@ -19,7 +19,6 @@ import io.elanus.engine.index.vector.VectorIndex;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.RejectedExecutionException;
 
 /// Searches a small random index in the background when the first collection with a metric is
 /// loaded. The SIMD kernels are tens of times slower until the JIT compiler has compiled them,

@@ -1,12 +1,12 @@
 package io.elanus.role.query.delegator;
 
-import io.elanus.base.loop.Futures;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.NodeId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.work.Execution;
 import io.elanus.base.work.WorkCounts;

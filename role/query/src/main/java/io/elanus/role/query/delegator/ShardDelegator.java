@@ -1,12 +1,12 @@
 package io.elanus.role.query.delegator;
 
-import io.elanus.base.loop.Tasks;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.Tasks;
 import io.elanus.base.memory.MemoryPool;
 import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.time.HybridTs;
@@ -31,7 +31,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -664,8 +663,12 @@ final class ShardDelegator implements WalTail.Listener {
 
   CompletableFuture<Done> stop() {
     CompletableFuture<Done> result = new CompletableFuture<>();
-    Runnable stop = () -> { close(unavailable()); result.complete(Done.INSTANCE); };
- if (!Tasks.tryExecute(loop, stop)) {
+    Runnable stop =
+        () -> {
+          close(unavailable());
+          result.complete(Done.INSTANCE);
+        };
+    if (!Tasks.tryExecute(loop, stop)) {
       result.complete(Done.INSTANCE); // The loop is already closed.
     }
     return result;

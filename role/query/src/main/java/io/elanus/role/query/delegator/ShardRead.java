@@ -1,6 +1,5 @@
 package io.elanus.role.query.delegator;
 
-import io.elanus.base.loop.Tasks;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -8,6 +7,7 @@ import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.loop.Futures;
+import io.elanus.base.loop.Tasks;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
@@ -34,7 +34,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -332,7 +331,8 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
     SortedMap<NodeId, List<SegmentId>> route = view().remote().copies();
     pendingParts.set(1 + route.size());
     route.forEach((node, segments) -> {
-      Futures.call(() -> callRemote(node, shard.deps().nodes().node(node), segments)).whenComplete((done, error) -> onPartComplete(error));
+      Futures.call(() -> callRemote(node, shard.deps().nodes().node(node), segments))
+          .whenComplete((done, error) -> onPartComplete(error));
     });
   }
 
@@ -353,7 +353,8 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
   }
 
   private void runOnPool(Runnable task) {
-    Tasks.executeOrFail(execution::execute, task, error -> completeWith(CompletableFuture.failedFuture(error)));
+    Tasks.executeOrFail(
+        execution::execute, task, error -> completeWith(CompletableFuture.failedFuture(error)));
   }
 
   private void mergeAll() {

@@ -1,12 +1,12 @@
 package io.elanus.role.query.load;
 
-import io.elanus.base.loop.Futures;
-import io.elanus.base.loop.Tasks;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.Tasks;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.loop.WorkPool;
 import io.elanus.base.time.Clock;
@@ -26,7 +26,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -168,13 +167,19 @@ final class SealedSegmentManager implements AutoCloseable {
   /// Runs `work`, for which [#addPending] was called, on the segment's loop.
   private <T> CompletableFuture<T> runPending(SegmentId id, Supplier<T> work) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    Tasks.executeOrFail(loopOf(id), () -> {
-            try {
-              result.complete(runThenRemovePending(id, work));
-            } catch (RuntimeException e) {
-              result.completeExceptionally(e);
-            }
-          }, rejected -> { removePending(id); result.completeExceptionally(rejected); });
+    Tasks.executeOrFail(
+        loopOf(id),
+        () -> {
+          try {
+            result.complete(runThenRemovePending(id, work));
+          } catch (RuntimeException e) {
+            result.completeExceptionally(e);
+          }
+        },
+        rejected -> {
+          removePending(id);
+          result.completeExceptionally(rejected);
+        });
     return result;
   }
 

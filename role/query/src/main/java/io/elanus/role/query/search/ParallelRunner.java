@@ -5,7 +5,6 @@ import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.work.Execution;
 import java.time.Duration;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -87,9 +86,11 @@ public final class ParallelRunner implements Runnable {
     }
   }
 
-  /// Moves this worker to the end of the pool's queue. Returns false if it must keep running,
-  /// as it must when the queue is full.
+  /// Moves this worker to the end of the pool's queue. Returns false if it must keep running, as it
+  /// must when the queue is full.
   private boolean requeue() {
-    return failure.get() == null && nextUnit.get() < units && Tasks.tryExecute(execution::execute, this);
+    return failure.get() == null
+        && nextUnit.get() < units
+        && Tasks.tryExecute(execution::execute, this);
   }
 }

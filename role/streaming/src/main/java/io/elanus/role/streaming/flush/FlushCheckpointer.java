@@ -1,9 +1,9 @@
 package io.elanus.role.streaming.flush;
 
-import io.elanus.base.loop.Futures;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.streaming.recovery.FlushPoint;
 import io.elanus.role.streaming.recovery.RecoveryStore;

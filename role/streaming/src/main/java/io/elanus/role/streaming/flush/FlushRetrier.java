@@ -2,7 +2,6 @@ package io.elanus.role.streaming.flush;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
-import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
@@ -10,7 +9,6 @@ import io.elanus.base.random.Rng;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.ExponentialBackoff;
-import io.elanus.base.time.Timers;
 import io.elanus.wire.service.CallContext;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -60,7 +58,9 @@ final class FlushRetrier {
       String operation,
       Predicate<DbException> isPermanent,
       Supplier<CompletableFuture<T>> attempt) {
-    return scheduler.retryWhile(() -> !stopped, attempt,
+    return scheduler.retryWhile(
+        () -> !stopped,
+        attempt,
         (cause, retries) ->
             cause instanceof DbException e && isPermanent.test(e)
                 ? null
@@ -78,8 +78,6 @@ final class FlushRetrier {
         () -> attempt.apply(new CallContext(Deadline.after(clock, callTimeout), name)));
   }
 
-  
-
   /// Records a retry and returns its delay: the backoff plus up to 50% of jitter.
   private Duration onRetry(String operation, Throwable cause, int retries) {
     metrics.recordRetry();
@@ -91,8 +89,6 @@ final class FlushRetrier {
         .log("{} failed, retrying: {}", operation, String.valueOf(cause));
     return jittered;
   }
-
-  
 
   /// Returns whether the coordinator does not know the collection or its channel.
   static boolean isCollectionMissing(DbException e) {

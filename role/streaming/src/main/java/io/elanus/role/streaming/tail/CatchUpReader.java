@@ -1,9 +1,9 @@
 package io.elanus.role.streaming.tail;
 
-import io.elanus.base.loop.Futures;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.streaming.memory.MemoryGate;
 import io.elanus.role.streaming.recovery.WalUnitReader;

@@ -1,18 +1,17 @@
 package io.elanus.role.streaming.tail;
 
-import io.elanus.base.loop.Tasks;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.Tasks;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.streaming.txn.WalUnit;
 import io.elanus.wire.service.WalTail;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -249,14 +248,17 @@ public final class TailCursor implements WalTail.Subscription {
   }
 
   private void submit(Runnable task, CompletableFuture<Boolean> done, int attempts) {
-    Runnable delivery = () -> { try { if (!cancelled) {
-            task.run();
+    Runnable delivery =
+        () -> {
+          try {
+            if (!cancelled) {
+              task.run();
+            }
+          } finally {
+            done.complete(true);
           }
-        } finally {
-          done.complete(true);
-        }
-      };
- if (!Tasks.tryExecute(loop, delivery)) {
+        };
+    if (!Tasks.tryExecute(loop, delivery)) {
       if (attempts == 0 || cancelled || loop.isClosed()) {
         cancel(); // A closed or overloaded reader must not block truncation.
         done.complete(false);
