@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -36,25 +37,19 @@ final class ImportCommand implements Command {
   private static final int MAX_STAGING_PREFIX = 230;
 
   private static final List<DataType> CHOOSABLE_TYPES =
-      List.of(
-          DataType.BOOL,
-          DataType.INT8,
-          DataType.INT16,
-          DataType.INT32,
-          DataType.INT64,
-          DataType.FLOAT,
-          DataType.DOUBLE,
-          DataType.VARCHAR,
-          DataType.JSON,
-          DataType.ARRAY,
-          DataType.TIMESTAMPTZ,
-          DataType.GEOMETRY,
-          DataType.FLOAT_VECTOR,
-          DataType.SPARSE_FLOAT_VECTOR);
+      Stream.of(DataType.values()).filter(ImportCommand::isChoosable).toList();
 
   /// The options that shape a new schema.
   private static final List<String> SCHEMA_OPTIONS =
       List.of("embed", "model", "analyzer", "primary-key", "auto-id", "type", "metric");
+
+  private static boolean isChoosable(DataType type) {
+    return switch (type.kind()) {
+      case BOOLEAN, INTEGER, FLOAT, DOUBLE, JSON, ARRAY, FLOAT_VECTOR, SPARSE_VECTOR -> true;
+      case STRING -> type.clientType() == DataType.VARCHAR;
+      case BYTE_VECTOR, VECTOR_ARRAY, STRUCT_ARRAY -> false;
+    };
+  }
 
   @Override
   public String help() {

@@ -2,6 +2,7 @@ package io.elanus.cli;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
 import io.elanus.cli.client.CollectionDefinition;
 import io.elanus.cli.client.CommandException;
 import io.elanus.cli.client.Page;
@@ -11,7 +12,7 @@ import io.elanus.cli.terminal.Progress;
 import io.elanus.cli.terminal.Terminal;
 import io.elanus.common.ingest.ExactJson;
 import io.elanus.common.ingest.NamedColumn;
-import java.time.OffsetDateTime;
+import io.elanus.common.ingest.StringEncodedTypes;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -20,7 +21,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Compares every value of a source collection with its copy. Rows that have expired on the source
@@ -137,22 +137,13 @@ final class Verification {
     // The servers may format the same value differently.
     String left = original.stringAt(row);
     String right = copy.stringAt(copyRow);
-    return switch (Objects.requireNonNull(schema.field(named.name())).type()) {
-      case JSON ->
-          ExactJson.DOUBLE
-              .read(left.isEmpty() ? "null" : left)
-              .equals(ExactJson.DOUBLE.read(right));
-      case TIMESTAMPTZ -> OffsetDateTime.parse(left).isEqual(OffsetDateTime.parse(right));
-      case GEOMETRY -> geometryTokens(left).equals(geometryTokens(right));
-      default -> false;
-    };
-  }
-
-  /// Returns the words and the numbers of well-known text, without its punctuation.
-  private static List<Object> geometryTokens(String text) {
-    return Stream.of(text.split("[\\s(),]+"))
-        .<Object>map(token -> token.matches("[A-Za-z]*") ? token : Double.valueOf(token))
-        .toList();
+    DataType type = Objects.requireNonNull(schema.field(named.name())).type();
+    if (type == DataType.JSON) {
+      return ExactJson.DOUBLE
+          .read(left.isEmpty() ? "null" : left)
+          .equals(ExactJson.DOUBLE.read(right));
+    }
+    return type.isStringEncoded() && StringEncodedTypes.isSameValue(type, left, right);
   }
 
   private CommandException difference(String what) {

@@ -4,73 +4,115 @@ import io.elanus.base.error.DbException;
 import java.util.List;
 
 /// The logical type of a field. Each constant declares its number and name in Milvus's
-/// `schema.proto`, its [PhysicalType] and its capabilities.
+/// `schema.proto`, the [ValueKind] that clients exchange, the [PhysicalType] that is stored, and
+/// its capabilities.
 ///
-/// Storage, sorting and grouping test capabilities instead of naming types, so they support a new
-/// type without changes. The format converters (gRPC, JSON, CSV, NumPy) use exhaustive switches, so
-/// the compiler reports where a new type needs a conversion. Numbers and constant names are
-/// persisted and must not change.
+/// Converters, storage, sorting and grouping dispatch on these properties instead of naming types,
+/// so they support a new type without changes. Numbers and constant names are persisted and must
+/// not change.
 public enum DataType {
-  BOOL(1, "Bool", PhysicalType.BOOLEAN, Capability.ORDERABLE, Capability.GROUPABLE),
-  INT8(2, "Int8", PhysicalType.INT8, Capability.ORDERABLE, Capability.GROUPABLE),
-  INT16(3, "Int16", PhysicalType.INT16, Capability.ORDERABLE, Capability.GROUPABLE),
-  INT32(4, "Int32", PhysicalType.INT32, Capability.ORDERABLE, Capability.GROUPABLE),
-  INT64(5, "Int64", PhysicalType.INT64, Capability.ORDERABLE, Capability.GROUPABLE),
-  FLOAT(10, "Float", PhysicalType.FLOAT32, Capability.ORDERABLE),
-  DOUBLE(11, "Double", PhysicalType.FLOAT64, Capability.ORDERABLE),
+  BOOL(
+      1,
+      "Bool",
+      ValueKind.BOOLEAN,
+      PhysicalType.BOOLEAN,
+      Capability.ORDERABLE,
+      Capability.GROUPABLE),
+  INT8(2, "Int8", ValueKind.INTEGER, PhysicalType.INT8, Capability.ORDERABLE, Capability.GROUPABLE),
+  INT16(
+      3,
+      "Int16",
+      ValueKind.INTEGER,
+      PhysicalType.INT16,
+      Capability.ORDERABLE,
+      Capability.GROUPABLE),
+  INT32(
+      4,
+      "Int32",
+      ValueKind.INTEGER,
+      PhysicalType.INT32,
+      Capability.ORDERABLE,
+      Capability.GROUPABLE),
+  INT64(
+      5,
+      "Int64",
+      ValueKind.INTEGER,
+      PhysicalType.INT64,
+      Capability.ORDERABLE,
+      Capability.GROUPABLE),
+  FLOAT(10, "Float", ValueKind.FLOAT, PhysicalType.FLOAT32, Capability.ORDERABLE),
+  DOUBLE(11, "Double", ValueKind.DOUBLE, PhysicalType.FLOAT64, Capability.ORDERABLE),
   /// Defined by the protocol, but rejected in schemas.
-  STRING(20, "String", PhysicalType.BYTES),
+  STRING(20, "String", ValueKind.STRING, PhysicalType.BYTES),
   /// A UTF-8 string of bounded length.
-  VARCHAR(21, "VarChar", PhysicalType.BYTES, Capability.ORDERABLE, Capability.GROUPABLE),
+  VARCHAR(
+      21,
+      "VarChar",
+      ValueKind.STRING,
+      PhysicalType.BYTES,
+      Capability.ORDERABLE,
+      Capability.GROUPABLE),
   /// An array of scalars of the field's element type.
-  ARRAY(22, "Array", PhysicalType.BYTES),
+  ARRAY(22, "Array", ValueKind.ARRAY, PhysicalType.BYTES),
   /// A JSON document, stored as UTF-8 text.
-  JSON(23, "JSON", PhysicalType.BYTES),
+  JSON(23, "JSON", ValueKind.JSON, PhysicalType.BYTES),
   /// Stored as well-known binary (WKB); clients use well-known text (WKT).
-  GEOMETRY(24, "Geometry", PhysicalType.BYTES, Capability.STRING_ENCODED),
+  GEOMETRY(24, "Geometry", ValueKind.STRING, PhysicalType.BYTES, Capability.STRING_ENCODED),
   /// Defined by the protocol, but rejected in schemas.
-  TEXT(25, "Text", PhysicalType.BYTES),
+  TEXT(25, "Text", ValueKind.STRING, PhysicalType.BYTES),
   /// Stored as microseconds since the epoch; clients use ISO 8601 strings.
   TIMESTAMPTZ(
       26,
       "Timestamptz",
+      ValueKind.STRING,
       PhysicalType.INT64,
       Capability.ORDERABLE,
       Capability.GROUPABLE,
-      Capability.STRING_ENCODED),
-  BINARY_VECTOR(100, "BinaryVector", PhysicalType.VECTOR_1_BIT),
-  FLOAT_VECTOR(101, "FloatVector", PhysicalType.VECTOR_32_BIT),
-  FLOAT16_VECTOR(102, "Float16Vector", PhysicalType.VECTOR_16_BIT),
-  BFLOAT16_VECTOR(103, "BFloat16Vector", PhysicalType.VECTOR_16_BIT),
+      Capability.STRING_ENCODED,
+      Capability.EXPIRY),
+  BINARY_VECTOR(100, "BinaryVector", ValueKind.BYTE_VECTOR, PhysicalType.VECTOR_1_BIT),
+  FLOAT_VECTOR(101, "FloatVector", ValueKind.FLOAT_VECTOR, PhysicalType.VECTOR_32_BIT),
+  FLOAT16_VECTOR(102, "Float16Vector", ValueKind.BYTE_VECTOR, PhysicalType.VECTOR_16_BIT),
+  BFLOAT16_VECTOR(103, "BFloat16Vector", ValueKind.BYTE_VECTOR, PhysicalType.VECTOR_16_BIT),
   /// Pairs of a uint32 index and a float32 value, in ascending index order.
-  SPARSE_FLOAT_VECTOR(104, "SparseFloatVector", PhysicalType.BYTES),
-  INT8_VECTOR(105, "Int8Vector", PhysicalType.VECTOR_8_BIT),
+  SPARSE_FLOAT_VECTOR(104, "SparseFloatVector", ValueKind.SPARSE_VECTOR, PhysicalType.BYTES),
+  INT8_VECTOR(105, "Int8Vector", ValueKind.BYTE_VECTOR, PhysicalType.VECTOR_8_BIT),
   /// An embedding list: the vector member of an array of structs.
-  ARRAY_OF_VECTOR(106, "ArrayOfVector", PhysicalType.BYTES),
+  ARRAY_OF_VECTOR(106, "ArrayOfVector", ValueKind.VECTOR_ARRAY, PhysicalType.BYTES),
   /// Exists only in the protocol; stored as one field per member (see [StructSchema]).
-  ARRAY_OF_STRUCT(200, "ArrayOfStruct", PhysicalType.BYTES);
+  ARRAY_OF_STRUCT(200, "ArrayOfStruct", ValueKind.STRUCT_ARRAY, PhysicalType.BYTES);
 
   private enum Capability {
     ORDERABLE,
     GROUPABLE,
-    STRING_ENCODED
+    STRING_ENCODED,
+    EXPIRY
   }
 
   private final int number;
   private final String wireName;
+  private final ValueKind kind;
   private final PhysicalType physicalType;
   private final boolean orderable;
   private final boolean groupable;
   private final boolean stringEncoded;
+  private final boolean expiry;
 
-  DataType(int number, String wireName, PhysicalType physicalType, Capability... capabilities) {
+  DataType(
+      int number,
+      String wireName,
+      ValueKind kind,
+      PhysicalType physicalType,
+      Capability... capabilities) {
     this.number = number;
     this.wireName = wireName;
+    this.kind = kind;
     this.physicalType = physicalType;
     List<Capability> declared = List.of(capabilities);
     this.orderable = declared.contains(Capability.ORDERABLE);
     this.groupable = declared.contains(Capability.GROUPABLE);
     this.stringEncoded = declared.contains(Capability.STRING_ENCODED);
+    this.expiry = declared.contains(Capability.EXPIRY);
   }
 
   /// Returns the protobuf enum number.
@@ -81,6 +123,11 @@ public enum DataType {
   /// Returns the name used in REST and in error messages, for example `FloatVector`.
   public String wireName() {
     return wireName;
+  }
+
+  /// Returns the form in which clients exchange values.
+  public ValueKind kind() {
+    return kind;
   }
 
   /// Returns the representation of values in a column.
@@ -104,6 +151,11 @@ public enum DataType {
     return stringEncoded;
   }
 
+  /// Returns whether a field of this type can hold the expiry time of its row (`ttl_field`).
+  public boolean canHoldExpiry() {
+    return expiry;
+  }
+
   /// Returns the type of the columns that clients send and receive: VARCHAR for a
   /// [string-encoded][#isStringEncoded] type, otherwise this type.
   public DataType clientType() {
@@ -118,7 +170,7 @@ public enum DataType {
 
   /// Returns whether this is one of INT8 to INT64, the types that support integer arithmetic.
   public boolean isInteger() {
-    return number >= 2 && number <= 5;
+    return kind == ValueKind.INTEGER;
   }
 
   /// Returns whether values are stored as signed integers. Unlike [#isInteger], this includes
@@ -128,6 +180,16 @@ public enum DataType {
       case INT8, INT16, INT32, INT64 -> true;
       default -> false;
     };
+  }
+
+  /// Returns the largest value of an [integer-backed][#isIntegerBacked] type.
+  public long maxValue() {
+    return Long.MAX_VALUE >> (Long.SIZE - Byte.SIZE * widthBytes(/* dim= */ 0));
+  }
+
+  /// Returns the smallest value of an [integer-backed][#isIntegerBacked] type.
+  public long minValue() {
+    return -maxValue() - 1;
   }
 
   /// Returns whether this is FLOAT or DOUBLE.

@@ -41,6 +41,25 @@ class DataTypeTest {
     assertThat(DataType.TIMESTAMPTZ.clientType()).isEqualTo(DataType.VARCHAR);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "INT8, -128, 127",
+    "INT16, -32768, 32767",
+    "INT32, -2147483648, 2147483647",
+    "INT64, -9223372036854775808, 9223372036854775807"
+  })
+  void derivesIntegerRangeFromWidth(DataType type, long min, long max) {
+    assertThat(type.minValue()).isEqualTo(min);
+    assertThat(type.maxValue()).isEqualTo(max);
+  }
+
+  @Test
+  void stringEncodedTypesAreExchangedAsStrings() {
+    assertThat(DataType.values())
+        .filteredOn(DataType::isStringEncoded)
+        .allMatch(type -> type.kind() == ValueKind.STRING);
+  }
+
   @Test
   void groupableTypesAreOrderableScalars() {
     assertThat(DataType.values())

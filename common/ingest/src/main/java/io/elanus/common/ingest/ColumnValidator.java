@@ -148,11 +148,9 @@ public final class ColumnValidator {
 
   /// Rejects a value that overflows `type` if that is INT8 or INT16. `row` is used in the message.
   public static void checkIntegerRange(DataType type, long value, int row) {
-    long min = type == DataType.INT8 ? Byte.MIN_VALUE : Short.MIN_VALUE;
-    long max = type == DataType.INT8 ? Byte.MAX_VALUE : Short.MAX_VALUE;
     boolean narrow = type == DataType.INT8 || type == DataType.INT16;
-    if (narrow && (value < min || value > max)) {
-      String range = "[" + min + ", " + max + "]";
+    if (narrow && (value < type.minValue() || value > type.maxValue())) {
+      String range = "[" + type.minValue() + ", " + type.maxValue() + "]";
       throw DbException.invalid(
           "the " + row + "th element (" + value + ") out of range: " + range,
           "integer doesn't overflow",

@@ -183,21 +183,19 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
   }
 
   private static void add(FieldSchema field, JsonNode value, Mode mode, ColumnBuilder out) {
-    switch (field.type()) {
-      case BOOL -> {
+    switch (field.type().kind()) {
+      case BOOLEAN -> {
         if (!value.isBoolean()) {
           throw mismatch(field, value);
         }
         out.addBool(value.booleanValue());
       }
-      case INT8 -> out.addInteger(parseInteger(field, value, Byte.MIN_VALUE, Byte.MAX_VALUE));
-      case INT16 -> out.addInteger(parseInteger(field, value, Short.MIN_VALUE, Short.MAX_VALUE));
-      case INT32 ->
-          out.addInteger(parseInteger(field, value, Integer.MIN_VALUE, Integer.MAX_VALUE));
-      case INT64 -> out.addInteger(parseInteger(field, value, Long.MIN_VALUE, Long.MAX_VALUE));
+      case INTEGER ->
+          out.addInteger(
+              parseInteger(field, value, field.type().minValue(), field.type().maxValue()));
       case FLOAT -> out.addFloat((float) parseFloating(field, value));
       case DOUBLE -> out.addDouble(parseFloating(field, value));
-      case VARCHAR, GEOMETRY, TIMESTAMPTZ -> {
+      case STRING -> {
         if (!value.isString()) {
           throw mismatch(field, value);
         }
@@ -205,21 +203,15 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
       }
       case JSON -> out.addString(jsonText(field.name(), value));
       case ARRAY -> addArray(field, value, mode, out);
-      case FLOAT_VECTOR,
-          BINARY_VECTOR,
-          FLOAT16_VECTOR,
-          BFLOAT16_VECTOR,
-          SPARSE_FLOAT_VECTOR,
-          INT8_VECTOR ->
-          out.addBytes(parseVector(field, value));
-      case ARRAY_OF_VECTOR -> {
+      case FLOAT_VECTOR, BYTE_VECTOR, SPARSE_VECTOR -> out.addBytes(parseVector(field, value));
+      case VECTOR_ARRAY -> {
         ByteArrayOutputStream vectors = new ByteArrayOutputStream();
         for (JsonNode item : value) {
           vectors.writeBytes(parseVector(field.element(), item));
         }
         out.addBytes(vectors.toByteArray());
       }
-      case STRING, TEXT, ARRAY_OF_STRUCT ->
+      case STRUCT_ARRAY ->
           throw DbException.withMessageSuffix(
               ErrorCode.UNIMPLEMENTED, "REST input of " + field.type().wireName());
     }

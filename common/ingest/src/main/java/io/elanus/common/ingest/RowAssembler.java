@@ -403,8 +403,8 @@ public final class RowAssembler {
         }
       }
       case FieldSchema.DefaultValue.Text(String value) -> {
-        if (field.type() == DataType.GEOMETRY) {
-          builder.addBytes(StringEncodedTypes.wktToWkb(value));
+        if (StringEncodedTypes.hasUnparsedDefault(field.type())) {
+          StringEncodedTypes.addDefault(builder, field.type(), value);
         } else {
           builder.addString(value);
         }

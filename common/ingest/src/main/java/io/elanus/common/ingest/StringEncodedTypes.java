@@ -12,7 +12,11 @@ import io.elanus.base.work.WorkScope;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.time.DateTimeException;
+import java.time.OffsetDateTime;
 import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.locationtech.jts.geom.Geometry;
 import org.locationtech.jts.geom.PrecisionModel;
@@ -35,6 +39,9 @@ import org.locationtech.jts.io.WKTWriter;
 public final class StringEncodedTypes {
   private static final int MAX_DIMENSIONS = 3;
 
+  /// In the worst case four WKT characters become two doubles, in a buffer that grows by doubling.
+  private static final int WKB_GROWTH = 8;
+
   /// Preserves all digits. By default, JTS writes at most 16 decimal places.
   private static final PrecisionModel ALL_DIGITS =
       new PrecisionModel() {
@@ -54,15 +61,36 @@ public final class StringEncodedTypes {
     for (int i = 0; i < strings.rows(); i++) {
       if (strings.isNull(i)) {
         out.addNull();
-        continue;
-      }
-      switch (field.type()) {
-        case TIMESTAMPTZ -> out.addInteger(parseRowTimestamp(strings.stringAt(i), zone));
-        case GEOMETRY -> out.addBytes(wktToWkb(strings.stringAt(i)));
-        default -> throw new IllegalStateException("no parser for " + field.type());
+      } else {
+        addParsed(out, field.type(), strings.stringAt(i), zone);
       }
     }
     return out.build();
+  }
+
+  private static void addParsed(ColumnBuilder out, DataType type, String text, ZoneId zone) {
+    switch (type) {
+      case TIMESTAMPTZ -> out.addInteger(parseRowTimestamp(text, zone));
+      case GEOMETRY -> out.addBytes(wktToWkb(text));
+      default -> throw new IllegalStateException("no parser for " + type);
+    }
+  }
+
+  /// Returns an upper estimate of the heap, in bytes, that converting `supplied` to `type` takes.
+  public static long conversionBytes(DataType type, Column supplied) {
+    if (type != DataType.GEOMETRY) {
+      return supplied.sizeBytes();
+    }
+    // Geometries are parsed one at a time, so only the largest matters.
+    long largest = 0;
+    if (supplied.type() == DataType.VARCHAR) {
+      for (int row = 0; row < supplied.rows(); row++) {
+        if (!supplied.isNull(row)) {
+          largest = Math.max(largest, WellKnownText.parsedBytes(supplied.stringAt(row)));
+        }
+      }
+    }
+    return WKB_GROWTH * supplied.sizeBytes() + largest;
   }
 
   /// Parses the timestamp of a row. Clients match on the end of Milvus's error message, which
@@ -92,7 +120,7 @@ public final class StringEncodedTypes {
   }
 
   /// Converts WKT to little-endian WKB with up to three dimensions.
-  public static byte[] wktToWkb(String text) {
+  private static byte[] wktToWkb(String text) {
     Geometry geometry;
     try {
       WellKnownText.checkDepth(text);
@@ -146,6 +174,38 @@ public final class StringEncodedTypes {
     }
   }
 
+  /// Returns whether two strings, which different servers may have formatted, denote one value.
+  public static boolean isSameValue(DataType type, String left, String right) {
+    return switch (type) {
+      case TIMESTAMPTZ -> OffsetDateTime.parse(left).isEqual(OffsetDateTime.parse(right));
+      case GEOMETRY -> wktTokens(left).equals(wktTokens(right));
+      default -> throw new IllegalStateException("no comparison for " + type);
+    };
+  }
+
+  /// Returns the words and the numbers of well-known text, without its punctuation.
+  private static List<Object> wktTokens(String text) {
+    return Stream.of(text.split("[\\s(),]+"))
+        .<Object>map(token -> token.matches("[A-Za-z]*") ? token : Double.valueOf(token))
+        .toList();
+  }
+
+  /// Returns whether the catalog stores a default of `type` as the client's string, which is then
+  /// parsed for each row that receives it.
+  public static boolean hasUnparsedDefault(DataType type) {
+    return type.isStringEncoded() && !type.isIntegerBacked();
+  }
+
+  /// Checks the syntax of an [unparsed default][#hasUnparsedDefault].
+  public static void checkDefault(DataType type, String text) {
+    addDefault(new ColumnBuilder(type, /* dim= */ 0, /* expectedRows= */ 1), type, text);
+  }
+
+  /// Appends the stored form of an [unparsed default][#hasUnparsedDefault].
+  static void addDefault(ColumnBuilder out, DataType type, String text) {
+    addParsed(out, type, text, ZoneOffset.UTC);
+  }
+
   /// Returns the default value of `field` as the catalog stores it. The string default of an
   /// integer-backed type is parsed; any other default is returned unchanged.
   ///
@@ -159,11 +219,9 @@ public final class StringEncodedTypes {
       // A malformed default has a different error message than a malformed row.
       return new FieldSchema.DefaultValue.Integral(parseTimestamp(text, zone));
     }
-    ColumnBuilder strings =
-        new ColumnBuilder(DataType.VARCHAR, /* dim= */ 0, /* expectedRows= */ 1);
-    strings.addString(text);
-    return new FieldSchema.DefaultValue.Integral(
-        parseColumn(field, strings.build(), zone).integerAt(0));
+    ColumnBuilder stored = new ColumnBuilder(field.type(), /* dim= */ 0, /* expectedRows= */ 1);
+    addParsed(stored, field.type(), text, zone);
+    return new FieldSchema.DefaultValue.Integral(stored.build().integerAt(0));
   }
 
   /// Formats the stored default of an integer-backed type for clients, with timestamps in `zone`.

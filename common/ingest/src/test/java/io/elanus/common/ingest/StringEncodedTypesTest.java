@@ -13,6 +13,7 @@ import java.time.ZoneOffset;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests the parsing and formatting of geometries and timestamps.
@@ -97,6 +98,18 @@ final class StringEncodedTypesTest {
         .withMessageContaining("nested deeper than");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "TIMESTAMPTZ, 2025-04-30T01:00:00Z, 2025-04-30T03:00:00+02:00, true",
+    "TIMESTAMPTZ, 2025-04-30T01:00:00Z, 2025-04-30T01:00:00+02:00, false",
+    "GEOMETRY, POINT (1 2), POINT(1.0 2.0), true",
+    "GEOMETRY, POINT (1 2), POINT (2 1), false"
+  })
+  void comparesValuesRegardlessOfFormatting(
+      DataType type, String left, String right, boolean same) {
+    assertThat(StringEncodedTypes.isSameValue(type, left, right)).isEqualTo(same);
+  }
+
   @Test
   void roundTripsEveryStringEncodedType() {
     Map<DataType, String> samples =
@@ -114,6 +127,7 @@ final class StringEncodedTypesTest {
               FieldSchema.of(101, "f", type), strings.build(), ZoneOffset.UTC);
       assertThat(StringEncodedTypes.formatColumn(stored, ZoneOffset.UTC).stringAt(0))
           .isEqualTo(text);
+      assertThat(StringEncodedTypes.isSameValue(type, text, text)).isTrue();
       if (type.isIntegerBacked()) {
         assertThat(StringEncodedTypes.formatDefault(type, stored.integerAt(0), ZoneOffset.UTC))
             .isEqualTo(text);

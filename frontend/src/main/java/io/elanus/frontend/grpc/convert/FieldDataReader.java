@@ -106,14 +106,12 @@ final class FieldDataReader {
 
   private static Column readColumn(
       FieldData field, DataType type, @Nullable MemorySegment packedFloats) {
-    return switch (type) {
-      case BOOL, INT8, INT16, INT32, INT64, FLOAT, DOUBLE, VARCHAR, STRING, JSON, ARRAY ->
-          readScalars(field, type);
-      case GEOMETRY, TIMESTAMPTZ -> readScalars(field, DataType.VARCHAR);
+    return switch (type.kind()) {
+      case BOOLEAN, INTEGER, FLOAT, DOUBLE, STRING, JSON, ARRAY ->
+          readScalars(field, type.clientType());
       case FLOAT_VECTOR -> readFloatVectors(field, packedFloats);
-      case BINARY_VECTOR, FLOAT16_VECTOR, BFLOAT16_VECTOR, SPARSE_FLOAT_VECTOR, INT8_VECTOR ->
-          VectorFieldConverter.read(field, type);
-      case TEXT, ARRAY_OF_VECTOR, ARRAY_OF_STRUCT ->
+      case BYTE_VECTOR, SPARSE_VECTOR -> VectorFieldConverter.read(field, type);
+      case VECTOR_ARRAY, STRUCT_ARRAY ->
           throw DbException.invalid(
               "field "
                   + field.getFieldName()
@@ -194,28 +192,17 @@ final class FieldDataReader {
   /// Returns a callback that appends the payload value at a given index to `out`.
   private static IntConsumer adder(FieldData field, DataType type, ColumnBuilder out) {
     ScalarField scalars = field.getScalars();
-    return switch (type) {
-      case BOOL -> i -> out.addBool(scalars.getBoolData().getData(i));
-      case INT8 -> i -> out.addInteger(checkedIntAt(scalars, i, Byte.MIN_VALUE, Byte.MAX_VALUE));
-      case INT16 -> i -> out.addInteger(checkedIntAt(scalars, i, Short.MIN_VALUE, Short.MAX_VALUE));
-      case INT32 -> i -> out.addInteger(scalars.getIntData().getData(i));
-      case INT64 -> i -> out.addInteger(scalars.getLongData().getData(i));
+    return switch (type.kind()) {
+      case BOOLEAN -> i -> out.addBool(scalars.getBoolData().getData(i));
+      case INTEGER ->
+          type == DataType.INT64
+              ? i -> out.addInteger(scalars.getLongData().getData(i))
+              : i -> out.addInteger(checkedIntAt(scalars, i, type.minValue(), type.maxValue()));
       case FLOAT -> i -> out.addFloat(scalars.getFloatData().getData(i));
       case DOUBLE -> i -> out.addDouble(scalars.getDoubleData().getData(i));
-      case VARCHAR, STRING -> i -> out.addBytes(stringAt(scalars, i).toByteArray());
+      case STRING -> i -> out.addBytes(stringAt(scalars, i).toByteArray());
       case JSON -> i -> out.addBytes(scalars.getJsonData().getData(i).toByteArray());
-      case ARRAY,
-          GEOMETRY,
-          TEXT,
-          TIMESTAMPTZ,
-          BINARY_VECTOR,
-          FLOAT_VECTOR,
-          FLOAT16_VECTOR,
-          BFLOAT16_VECTOR,
-          SPARSE_FLOAT_VECTOR,
-          INT8_VECTOR,
-          ARRAY_OF_VECTOR,
-          ARRAY_OF_STRUCT ->
+      case ARRAY, FLOAT_VECTOR, BYTE_VECTOR, SPARSE_VECTOR, VECTOR_ARRAY, STRUCT_ARRAY ->
           throw new IllegalStateException(type + " is not a scalar type");
     };
   }
@@ -226,7 +213,7 @@ final class FieldDataReader {
         : scalars.getStringData().getDataBytes(index);
   }
 
-  private static int checkedIntAt(ScalarField scalars, int index, int min, int max) {
+  private static int checkedIntAt(ScalarField scalars, int index, long min, long max) {
     int value = scalars.getIntData().getData(index);
     if (value < min || value > max) {
       throw DbException.invalid(

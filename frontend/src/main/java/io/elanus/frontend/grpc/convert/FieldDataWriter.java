@@ -76,7 +76,7 @@ final class FieldDataWriter {
   }
 
   static VectorField writeVectors(Column column) {
-    return switch (column.type()) {
+    return switch (column.type().kind()) {
       case FLOAT_VECTOR -> {
         FloatArray.Builder data = FloatArray.newBuilder();
         // The ordinal after the last row is the number of non-null vectors.
@@ -100,24 +100,8 @@ final class FieldDataWriter {
         }
         yield VectorField.newBuilder().setDim(column.dim()).setFloatVector(data).build();
       }
-      case BINARY_VECTOR, FLOAT16_VECTOR, BFLOAT16_VECTOR, SPARSE_FLOAT_VECTOR, INT8_VECTOR ->
-          VectorFieldConverter.write(column);
-      case BOOL,
-          INT8,
-          INT16,
-          INT32,
-          INT64,
-          FLOAT,
-          DOUBLE,
-          STRING,
-          VARCHAR,
-          ARRAY,
-          JSON,
-          GEOMETRY,
-          TEXT,
-          TIMESTAMPTZ,
-          ARRAY_OF_VECTOR,
-          ARRAY_OF_STRUCT ->
+      case BYTE_VECTOR, SPARSE_VECTOR -> VectorFieldConverter.write(column);
+      case BOOLEAN, INTEGER, FLOAT, DOUBLE, STRING, JSON, ARRAY, VECTOR_ARRAY, STRUCT_ARRAY ->
           throw new IllegalStateException(column.type() + " is not a vector type");
     };
   }
@@ -129,30 +113,20 @@ final class FieldDataWriter {
 
   private static ScalarField writeScalars(NamedColumn named) {
     Column column = named.column();
+    if (column.type().isStringEncoded()) {
+      throw new IllegalStateException(column.type() + " must be converted to strings first");
+    }
     ScalarField.Builder out = ScalarField.newBuilder();
     int rows = column.rows();
-    switch (column.type()) {
-      case BOOL -> {
+    switch (column.type().kind()) {
+      case BOOLEAN -> {
         BoolArray.Builder data = BoolArray.newBuilder();
         for (int i = 0; i < rows; i++) {
           data.addData(column.boolAt(i));
         }
         out.setBoolData(data);
       }
-      case INT8, INT16, INT32 -> {
-        IntArray.Builder data = IntArray.newBuilder();
-        for (int i = 0; i < rows; i++) {
-          data.addData((int) column.integerAt(i));
-        }
-        out.setIntData(data);
-      }
-      case INT64 -> {
-        LongArray.Builder data = LongArray.newBuilder();
-        for (int i = 0; i < rows; i++) {
-          data.addData(column.longAt(i));
-        }
-        out.setLongData(data);
-      }
+      case INTEGER -> writeIntegers(column, out);
       case FLOAT -> {
         FloatArray.Builder data = FloatArray.newBuilder();
         for (int i = 0; i < rows; i++) {
@@ -167,7 +141,7 @@ final class FieldDataWriter {
         }
         out.setDoubleData(data);
       }
-      case VARCHAR, STRING, TEXT -> writeStrings(named, out);
+      case STRING -> writeStrings(named, out);
       case JSON -> {
         JSONArray.Builder data = JSONArray.newBuilder();
         for (int i = 0; i < rows; i++) {
@@ -178,19 +152,27 @@ final class FieldDataWriter {
       case ARRAY ->
           out.setArrayData(
               ArrayFieldConverter.write(column, Objects.requireNonNull(named.elementType())));
-      case GEOMETRY, TIMESTAMPTZ ->
-          throw new IllegalStateException(column.type() + " must be converted to strings first");
-      case ARRAY_OF_STRUCT -> throw unsupported(column);
-      case BINARY_VECTOR,
-          FLOAT_VECTOR,
-          FLOAT16_VECTOR,
-          BFLOAT16_VECTOR,
-          SPARSE_FLOAT_VECTOR,
-          INT8_VECTOR,
-          ARRAY_OF_VECTOR ->
+      case STRUCT_ARRAY -> throw unsupported(column);
+      case FLOAT_VECTOR, BYTE_VECTOR, SPARSE_VECTOR, VECTOR_ARRAY ->
           throw new IllegalStateException(column.type() + " is not a scalar type");
     }
     return out.build();
+  }
+
+  private static void writeIntegers(Column column, ScalarField.Builder out) {
+    if (column.type() == DataType.INT64) {
+      LongArray.Builder data = LongArray.newBuilder();
+      for (int i = 0; i < column.rows(); i++) {
+        data.addData(column.longAt(i));
+      }
+      out.setLongData(data);
+    } else {
+      IntArray.Builder data = IntArray.newBuilder();
+      for (int i = 0; i < column.rows(); i++) {
+        data.addData((int) column.integerAt(i));
+      }
+      out.setIntData(data);
+    }
   }
 
   private static void writeStrings(NamedColumn named, ScalarField.Builder out) {

@@ -111,13 +111,18 @@ public final class RestRowWriter {
     if (column.isNull(row)) {
       return NODES.nullNode();
     }
-    return switch (column.type()) {
-      case BOOL -> NODES.booleanNode(column.boolAt(row));
-      case INT8, INT16, INT32 -> NODES.numberNode(column.integerAt(row));
-      case INT64 -> longNode(column.longAt(row), int64AsNumber);
+    if (column.type().isStringEncoded()) {
+      throw unsupported(column);
+    }
+    return switch (column.type().kind()) {
+      case BOOLEAN -> NODES.booleanNode(column.boolAt(row));
+      case INTEGER ->
+          column.type() == DataType.INT64
+              ? longNode(column.longAt(row), int64AsNumber)
+              : NODES.numberNode(column.integerAt(row));
       case FLOAT -> NODES.numberNode(column.floatAt(row));
       case DOUBLE -> NODES.numberNode(column.doubleAt(row));
-      case STRING, VARCHAR, JSON, TEXT -> NODES.stringNode(column.stringAt(row));
+      case STRING, JSON -> NODES.stringNode(column.stringAt(row));
       case FLOAT_VECTOR -> {
         ArrayNode vector = NODES.arrayNode();
         for (float element : column.floatVectorAt(row)) {
@@ -125,14 +130,16 @@ public final class RestRowWriter {
         }
         yield vector;
       }
-      case BINARY_VECTOR, FLOAT16_VECTOR, BFLOAT16_VECTOR, INT8_VECTOR ->
-          NODES.binaryNode(column.sliceAt(row).toArray(ValueLayout.JAVA_BYTE));
-      case SPARSE_FLOAT_VECTOR -> sparse(column.bytesAt(row));
+      case BYTE_VECTOR -> NODES.binaryNode(column.sliceAt(row).toArray(ValueLayout.JAVA_BYTE));
+      case SPARSE_VECTOR -> sparse(column.bytesAt(row));
       case ARRAY -> array(column.bytesAt(row), Objects.requireNonNull(named.elementType()));
-      case GEOMETRY, TIMESTAMPTZ, ARRAY_OF_VECTOR, ARRAY_OF_STRUCT ->
-          throw DbException.withMessageSuffix(
-              ErrorCode.UNIMPLEMENTED, "REST output of " + column.type().wireName());
+      case VECTOR_ARRAY, STRUCT_ARRAY -> throw unsupported(column);
     };
+  }
+
+  private static DbException unsupported(Column column) {
+    return DbException.withMessageSuffix(
+        ErrorCode.UNIMPLEMENTED, "REST output of " + column.type().wireName());
   }
 
   /// Renders a sparse vector, stored as (uint32 index, float32 value) pairs, as an object such as

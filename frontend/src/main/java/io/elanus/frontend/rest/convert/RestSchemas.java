@@ -203,8 +203,8 @@ public final class RestSchemas {
     throw DbException.invalid("convert defaultValue fail", type.wireName(), node);
   }
 
-  /// Returns an entry of `fields` in a collection description. TIMESTAMPTZ defaults are formatted
-  /// in `zone`.
+  /// Returns an entry of `fields` in a collection description. Timestamp defaults are formatted in
+  /// `zone`.
   public static ObjectNode toJson(FieldSchema field, ZoneId zone) {
     ObjectNode out = NODES.objectNode();
     out.put("name", field.name());

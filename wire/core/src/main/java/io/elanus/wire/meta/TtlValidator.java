@@ -2,7 +2,6 @@ package io.elanus.wire.meta;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.schema.CollectionSchema;
-import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.PropertyKeys;
 import java.util.Map;
@@ -32,7 +31,7 @@ public final class TtlValidator {
       if (field == null) {
         throw DbException.invalid("ttl field name " + name + " not found in schema");
       }
-      if (field.type() != DataType.TIMESTAMPTZ) {
+      if (!field.type().canHoldExpiry()) {
         throw DbException.invalid("ttl field must be timestamptz, field name = " + name);
       }
     }

@@ -231,7 +231,7 @@ public final class ChunkCursor {
     return buffer;
   }
 
-  /// Returns the values of an integer, TIMESTAMPTZ or BOOL column, widened to 64 bits.
+  /// Returns the values of an integer-backed or BOOL column, widened to 64 bits.
   public long[] longs(int slot) {
     longs = wideLongs(slot, longs);
     return longs;

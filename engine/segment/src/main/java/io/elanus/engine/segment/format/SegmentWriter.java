@@ -176,10 +176,10 @@ public final class SegmentWriter {
     return bytes.length;
   }
 
-  /// Returns the value distribution of each TIMESTAMPTZ field, not of the row timestamps.
+  /// Returns the value distribution of each field that is or may become the TTL field.
   private List<SegmentStats.Quintiles> timestampQuantiles() {
     return schema.fields().stream()
-        .filter(field -> field.type() == DataType.TIMESTAMPTZ)
+        .filter(field -> field.type().canHoldExpiry())
         .map(field ->
             SegmentStats.Quintiles.of(
                 field.id(),

@@ -28,20 +28,11 @@ final class CellParser {
   /// @param field the target field, or null for an array of structs
   static JsonNode parse(String column, @Nullable FieldSchema field, String text) {
     DataType type = field == null ? DataType.ARRAY_OF_STRUCT : field.type();
-    return switch (type) {
-      case BOOL -> bool(text);
-      case INT8, INT16, INT32, INT64, FLOAT, DOUBLE -> NODES.stringNode(text);
-      case VARCHAR, STRING, TEXT, GEOMETRY, TIMESTAMPTZ -> NODES.stringNode(text);
+    return switch (type.kind()) {
+      case BOOLEAN -> bool(text);
+      case INTEGER, FLOAT, DOUBLE, STRING -> NODES.stringNode(text);
       case JSON -> document(column, text);
-      case ARRAY,
-          FLOAT_VECTOR,
-          BINARY_VECTOR,
-          FLOAT16_VECTOR,
-          BFLOAT16_VECTOR,
-          INT8_VECTOR,
-          SPARSE_FLOAT_VECTOR,
-          ARRAY_OF_VECTOR,
-          ARRAY_OF_STRUCT ->
+      case ARRAY, FLOAT_VECTOR, BYTE_VECTOR, SPARSE_VECTOR, VECTOR_ARRAY, STRUCT_ARRAY ->
           json(column, field == null ? ExactJson.DOUBLE : ExactJson.of(field), text);
     };
   }

@@ -74,14 +74,13 @@ final class NpyColumn {
   private boolean accepts(DataType type) {
     char kind = header.kind();
     int bytes = header.itemBytes();
-    return switch (type) {
-      case BOOL -> kind == 'b' && bytes == 1;
-      case INT8, INT16, INT32, INT64 -> kind == 'i' && bytes <= 8 && Integer.bitCount(bytes) == 1;
+    return switch (type.kind()) {
+      case BOOLEAN -> kind == 'b' && bytes == 1;
+      case INTEGER -> kind == 'i' && bytes <= 8 && Integer.bitCount(bytes) == 1;
       case FLOAT, DOUBLE, FLOAT_VECTOR -> kind == 'f' && (bytes == 4 || bytes == 8);
-      case VARCHAR, STRING, TEXT, JSON, GEOMETRY, TIMESTAMPTZ -> kind == 'U' || kind == 'S';
-      case BINARY_VECTOR, FLOAT16_VECTOR, BFLOAT16_VECTOR -> kind == 'u' && bytes == 1;
-      case INT8_VECTOR -> kind == 'i' && bytes == 1;
-      case ARRAY, SPARSE_FLOAT_VECTOR, ARRAY_OF_VECTOR, ARRAY_OF_STRUCT ->
+      case STRING, JSON -> kind == 'U' || kind == 'S';
+      case BYTE_VECTOR -> kind == (type == DataType.INT8_VECTOR ? 'i' : 'u') && bytes == 1;
+      case ARRAY, SPARSE_VECTOR, VECTOR_ARRAY, STRUCT_ARRAY ->
           throw new MalformedFileException(
               "unsupported importing numpy files for collection with data type: "
                   + type.wireName());

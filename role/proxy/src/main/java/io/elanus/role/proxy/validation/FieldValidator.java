@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable.
 final class FieldValidator {
-  private static final int MAX_DEFAULT_GEOMETRY_BYTES = 65_535;
+  private static final int MAX_UNPARSED_DEFAULT_BYTES = 65_535;
 
   private final SchemaValidator.Limits limits;
 
@@ -204,23 +204,18 @@ final class FieldValidator {
     }
     if (value instanceof FieldSchema.DefaultValue.Integral(long number)) {
       // Only the range matters, not the integer width: pymilvus sends a plain int as 64 bits.
-      long limit =
-          switch (type) {
-            case INT8 -> Byte.MAX_VALUE;
-            case INT16 -> Short.MAX_VALUE;
-            case INT32 -> Integer.MAX_VALUE;
-            default -> Long.MAX_VALUE;
-          };
-      if (number > limit || number < -limit - 1) {
-        throw DbException.outOfRange("default_value is overflow", number, -limit - 1, limit);
+      if (number > type.maxValue() || number < type.minValue()) {
+        throw DbException.outOfRange(
+            "default_value is overflow", number, type.minValue(), type.maxValue());
       }
     }
     if (value instanceof FieldSchema.DefaultValue.Text(String text) && type == DataType.VARCHAR) {
       checkLength(text, field.maxLengthBytes());
     }
-    if (value instanceof FieldSchema.DefaultValue.Text(String wkt) && type == DataType.GEOMETRY) {
-      checkLength(wkt, MAX_DEFAULT_GEOMETRY_BYTES);
-      StringEncodedTypes.wktToWkb(wkt);
+    if (value instanceof FieldSchema.DefaultValue.Text(String text)
+        && StringEncodedTypes.hasUnparsedDefault(type)) {
+      checkLength(text, MAX_UNPARSED_DEFAULT_BYTES);
+      StringEncodedTypes.checkDefault(type, text);
     }
   }
 

@@ -298,27 +298,9 @@ public final class IndexParamsResolver {
     return switch (type) {
       case BOOL -> "BITMAP";
       case JSON -> "INVERTED";
-      case TIMESTAMPTZ -> "STL_SORT";
       case GEOMETRY -> "RTREE";
-      case INT8,
-          INT16,
-          INT32,
-          INT64,
-          FLOAT,
-          DOUBLE,
-          VARCHAR,
-          STRING,
-          ARRAY,
-          TEXT,
-          BINARY_VECTOR,
-          FLOAT_VECTOR,
-          FLOAT16_VECTOR,
-          BFLOAT16_VECTOR,
-          SPARSE_FLOAT_VECTOR,
-          INT8_VECTOR,
-          ARRAY_OF_VECTOR,
-          ARRAY_OF_STRUCT ->
-          "HYBRID";
+      // Values that are stored in another form, such as timestamps, can only be sorted.
+      default -> type.isStringEncoded() && type.isOrderable() ? "STL_SORT" : "HYBRID";
     };
   }
 

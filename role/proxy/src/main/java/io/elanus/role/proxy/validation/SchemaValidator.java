@@ -7,6 +7,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.StructSchema;
 import io.elanus.base.schema.TypeParamKeys;
+import io.elanus.common.ingest.StringEncodedTypes;
 import io.elanus.wire.meta.TtlValidator;
 import io.elanus.wire.service.DdlRequest;
 import java.nio.charset.StandardCharsets;
@@ -207,10 +208,14 @@ public final class SchemaValidator {
     }
     FieldValidator.checkWarmup(name, field.typeParams());
     FieldValidator.checkDefault(field);
-    // Existing rows would receive the default as WKT instead of WKB.
-    if (field.type() == DataType.GEOMETRY && field.defaultValue() != null) {
+    // Existing rows would receive the default unparsed.
+    if (StringEncodedTypes.hasUnparsedDefault(field.type()) && field.defaultValue() != null) {
       throw DbException.invalid(
-          "a default value for the added Geometry field " + name + " is not supported yet");
+          "a default value for the added "
+              + field.type().wireName()
+              + " field "
+              + name
+              + " is not supported yet");
     }
     FieldValidator.checkSupported(field);
   }

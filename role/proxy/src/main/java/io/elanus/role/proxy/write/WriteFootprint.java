@@ -1,16 +1,14 @@
 package io.elanus.role.proxy.write;
 
-import io.elanus.base.column.Column;
 import io.elanus.base.column.Columns;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.schema.CollectionSchema;
-import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
-import io.elanus.base.schema.WellKnownText;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.common.ingest.RowAssembler;
+import io.elanus.common.ingest.StringEncodedTypes;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.wire.service.CallContext;
 import java.util.List;
@@ -30,9 +28,6 @@ record WriteFootprint(long bytes, long functionBytes) {
 
   /// Heap for a boxed key in a hash set.
   private static final int KEY_SET_BYTES = 80;
-
-  /// In the worst case four WKT characters become two doubles, in a buffer that grows by doubling.
-  private static final int GEOMETRY_GROWTH = 8;
 
   /// A model's vectors exist as floats, as bytes and as a column.
   private static final int EMBEDDING_COPIES = 3;
@@ -88,26 +83,10 @@ record WriteFootprint(long bytes, long functionBytes) {
     for (NamedColumn supplied : columns) {
       FieldSchema field = collection.schema().field(supplied.name());
       if (field != null && field.type() != supplied.column().type()) {
-        bytes +=
-            supplied.column().sizeBytes()
-                * (field.type() == DataType.GEOMETRY ? GEOMETRY_GROWTH : 1);
-        if (field.type() == DataType.GEOMETRY && supplied.column().type() == DataType.VARCHAR) {
-          bytes += largestGeometryBytes(supplied.column());
-        }
+        bytes += StringEncodedTypes.conversionBytes(field.type(), supplied.column());
       }
     }
     return bytes;
-  }
-
-  /// Geometries are parsed one at a time, so only the largest matters.
-  private static long largestGeometryBytes(Column wkt) {
-    long largest = 0;
-    for (int row = 0; row < wkt.rows(); row++) {
-      if (!wkt.isNull(row)) {
-        largest = Math.max(largest, WellKnownText.parsedBytes(wkt.stringAt(row)));
-      }
-    }
-    return largest;
   }
 
   /// Returns the bytes needed to check an upsert's keys for duplicates and to delete their old
