@@ -21,6 +21,7 @@ SCALARS = {
 }
 OTHERS = {
     DataType.JSON: [{"a": [1, None, 2 ** 62 + 1, 0.1]}, [], 1.5, {"s": '{"nested": 1}'}],
+    DataType.TEXT: ["", "null", "é long " * 20_000],
     DataType.GEOMETRY: ["POINT (1.5 -2)", "POLYGON ((0 0, 1 0, 1 1, 0 0))"],
     DataType.TIMESTAMPTZ: ["2025-01-02T03:04:05.123456Z", "1969-12-31T23:59:59Z"],
 }
@@ -125,6 +126,22 @@ def test_export_keeps_extreme_values_and_warns_of_what_it_cannot_keep(source, tm
     client.alter_collection_field("odd", "text", {"max_length": 3})
     warnings = source.run(*export).stderr
     assert "share a primary key" in warnings and "earlier schema" in warnings
+
+
+def test_export_and_import_keep_texts_that_exceed_the_output_limit_together(tmp_path):
+    with standalone(tmp_path, f"quotaAndLimits.limits.maxOutputSize={20 << 20}") as server:
+        client = MilvusClient(server.uri)
+        schema = client.create_schema().add_field("id", DataType.INT64, is_primary=True).add_field("vector", DataType.FLOAT_VECTOR, dim=2)
+        schema.add_field("text", DataType.TEXT)
+        client.create_collection("books", schema=schema, index_params=client.prepare_index_params("vector"))
+        texts = ["a" * (16 << 20), "b" * (8 << 20), "c"]
+        for key, text in enumerate(texts):
+            client.insert("books", [{"id": key, "vector": [1, 0], "text": text}])
+
+        server.run("export", "books", "--output", tmp_path / "books.parquet")
+        server.run("import", tmp_path / "books.parquet", "--collection", "copy")
+
+        assert all(client.get("copy", [key], consistency_level="Strong")[0]["text"] == text for key, text in enumerate(texts))
 
 
 def test_migration_preserves_everything(source, tmp_path):

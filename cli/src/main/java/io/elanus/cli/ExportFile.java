@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 /// | Field | Column |
 /// | --- | --- |
 /// | booleans and numbers | the same type |
-/// | VARCHAR and the string-encoded types | a string |
+/// | VARCHAR, TEXT and the string-encoded types | a string |
 /// | JSON, the dynamic field, sparse vectors | a string with JSON |
 /// | ARRAY, FLOAT_VECTOR, struct arrays | a list |
 /// | other vectors | their bytes |

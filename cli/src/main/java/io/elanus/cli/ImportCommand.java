@@ -46,7 +46,7 @@ final class ImportCommand implements Command {
   private static boolean isChoosable(DataType type) {
     return switch (type.kind()) {
       case BOOLEAN, INTEGER, FLOAT, DOUBLE, JSON, ARRAY, FLOAT_VECTOR, SPARSE_VECTOR -> true;
-      case STRING -> type.clientType() == DataType.VARCHAR;
+      case STRING -> type != DataType.STRING;
       case BYTE_VECTOR, VECTOR_ARRAY, STRUCT_ARRAY -> false;
     };
   }
@@ -232,9 +232,8 @@ final class ImportCommand implements Command {
                 ? analyzer
                 : JsonNodeFactory.instance.objectNode().put("type", analyzer).toString(),
             types(invocation));
-    if (embed != null
-        && choices.types().getOrDefault(embed, DataType.VARCHAR) != DataType.VARCHAR) {
-      throw new UsageException("the column of --embed is a VarChar; --type cannot change that");
+    if (embed != null && !choices.types().getOrDefault(embed, DataType.VARCHAR).isString()) {
+      throw new UsageException("the column of --embed must be a VarChar or a Text");
     }
     SchemaInference inference = new SchemaInference(input, choices, invocation.terminal()::note);
     String modelName = invocation.option("model", DEFAULT_MODEL);

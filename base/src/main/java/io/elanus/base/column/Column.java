@@ -141,6 +141,11 @@ public final class Column {
     return type;
   }
 
+  /// Returns the same values as another variable-width type, without copying them.
+  public Column withType(DataType other) {
+    return variable(other, dim, rows, data(), Objects.requireNonNull(offsets), validity);
+  }
+
   /// Returns the dimension of dense vectors and embedding lists, or 0 for other types.
   public int dim() {
     return dim;

@@ -58,7 +58,7 @@ public enum DataType {
   JSON(23, "JSON", ValueKind.JSON, PhysicalType.BYTES),
   /// Stored as well-known binary (WKB); clients use well-known text (WKT).
   GEOMETRY(24, "Geometry", ValueKind.STRING, PhysicalType.BYTES, Capability.STRING_ENCODED),
-  /// Defined by the protocol, but rejected in schemas.
+  /// A long UTF-8 string. It can be analyzed, but not compared or indexed as a whole.
   TEXT(25, "Text", ValueKind.STRING, PhysicalType.BYTES),
   /// Stored as microseconds since the epoch; clients use ISO 8601 strings.
   TIMESTAMPTZ(
@@ -156,10 +156,15 @@ public enum DataType {
     return expiry;
   }
 
-  /// Returns the type of the columns that clients send and receive: VARCHAR for a
-  /// [string-encoded][#isStringEncoded] type, otherwise this type.
+  /// Returns whether values are UTF-8 strings that are stored as they are, and so can be analyzed.
+  public boolean isString() {
+    return kind == ValueKind.STRING && !stringEncoded;
+  }
+
+  /// Returns the type of the columns that clients send: VARCHAR for every type that is exchanged as
+  /// a string, otherwise this type.
   public DataType clientType() {
-    return stringEncoded ? VARCHAR : this;
+    return kind == ValueKind.STRING ? VARCHAR : this;
   }
 
   /// Returns whether this is a dense vector, a sparse vector or an embedding list.

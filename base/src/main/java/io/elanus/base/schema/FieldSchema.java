@@ -27,6 +27,8 @@ public record FieldSchema(
     Flags flags,
     Map<String, String> typeParams,
     @Nullable DefaultValue defaultValue) {
+  private static final int MAX_TEXT_BYTES = 16 << 20;
+
   private static final String FILE_RESOURCE_PREFIX = "file_resource/";
   private static final String FORMER_FUNCTION_PREFIX = "former_function/";
   private static final String FORMER_INPUT = FORMER_FUNCTION_PREFIX + "input";
@@ -120,8 +122,12 @@ public record FieldSchema(
     return dim == null ? 0 : Integer.parseInt(dim);
   }
 
-  /// Returns the maximum UTF-8 length of a VARCHAR value or element; `Integer.MAX_VALUE` if unset.
+  /// Returns the maximum UTF-8 length of a string value or element; `Integer.MAX_VALUE` if unset.
+  /// As in Milvus, a TEXT field ignores `max_length`.
   public int maxLengthBytes() {
+    if (type == DataType.TEXT) {
+      return MAX_TEXT_BYTES;
+    }
     String length = typeParams.get(TypeParamKeys.MAX_LENGTH);
     return length == null ? Integer.MAX_VALUE : Integer.parseInt(length);
   }

@@ -11,7 +11,7 @@ public final class TypeParamKeys {
   /// The maximum number of elements in an array.
   public static final String MAX_CAPACITY = "max_capacity";
 
-  /// Enables text match filters on a VARCHAR field.
+  /// Enables text match filters on a VARCHAR or TEXT field.
   public static final String ENABLE_MATCH = "enable_match";
 
   private TypeParamKeys() {}

@@ -74,8 +74,18 @@ public final class RowScanner {
     if (!partition.isEmpty()) {
       request.addPartitionNames(partition);
     }
-    QueryResults results =
-        collection.client().call(collection.database(), stub -> stub.query(request.build()));
+    QueryResults results;
+    try {
+      results =
+          collection.client().call(collection.database(), stub -> stub.query(request.build()));
+    } catch (CommandException e) {
+      if (pageRows == 1 || !String.valueOf(e.getMessage()).contains("maxOutputSize")) {
+        throw e;
+      }
+      // These rows are much larger than expected. Neither server has an error code for that.
+      pageRows = Math.ceilDiv(pageRows, 8);
+      return next(partition, after, filter);
+    }
     snapshotTs = snapshotTs == 0 ? results.getSessionTs() : snapshotTs;
     List<FieldData> data =
         results.getFieldsDataList().stream()

@@ -7,8 +7,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Not thread-safe.
 interface FileReader extends AutoCloseable {
-  /// The limit on a row's size, which keeps a file without delimiters from filling the heap.
-  int MAX_ROW_BYTES = 8 << 20;
+  /// The limit on a row's size, which keeps a file without delimiters from filling the heap. It
+  /// leaves room for the longest TEXT value.
+  int MAX_ROW_BYTES = 32 << 20;
 
   /// Returns the next row, or null at the end of the file.
   @Nullable Row next() throws IOException;

@@ -244,7 +244,7 @@ public final class RowConverter {
       return JsonNodeFactory.instance.stringNode(decode(row, field, value.binaryValue()));
     }
     if (field != null
-        && field.type() == DataType.VARCHAR
+        && field.type().isString()
         && !inferredFields.contains(field.name())
         && (value.isIntegralNumber() || value.isBigDecimal())) {
       return JsonNodeFactory.instance.stringNode(value.decimalValue().toPlainString());

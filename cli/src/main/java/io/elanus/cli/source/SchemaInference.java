@@ -219,7 +219,7 @@ public final class SchemaInference {
   private FieldSchema field(String column, ColumnProfile profile, boolean isKey, boolean isVector) {
     boolean isEmbedded = column.equals(choices.embed());
     DataType inferred = isVector ? DataType.FLOAT_VECTOR : profile.type();
-    DataType type = isEmbedded ? DataType.VARCHAR : choices.types().getOrDefault(column, inferred);
+    DataType type = choices.types().getOrDefault(column, isEmbedded ? DataType.VARCHAR : inferred);
     String name = RowConverter.fieldName(column);
     if (!name.equals(column)) {
       notes.accept("the column '" + column + "' becomes the field " + name);

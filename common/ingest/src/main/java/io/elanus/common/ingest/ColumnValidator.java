@@ -8,6 +8,7 @@ import io.elanus.base.schema.FieldSchema;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /// Validates the values of a column against its field. Violations fail with `PARAMETER_INVALID` and
@@ -36,7 +37,7 @@ public final class ColumnValidator {
           SPARSE_FLOAT_VECTOR ->
           VectorValues.check(column);
       case DOUBLE -> checkFiniteDoubles(column);
-      case VARCHAR -> {
+      case VARCHAR, TEXT -> {
         // Auto ids are exempt from max_length.
         if (!field.isAutoId()) {
           checkStringLengths(field, column);
@@ -90,7 +91,9 @@ public final class ColumnValidator {
       int length = column.lengthBytesAt(i);
       if (length > max) {
         throw DbException.invalid(
-            "length of varchar field "
+            "length of "
+                + field.type().wireName().toLowerCase(Locale.ROOT)
+                + " field "
                 + field.name()
                 + " exceeds max length, row number: "
                 + i

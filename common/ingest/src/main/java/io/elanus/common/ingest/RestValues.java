@@ -28,7 +28,7 @@ public final class RestValues {
         yield flag == null ? value : NODES.booleanNode(flag);
       }
       case INT8, INT16, INT32, INT64 -> integral(value);
-      case VARCHAR -> value.isString() ? value : NODES.stringNode(text(value));
+      case VARCHAR, TEXT -> value.isString() ? value : NODES.stringNode(text(value));
       case ARRAY, FLOAT_VECTOR, INT8_VECTOR, SPARSE_FLOAT_VECTOR -> unquoted(value);
       default -> value;
     };

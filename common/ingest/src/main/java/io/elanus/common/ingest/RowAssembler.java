@@ -102,6 +102,8 @@ public final class RowAssembler {
         values = ArrayValues.coerceEmbeddingLists(field, column);
       } else if (field.type().isStringEncoded() && values.type() == DataType.VARCHAR) {
         values = StringEncodedTypes.parseColumn(field, values, rules.zone);
+      } else if (field.type() == DataType.TEXT && values.type() == DataType.VARCHAR) {
+        values = values.withType(DataType.TEXT);
       }
       if (supplied.put(name, NullNormalizer.normalize(field, values)) != null) {
         throw DbException.invalid("duplicated field " + name + " found");

@@ -141,8 +141,8 @@ final class FunctionParser {
   /// `enable_match`.
   private FieldRef matchedField(String matchKind) {
     int from = parser.position();
-    FieldRef field = parser.parseName();
-    if (field.type() != DataType.VARCHAR && field.type() != DataType.STRING) {
+    FieldRef field = parser.parseNameOrText();
+    if (!field.type().isString()) {
       throw ParseFailure.planError(matchKind + " match operation on non-string is unsupported");
     }
     String enabled = field.field().typeParams().getOrDefault(TypeParamKeys.ENABLE_MATCH, "false");

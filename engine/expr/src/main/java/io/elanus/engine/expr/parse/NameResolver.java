@@ -107,14 +107,19 @@ final class NameResolver {
     }
   }
 
-  /// Resolves a bare identifier to a field or a key of the dynamic field.
+  /// Resolves a bare identifier to a key of the dynamic field, or to a field that is not TEXT.
   FieldRef name(String name) {
+    FieldRef field = nameOrText(name);
+    if (field.type() == DataType.TEXT) {
+      throw ParseFailure.parameterError("filter on text field (" + name + ") is not supported yet");
+    }
+    return field;
+  }
+
+  /// Like [#name], but also accepts a TEXT field, which only the text match functions can read.
+  FieldRef nameOrText(String name) {
     checkRowScope(name);
     FieldSchema field = fieldOrDynamic(name);
-    if (field.type() == DataType.TEXT) {
-      throw ParseFailure.parameterError(
-          "filter on text field (" + field.name() + ") is not supported yet");
-    }
     // If the names differ, `field` is the dynamic field and `name` is a key in it.
     return new FieldRef(field, field.name().equals(name) ? List.of() : List.of(name));
   }

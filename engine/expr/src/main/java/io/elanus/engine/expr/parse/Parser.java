@@ -520,6 +520,11 @@ final class Parser {
     };
   }
 
+  /// Like [#parseName], but also accepts a TEXT field.
+  FieldRef parseNameOrText() {
+    return peek() == TokenKind.IDENTIFIER ? names.nameOrText(tokens.text(position++)) : parseName();
+  }
+
   /// Like [#parseName], but also accepts a struct array, which resolves to one of its members.
   FieldRef parseNameOrStruct() {
     FieldRef field = peek() == TokenKind.IDENTIFIER ? names.ofStruct(tokens.text(position)) : null;

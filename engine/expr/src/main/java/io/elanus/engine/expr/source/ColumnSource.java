@@ -19,7 +19,7 @@ public interface ColumnSource {
   ///   field's default value, or as null if it has none.
   @Nullable Column column(FieldId id);
 
-  /// Returns the text match index of a VARCHAR field, or null if values must be analyzed on each
+  /// Returns the text match index of a string field, or null if values must be analyzed on each
   /// read.
   default @Nullable TermIndex terms(FieldId id) {
     return null;

@@ -145,6 +145,8 @@ final class FilterErrorsTest {
         "json_contains_any(j['a'], 1); ContainsAny operation element must be an array",
         "array_contains(arr, 'x'); cannot cast value to Int64",
         "array_length(a) == 1; are only supported on json or array fields",
+        "text is null; filter on text field (text) is not supported yet",
+        "text_match(text, 'q'); field \"text\" does not enable match: invalid parameter",
         "text_match(s, 'q'); field \"s\" does not enable match: invalid parameter",
         "text_match(a, 'q'); text match operation on non-string is unsupported",
         "text_match(m, 'q', minimum_should_match=0); minimum_should_match should be >= 1",

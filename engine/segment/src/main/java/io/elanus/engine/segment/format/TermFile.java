@@ -18,7 +18,7 @@ import java.nio.ByteOrder;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Reads and writes the term index of a VARCHAR field with `enable_match`. Its object consists of
+/// Reads and writes the term index of a string field with `enable_match`. Its object consists of
 /// the file `f<field id>.terms`, a [SegmentManifest] that lists only this file, and the manifest's
 /// length as an int32. Earlier builds stored the file among those of the segment.
 ///

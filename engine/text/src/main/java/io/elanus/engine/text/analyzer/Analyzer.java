@@ -19,7 +19,7 @@ public final class Analyzer implements Tokenizer {
   private static final int TOKEN_BYTES = 80;
 
   /// The working memory of a tokenizer per input character.
-  private static final int WORKING_BYTES = 32;
+  public static final int WORKING_BYTES = 32;
 
   /// A filter may emit this many characters per character of the text, plus [#EXTRA_CHARS].
   private static final int MAX_EXPANSION = 32;

@@ -14,7 +14,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// The analyzer configuration of a VARCHAR field: one analyzer, or several of which another field
+/// The analyzer configuration of a string field: one analyzer, or several of which another field
 /// selects one per row (`multi_analyzer_params`).
 ///
 /// Immutable.

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// Computes the term frequencies of a VARCHAR field as a SPARSE_FLOAT_VECTOR. BM25 weights are
+/// Computes the term frequencies of a string field as a SPARSE_FLOAT_VECTOR. BM25 weights are
 /// applied at search time.
 ///
 /// Immutable.

@@ -11,7 +11,7 @@ import io.elanus.engine.text.analyzer.FieldAnalyzer;
 import java.util.List;
 import java.util.Objects;
 
-/// Computes the MinHash signatures of a VARCHAR field as a BINARY_VECTOR. The fraction of equal
+/// Computes the MinHash signatures of a string field as a BINARY_VECTOR. The fraction of equal
 /// components in two signatures estimates the Jaccard similarity of their shingle sets (Broder, "On
 /// the resemblance and containment of documents", 1997).
 ///

@@ -28,7 +28,7 @@ public abstract sealed class TextFunction permits Bm25Function, MinHashFunction 
     return type;
   }
 
-  /// Returns the VARCHAR input field.
+  /// Returns the string input field.
   public FieldSchema input() {
     return input;
   }

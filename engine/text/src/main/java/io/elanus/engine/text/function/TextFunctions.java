@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -39,7 +40,7 @@ public final class TextFunctions {
             .<TextFunction>map(f -> function(f, schema))
             .toList();
     for (FieldSchema field : schema.fields()) {
-      if (field.type() == DataType.VARCHAR && FieldAnalyzer.isMatchEnabled(field)) {
+      if (field.type().isString() && FieldAnalyzer.isMatchEnabled(field)) {
         Analyzer analyzer = FieldAnalyzer.of(field).defaultAnalyzer();
         if (analyzer.canExpand()) {
           expandingAnalyzers.put(field.id(), analyzer);
@@ -55,6 +56,33 @@ public final class TextFunctions {
       case UNKNOWN, TEXT_EMBEDDING, RERANK ->
           throw new IllegalArgumentException("function of type " + function.type());
     };
+  }
+
+  /// Returns the heap that analyzing the longest TEXT value of a write takes. Writes reserve it
+  /// even if only text match will analyze the value, so that the server stores no value that it
+  /// lacks the memory to search. VARCHAR values are too short to matter.
+  ///
+  /// @param columns returns the written values of a field, or null if there are none
+  public static long workingBytes(
+      CollectionSchema schema, Function<FieldSchema, @Nullable Column> columns) {
+    int longestChars = 0;
+    for (FieldSchema field : schema.fields()) {
+      Column texts =
+          field.type() == DataType.TEXT && isAnalyzed(field, schema) ? columns.apply(field) : null;
+      for (int row = 0; texts != null && row < texts.rows(); row++) {
+        if (!texts.isNull(row) && texts.lengthBytesAt(row) > longestChars) {
+          longestChars = Math.max(longestChars, texts.stringAt(row).length());
+        }
+      }
+    }
+    return (long) Analyzer.WORKING_BYTES * longestChars;
+  }
+
+  private static boolean isAnalyzed(FieldSchema field, CollectionSchema schema) {
+    return FieldAnalyzer.isMatchEnabled(field)
+        || schema.functions().stream()
+            .anyMatch(
+                f -> f.type() != FunctionType.TEXT_EMBEDDING && f.inputs().contains(field.name()));
   }
 
   /// Returns whether [#complete(ColumnBatch)] has nothing to compute or check.

@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
-/// The positional inverted index of a VARCHAR column, in blocks of 4096 rows. Unless postings are
+/// The positional inverted index of a string column, in blocks of 4096 rows. Unless postings are
 /// stored, each row is analyzed once, by the first query that reaches it. The column may grow, but
 /// existing rows must not change.
 ///

@@ -11,6 +11,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
+import io.elanus.engine.text.analyzer.Analyzer;
 import io.elanus.engine.text.analyzer.TermId;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -74,6 +75,29 @@ class TextFunctionsTest {
             new ColumnBatch(
                 texts.rows(), Map.of(LANGUAGE.id(), languages, new FieldId(101), texts)));
     return Objects.requireNonNull(rows.column(TERMS.id()));
+  }
+
+  @Test
+  void workingMemoryCoversLongestAnalyzedTextValue() {
+    FieldSchema plain = FieldSchema.of(101, "plain", DataType.TEXT);
+    FieldSchema matched =
+        FieldSchema.of(102, "matched", DataType.TEXT)
+            .withTypeParams(Map.of("enable_match", "true"));
+    CollectionSchema schema =
+        new CollectionSchema(
+            "c",
+            "",
+            /* dynamicFieldEnabled= */ false,
+            /* version= */ 0,
+            List.of(plain, matched),
+            List.of(),
+            List.of());
+    Map<FieldSchema, Column> columns =
+        Map.of(plain, strings("not analyzed"), matched, strings("abcd", null, "ééé"));
+
+    assertThat(TextFunctions.workingBytes(schema, columns::get))
+        .isEqualTo(4L * Analyzer.WORKING_BYTES);
+    assertThat(TextFunctions.workingBytes(schema, _ -> null)).isZero();
   }
 
   @Test

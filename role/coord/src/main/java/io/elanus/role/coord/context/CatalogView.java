@@ -3,7 +3,6 @@ package io.elanus.role.coord.context;
 import io.elanus.base.config.Booleans;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.IndexId;
-import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.TypeParamKeys;
 import io.elanus.base.time.HybridTs;
@@ -42,7 +41,7 @@ public interface CatalogView {
     }
     List<IndexMeta> all = new ArrayList<>(indexes(id));
     for (FieldSchema field : collection.schema().fields()) {
-      if (field.type() == DataType.VARCHAR
+      if (field.type().isString()
           && Booleans.isTrue(field.typeParams().get(TypeParamKeys.ENABLE_MATCH))) {
         all.add(
             new IndexMeta(

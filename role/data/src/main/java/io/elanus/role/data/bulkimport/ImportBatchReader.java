@@ -149,6 +149,8 @@ final class ImportBatchReader implements AutoCloseable {
 
   /// Adds the outputs of BM25 and MinHash functions. [EmbeddingFiller] adds embeddings later.
   private ColumnBatch applyFunctions(ColumnBatch columns) {
+    long workingBytes = TextFunctions.workingBytes(schema, field -> columns.column(field.id()));
+    memory.workspace().reserveHeap(workingBytes);
     try {
       return functions.complete(columns, memory::add);
     } catch (DbException e) {
@@ -158,6 +160,8 @@ final class ImportBatchReader implements AutoCloseable {
       throw invalidFile(
               "rows " + (rows - columns.rows() + 1) + " to " + rows + ": " + e.getMessage())
           .causedBy(e);
+    } finally {
+      memory.workspace().releaseHeap(workingBytes);
     }
   }
 

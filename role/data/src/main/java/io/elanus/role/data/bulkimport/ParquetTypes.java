@@ -49,7 +49,7 @@ final class ParquetTypes {
       case UNSIGNED, DECIMAL -> numeric;
       case FLOAT16 -> type.isFloating();
       case TIMESTAMP, LOCAL_TIMESTAMP -> type == DataType.TIMESTAMPTZ;
-      case UUID, DATE, TIME -> type == DataType.VARCHAR;
+      case UUID, DATE, TIME -> type.isString();
       case UNSUPPORTED -> false;
       case NONE, STRING ->
           switch (column.physical()) {

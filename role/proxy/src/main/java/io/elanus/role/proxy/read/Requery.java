@@ -130,7 +130,7 @@ public record Requery(
 
   private static double maxBytes(FieldSchema field) {
     return switch (field.type()) {
-      case VARCHAR -> field.maxLengthBytes();
+      case VARCHAR, TEXT -> field.maxLengthBytes();
       case ARRAY, ARRAY_OF_VECTOR -> field.maxCapacity() * maxBytes(field.element());
       default ->
           field.type().isVariableWidth()

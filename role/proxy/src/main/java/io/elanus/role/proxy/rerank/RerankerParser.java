@@ -116,7 +116,7 @@ public final class RerankerParser {
   private static Fusion.Scorer parseModel(
       FunctionScore.Function function, CollectionSchema schema, Map<String, String> params) {
     FieldSchema field = onlyInput(function, schema, "model");
-    if (field.type() != DataType.VARCHAR) {
+    if (!field.type().isString()) {
       throw DbException.invalid(
           "model input field " + field.name() + " must be VarChar, got " + field.type().wireName());
     }

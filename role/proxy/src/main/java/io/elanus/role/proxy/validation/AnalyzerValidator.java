@@ -1,17 +1,16 @@
 package io.elanus.role.proxy.validation;
 
 import io.elanus.base.error.DbException;
-import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.text.analyzer.FieldAnalyzer;
 
-/// Validates the analyzer of a VARCHAR field with `enable_match`. As in Milvus, analyzer parameters
+/// Validates the analyzer of a string field with `enable_match`. As in Milvus, analyzer parameters
 /// that are never used are not validated.
 final class AnalyzerValidator {
   private AnalyzerValidator() {}
 
   static void check(FieldSchema field) {
-    if (field.type() != DataType.VARCHAR || !FieldAnalyzer.isMatchEnabled(field)) {
+    if (!field.type().isString() || !FieldAnalyzer.isMatchEnabled(field)) {
       return;
     }
     if (!FieldAnalyzer.isEnabled(field)) {

@@ -181,7 +181,10 @@ final class FieldValidator {
       throw DbException.invalid("primary field not support default_value");
     }
     DataType type = field.type();
-    if (type.isVector() || type == DataType.ARRAY || type == DataType.JSON) {
+    if (type.isVector()
+        || type == DataType.ARRAY
+        || type == DataType.JSON
+        || type == DataType.TEXT) {
       throw DbException.invalid(
           "type not support default_value, type:" + type.wireName() + ", name:" + field.name());
     }
@@ -243,7 +246,7 @@ final class FieldValidator {
   /// analyzers.
   static void checkSupported(FieldSchema field) {
     switch (field.type()) {
-      case STRING, TEXT, ARRAY_OF_VECTOR, ARRAY_OF_STRUCT ->
+      case STRING, ARRAY_OF_VECTOR, ARRAY_OF_STRUCT ->
           throw unsupported("data type " + field.type().wireName(), field);
       default -> {}
     }

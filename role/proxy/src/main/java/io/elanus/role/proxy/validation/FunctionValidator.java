@@ -113,7 +113,7 @@ public final class FunctionValidator {
     List<FieldSchema> inputs =
         function.inputs().stream().map(name -> field(schema, name, "input")).toList();
     FieldSchema input = inputs.getFirst();
-    if (inputs.size() != 1 || input.type() != DataType.VARCHAR) {
+    if (inputs.size() != 1 || !input.type().isString()) {
       throw DbException.invalid(
           function.type().wireName()
               + " function input field must be a VARCHAR/TEXT field, got "

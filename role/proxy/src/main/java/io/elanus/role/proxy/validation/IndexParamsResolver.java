@@ -241,6 +241,9 @@ public final class IndexParamsResolver {
   }
 
   private static Resolved resolveScalarIndex(FieldSchema field, Map<String, String> params) {
+    if (field.type() == DataType.TEXT) {
+      throw DbException.invalid("TEXT field does not support user-created scalar index");
+    }
     Map<String, String> build = new TreeMap<>(params);
     String type = IndexParamKeys.indexType(params);
     Map<String, String> userParams = params;

@@ -233,7 +233,7 @@ public final class SchemaValidator {
           "field " + alter.field() + " does not exist in collection " + alter.collection());
     }
     if (length != null) {
-      if (field.type() != DataType.VARCHAR && field.elementType() != DataType.VARCHAR) {
+      if (!field.type().isString() && field.elementType() != DataType.VARCHAR) {
         throw DbException.invalid(
             field.name() + " can not modify the maxlength for non-string types");
       }

@@ -9,6 +9,7 @@ import io.elanus.base.schema.FunctionType;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.common.ingest.RowAssembler;
 import io.elanus.common.ingest.StringEncodedTypes;
+import io.elanus.engine.text.function.TextFunctions;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.wire.service.CallContext;
 import java.util.List;
@@ -69,6 +70,7 @@ record WriteFootprint(long bytes, long functionBytes) {
         functionBytes += 2 * output;
       }
     }
+    bytes += TextFunctions.workingBytes(schema, rows::column);
     return new WriteFootprint(bytes, functionBytes);
   }
 
@@ -82,7 +84,8 @@ record WriteFootprint(long bytes, long functionBytes) {
     long bytes = 0;
     for (NamedColumn supplied : columns) {
       FieldSchema field = collection.schema().field(supplied.name());
-      if (field != null && field.type() != supplied.column().type()) {
+      // Strings are stored as they arrive.
+      if (field != null && field.type() != supplied.column().type() && !field.type().isString()) {
         bytes += StringEncodedTypes.conversionBytes(field.type(), supplied.column());
       }
     }

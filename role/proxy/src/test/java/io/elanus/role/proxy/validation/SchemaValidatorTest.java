@@ -339,10 +339,10 @@ class SchemaValidatorTest {
   @Test
   void rejectsUnsupportedDataTypes() {
     assertInvalid(
-        "data type Text of field s is not supported yet",
+        "data type ArrayOfStruct of field s is not supported yet",
         ID,
         VECTOR,
-        FieldSchema.of(0, "s", DataType.TEXT));
+        FieldSchema.of(0, "s", DataType.ARRAY_OF_STRUCT));
   }
 
   /// Returns the VARCHAR field `t` with type parameters from alternating keys and values.
