@@ -181,6 +181,20 @@ final class FlusherTest {
   }
 
   @Test
+  void flushesFullDeleteBufferAfterUpsert() {
+    try (StreamingHarness harness =
+        new StreamingHarness().with("streaming.flush.l0.maxRowNum", "2").open()) {
+      harness.createCollection(1);
+      harness.appendTxn(delete(1, 1, 2), insert(1, 1, 2));
+      harness.appendTxn(delete(1, 3, 4), insert(1, 3, 2));
+      harness.appendOne(manualFlush(1));
+      harness.threads.pump();
+
+      assertThat(harness.coord.deltas).hasSize(2);
+    }
+  }
+
+  @Test
   void rewritesFilesCollectedBeforeReport() {
     try (StreamingHarness harness = new StreamingHarness().open()) {
       harness.createCollection(1);

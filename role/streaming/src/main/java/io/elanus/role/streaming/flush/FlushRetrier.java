@@ -9,6 +9,7 @@ import io.elanus.base.random.Rng;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.ExponentialBackoff;
+import io.elanus.base.time.Timers;
 import io.elanus.wire.service.CallContext;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -39,7 +40,7 @@ final class FlushRetrier {
   FlushRetrier(
       String name, Loop loop, Threads threads, Rng rng, FlushConfig config, FlushMetrics metrics) {
     this.name = name;
-    this.scheduler = Scheduler.onLoop(threads, loop);
+    this.scheduler = Scheduler.on(threads, task -> runOrPost(loop, threads.timers(), task));
     this.clock = threads.clock();
     this.callTimeout = config.reportTimeout();
     this.rng = rng;
@@ -47,11 +48,22 @@ final class FlushRetrier {
     this.metrics = metrics;
   }
 
+  /// Handles an outcome at once if it is known on the loop. The flusher would otherwise suspend for
+  /// every insert that it buffers, and skip the size check of the delete buffer that follows.
+  private static void runOrPost(Loop loop, Timers timers, Runnable task) {
+    if (loop.isCurrent()) {
+      task.run();
+    } else {
+      loop.post(task, timers);
+    }
+  }
+
   void stop() {
     stopped = true;
   }
 
-  /// Runs `attempt` until it succeeds or fails with an error that matches `isPermanent`.
+  /// Runs `attempt` until it succeeds or fails with an error that matches `isPermanent`. If the
+  /// first attempt succeeds immediately, the returned future is already complete.
   ///
   /// @param operation describes the operation in log messages
   <T> CompletableFuture<T> call(
