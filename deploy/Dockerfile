@@ -4,7 +4,7 @@ WORKDIR /src
 COPY . .
 RUN mvn -B -ntp -Dmaven.test.skip -Dfast -pl dist -am package
 
-# A JDK rather than a JRE, because recording the AOT cache needs its tools.
+# A JDK rather than a JRE, for the tools that diagnose a running server.
 FROM eclipse-temurin:25-jdk
 COPY --from=build /src/dist/target/elanus/lib /opt/elanus/lib
 COPY bin/elanus deploy/healthcheck /opt/elanus/bin/

@@ -54,9 +54,11 @@ rm "$out/THIRD-PARTY.txt"
 
 say "Java runtime"
 "$JAVA_HOME/bin/jlink" --add-modules "$modules" --strip-java-debug-attributes --no-header-files --no-man-pages --output "$stage/runtime"
+# The JDK's default class data archive, without which the launcher's own JVM takes several times as long.
+"$stage/runtime/bin/java" -Xshare:dump >/dev/null
 
 say "AOT cache"
-ELANUS_JAVA_HOME=$stage/runtime ELANUS_JDK_TOOLS=$JAVA_HOME/bin "$stage/bin/elanus" train >"$home/dist/target/release-training.log" 2>&1 ||
+ELANUS_JAVA_HOME=$stage/runtime "$stage/bin/elanus" train >"$home/dist/target/release-training.log" 2>&1 ||
   { say "the training run failed; see dist/target/release-training.log"; exit 1; }
 
 say "archive"

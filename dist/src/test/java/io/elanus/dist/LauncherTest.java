@@ -2,8 +2,11 @@ package io.elanus.dist;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elanus.dist.launcher.Launcher;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -13,12 +16,15 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.EnumSource.Mode;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests `bin/elanus` in a miniature checkout, with shell scripts in place of Maven and the JDK.
@@ -35,9 +41,9 @@ class LauncherTest {
 
   /// Creates the checkout. The fake `mvn` appends its arguments to the file `builds` and fails if a
   /// source contains `broken`. The fake `java` writes its arguments to the file `arguments`, and
-  /// passes questions about the machine and the JDK on to the real one.
+  /// passes the launcher's classes and questions about the machine on to the real one.
   @BeforeEach
-  void createCheckout() throws IOException {
+  void createCheckout() throws Exception {
     write("bin/elanus", Files.readString(Path.of("../bin/elanus")));
     write("pom.xml", "");
     write(SOURCE, "original");
@@ -47,20 +53,65 @@ class LauncherTest {
     script(
         "jdk/bin/java",
         """
-        case "$*" in *PrintFlagsFinal* | --describe-module*) exec '%s' "$@" ;; esac
+        case "$*" in *PrintFlagsFinal* | *io.elanus.dist.launcher.*) exec '%s' "$@" ;; esac
         printf '%%s\\n' "$@" >'%s'
+        case "$*" in *AOTMode=record*) [ -z "$FAIL_TRAINING" ] || exit 1 ;; esac
         case "$*" in *AOTMode=create*) echo invalid >'%s' ;; esac
         echo java started
+        [ -z "$SHOW_PROCESS" ] || echo "$$ $MALLOC_ARENA_MAX $JAVA_TOOL_OPTIONS"
         """
             .formatted(
                 REAL_JAVA,
                 home.resolve("arguments"),
                 home.resolve("dist/target/elanus/aot/elanus.aot")));
-    script("jdk/bin/jimage", "");
-    script("jdk/bin/jar", "for word; do case $word in *.jar) : >\"$word\" ;; esac; done");
+    writeLauncherJar();
     script(
         "tools/mvn",
         "echo \"$@\" >>builds; mkdir -p dist/target/elanus/lib; ! grep -rq broken engine");
+  }
+
+  private void writeLauncherJar() throws Exception {
+    Path classes = Path.of(Launcher.class.getResource("Launcher.class").toURI()).getParent();
+    Path file = home.resolve(LIBRARY).resolveSibling("elanus-dist-1.jar");
+    try (FileSystem jar = FileSystems.newFileSystem(file, Map.of("create", "true"));
+        Stream<Path> files = Files.list(classes)) {
+      Path target = Files.createDirectories(jar.getPath("io/elanus/dist/launcher"));
+      for (Path each : files.toList()) {
+        Files.copy(each, target.resolve(each.getFileName().toString()));
+      }
+    }
+  }
+
+  @Test
+  void serverReplacesLauncherProcessAndAloneAppliesUserOptions() throws Exception {
+    run("version");
+    environment.put("SHOW_PROCESS", "1");
+    environment.put("MALLOC_ARENA_MAX", "");
+    environment.put("JAVA_TOOL_OPTIONS", "-javaagent:missing.jar");
+
+    Process launcher = start("standalone", "two words", "*", "");
+
+    assertThat(output(launcher))
+        .isEqualTo("java started\n" + launcher.pid() + " 2 -javaagent:missing.jar\n");
+    assertThat(Files.readAllLines(home.resolve("arguments")))
+        .endsWith("io.elanus.dist.Main", "standalone", "two words", "*", "");
+  }
+
+  @Test
+  void startsNothingIfOptionsCannotBeChosen() throws Exception {
+    run("version");
+    write("dist/target/elanus/lib/elanus-dist-1.jar", "");
+
+    assertThat(run("standalone")).contains("cannot choose").doesNotContain("java started");
+  }
+
+  /// The launcher cannot use [ServerKind], whose dependencies are not on its class path.
+  @ParameterizedTest
+  @EnumSource(value = ServerKind.class, mode = Mode.EXCLUDE, names = "CLUSTER")
+  void knowsEveryServerCommand(ServerKind kind) throws Exception {
+    run(kind.command());
+
+    assertThat(Files.readAllLines(home.resolve("arguments"))).contains("jdk.incubator.vector");
   }
 
   @Test
@@ -255,9 +306,9 @@ class LauncherTest {
   @Test
   void ignoresCacheAfterFailedTraining() throws Exception {
     run("train");
-    script("jdk/bin/jar", "exit 1");
+    environment.put("FAIL_TRAINING", "1");
 
-    run("train");
+    assertThat(run("train")).contains("cannot record the AOT cache");
 
     assertRunsWithoutCache();
   }

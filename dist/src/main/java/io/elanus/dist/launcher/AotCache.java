@@ -1,0 +1,183 @@
+package io.elanus.dist.launcher;
+
+import java.io.IOException;
+import java.lang.module.ModuleDescriptor;
+import java.net.URI;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/// Records the AOT cache of an installation, and provides the options that use it. See decision
+/// 0004.
+///
+/// The JVM does not link classes ahead of time if the module graph contains an incubator module.
+/// The cache therefore comes with a copy of the Vector API for the boot class path.
+public final class AotCache {
+  private static final String VECTOR_MODULE = "jdk.incubator.vector";
+  private static final String KERNEL_SCALING =
+      "-XX:CompileCommand=CompileThresholdScaling,io.elanus.engine.index.vector.kernel.*::*,";
+
+  private final Installation installation;
+  private final Path directory;
+  private final Path cache;
+  private final Path vectorApi;
+  private final Path exports;
+  private final Path fingerprint;
+
+  AotCache(Installation installation) {
+    this.installation = installation;
+    directory = installation.directory().resolve("aot");
+    cache = directory.resolve("elanus.aot");
+    vectorApi = directory.resolve("vector-api.jar");
+    exports = directory.resolve("options");
+    fingerprint = directory.resolve("fingerprint");
+  }
+
+  /// Records the cache, and exits with 1 if that fails. The arguments are the directories of the
+  /// running JDK and of the installation.
+  public static void main(String[] args) throws InterruptedException {
+    try {
+      new AotCache(new Installation(Path.of(args[0]), Path.of(args[1]))).train();
+    } catch (IOException e) {
+      System.err.println("elanus: cannot record the AOT cache: " + e);
+      System.exit(1);
+    }
+  }
+
+  /// Returns the options that give a server the Vector API, and the cache if it is usable.
+  List<String> serverOptions(UserOptions user) {
+    if (user.controlsClassDataSharing() || !isCurrent()) {
+      // The JVM prints a warning about the incubator module.
+      return List.of("--add-modules", VECTOR_MODULE);
+    }
+    List<String> options = new ArrayList<>(sharedOptions());
+    // The SIMD kernels must not wait as long as other methods: they are many times slower until C2
+    // has compiled them.
+    options.add(KERNEL_SCALING + "0.05");
+    options.addAll(List.of("-XX:AOTCache=" + cache, "-Xlog:aot*=off,cds*=off"));
+    return options;
+  }
+
+  /// Returns the options of both the training run and the servers.
+  private List<String> sharedOptions() {
+    return List.of(
+        "-Xbootclasspath/a:" + vectorApi,
+        "@" + exports,
+        // The JVM turns these on by itself only if the Vector API is a module.
+        "-XX:+UnlockExperimentalVMOptions",
+        "-XX:+EnableVectorSupport",
+        "-XX:+EnableVectorReboxing",
+        "-XX:+EnableVectorAggressiveReboxing",
+        // Without relocation, most of the cache stays in the page cache, not in anonymous memory.
+        "-XX:+UnlockDiagnosticVMOptions",
+        "-XX:ArchiveRelocationMode=0",
+        // Trained methods run as C1 code without profiling for their first 20,000 calls or 260,000
+        // loop iterations.
+        "-XX:Tier2ProfileDelayFactor=100",
+        "-XX:TieredOldPercentage=10000",
+        "-XX:Tier2InvokeNotifyFreqLog=13",
+        "-XX:Tier2BackedgeNotifyFreqLog=18",
+        "-XX:CompileCommand=quiet");
+  }
+
+  /// The JVM checks the cache itself, but not the copy of the Vector API.
+  private boolean isCurrent() {
+    try {
+      long recordedMs = Files.getLastModifiedTime(fingerprint).toMillis();
+      List<Path> jars = installation.jars();
+      for (Path jar : jars) {
+        if (Files.getLastModifiedTime(jar).toMillis() > recordedMs) {
+          return false;
+        }
+      }
+      return Files.readString(fingerprint).equals(fingerprintOf(jars));
+    } catch (IOException _) {
+      return false;
+    }
+  }
+
+  /// Describes the cache and what it was made from. It has no paths, so that a copy stays valid.
+  private String fingerprintOf(List<Path> jars) throws IOException {
+    List<Path> files = new ArrayList<>(jars);
+    files.addAll(List.of(cache, vectorApi, exports));
+    StringBuilder text = new StringBuilder(Files.readString(installation.jdk().resolve("release")));
+    for (Path file : files) {
+      text.append(Files.size(file)).append(' ').append(file.getFileName()).append('\n');
+    }
+    return text.toString();
+  }
+
+  private void train() throws IOException, InterruptedException {
+    Path profile = directory.resolve("profile");
+    Files.createDirectories(directory);
+    for (Path file : List.of(fingerprint, cache, vectorApi, exports, profile)) {
+      Files.deleteIfExists(file);
+    }
+    copyVectorApi();
+    runJvm(
+        profile,
+        "-XX:AOTMode=record",
+        // Keeps the result independent of how fast the compilers are.
+        "-Xbatch",
+        // A method that reaches C2 here is compiled by C2 soon after its first use in every server,
+        // so only the kernels and the hottest loops may.
+        "-XX:Tier3InvokeNotifyFreqLog=19",
+        "-XX:Tier4InvocationThreshold=1000000",
+        "-XX:Tier4MinInvocationThreshold=1000000",
+        "-XX:Tier4CompileThreshold=1000000",
+        "-XX:Tier4BackEdgeThreshold=1000000",
+        KERNEL_SCALING + "0.001",
+        "io.elanus.dist.Main",
+        "train");
+    // Cached adapters are machine code for this processor, and the cache may be copied to another.
+    runJvm(profile, "-XX:AOTMode=create", "-XX:AOTCache=" + cache, "-XX:-AOTAdapterCaching");
+    Files.deleteIfExists(profile);
+    // The JVM does not verify the content of the cache, so it must reach the disk first.
+    for (Path file : List.of(cache, vectorApi, exports)) {
+      try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
+        channel.force(/* metaData= */ true);
+      }
+    }
+    Files.writeString(fingerprint, fingerprintOf(installation.jars()));
+  }
+
+  /// Copies the module's classes, and gives them the packages that `java.base` exports to it.
+  private void copyVectorApi() throws IOException {
+    Path module = Path.of(URI.create("jrt:/" + VECTOR_MODULE));
+    try (FileSystem jar =
+            FileSystems.newFileSystem(
+                vectorApi, Map.of("create", "true", "compressionMethod", "STORED"));
+        Stream<Path> files = Files.walk(module.resolve("jdk"))) {
+      for (Path file : files.toList()) {
+        Files.copy(file, jar.getPath(module.relativize(file).toString()));
+      }
+    }
+    Files.write(
+        exports,
+        Object.class.getModule().getDescriptor().exports().stream()
+            .filter(export -> export.targets().contains(VECTOR_MODULE))
+            .map(ModuleDescriptor.Exports::source)
+            .sorted()
+            .map(name -> "--add-exports=java.base/" + name + "=ALL-UNNAMED")
+            .toList());
+  }
+
+  private void runJvm(Path profile, String... last) throws IOException, InterruptedException {
+    List<String> arguments = new ArrayList<>(Installation.COMMON_OPTIONS);
+    arguments.addAll(sharedOptions());
+    arguments.addAll(List.of("-XX:+UseSerialGC", "-XX:AOTConfiguration=" + profile));
+    arguments.addAll(List.of("-cp", installation.classPath(/* withCluster= */ false)));
+    arguments.addAll(List.of(last));
+    int status = installation.java(arguments).inheritIO().start().waitFor();
+    if (status != 0) {
+      throw new IOException("the JVM with " + last[0] + " exited with status " + status);
+    }
+  }
+}

@@ -1,0 +1,68 @@
+package io.elanus.dist.launcher;
+
+import java.io.File;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.StringJoiner;
+
+/// A JDK and a built Elanus.
+///
+/// @param directory contains `lib`, and `aot` after a training run
+record Installation(Path jdk, Path directory) {
+  /// The options of every command.
+  static final List<String> COMMON_OPTIONS =
+      List.of(
+          "--enable-native-access=ALL-UNNAMED",
+          "--sun-misc-unsafe-memory-access=allow",
+          "-XX:+UseCompactObjectHeaders",
+          "-Xms32m",
+          "-XX:+ExitOnOutOfMemoryError",
+          "-Dio.netty.allocator.numDirectArenas=2",
+          "-Dio.netty.allocator.numHeapArenas=1",
+          "-Dio.netty.jfr.enabled=false",
+          "-Dio.netty.leakDetection.level=disabled",
+          // The SIMD kernels use one segment that spans the address space, so these checks cannot
+          // fail. They would double the cost of a distance (14 instead of 7 ns for 100 dimensions).
+          "-Djdk.incubator.vector.VECTOR_ACCESS_OOB_CHECK=0");
+
+  /// Returns a builder of a process of this JDK.
+  ProcessBuilder java(List<String> arguments) {
+    ProcessBuilder builder = new ProcessBuilder(jdk.resolve("bin/java").toString());
+    builder.command().addAll(arguments);
+    return builder;
+  }
+
+  /// Returns the libraries of every command. They are sorted, because the AOT cache is valid only
+  /// for a class path that starts with the one it was recorded with.
+  List<Path> jars() {
+    return jarsIn(directory.resolve("lib"));
+  }
+
+  /// Returns the class path, optionally followed by the clients of etcd, Kafka and S3.
+  String classPath(boolean withCluster) {
+    List<Path> jars = jars();
+    if (withCluster) {
+      jars.addAll(jarsIn(directory.resolve("lib/cluster")));
+    }
+    StringJoiner path = new StringJoiner(File.pathSeparator);
+    for (Path jar : jars) {
+      path.add(jar.toString());
+    }
+    return path.toString();
+  }
+
+  private static List<Path> jarsIn(Path folder) {
+    String[] names = Objects.requireNonNullElse(folder.toFile().list(), new String[0]);
+    Arrays.sort(names);
+    List<Path> jars = new ArrayList<>();
+    for (String name : names) {
+      if (name.endsWith(".jar")) {
+        jars.add(folder.resolve(name));
+      }
+    }
+    return jars;
+  }
+}

@@ -1,0 +1,82 @@
+package io.elanus.dist.launcher;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/// Tells `bin/elanus` how to start the JVM of a command. See decision 0024.
+public final class Launcher {
+  private static final Set<String> ROLES =
+      Set.of("coordinator", "proxy", "streamingnode", "querynode", "datanode");
+
+  /// The commands besides the roles that know the settings of etcd, Kafka and S3.
+  private static final Set<String> CLUSTER_TOOLS = Set.of("cluster", "check", "settings");
+
+  /// Freed off-heap memory must go back to the system. By default, glibc keeps it in up to eight
+  /// arenas per core.
+  private static final List<String> SERVER_VARIABLES =
+      List.of("MALLOC_ARENA_MAX=2", "MALLOC_MMAP_THRESHOLD_=262144");
+
+  /// How to start a JVM.
+  ///
+  /// @param variables the environment variables to add, as `NAME=value`
+  /// @param options the JVM options, which precede those in `JAVA_OPTS`
+  record Plan(List<String> variables, List<String> options, String classPath) {}
+
+  private Launcher() {}
+
+  /// Prints the lines `variable NAME=VALUE`, `option OPTION` and `classpath PATH`.
+  ///
+  /// The arguments are the JDK, the directory that contains `lib`, the script, and then the user's
+  /// command line. The variable `USER_JVM_OPTIONS` has all JVM options from the user's environment.
+  public static void main(String[] args) throws IOException {
+    Plan plan =
+        plan(
+            new Installation(Path.of(args[0]), Path.of(args[1])),
+            args[2],
+            List.of(args).subList(3, args.length),
+            System.getenv());
+    StringBuilder lines = new StringBuilder();
+    for (String variable : plan.variables()) {
+      lines.append("variable ").append(variable).append('\n');
+    }
+    for (String option : plan.options()) {
+      lines.append("option ").append(option).append('\n');
+    }
+    System.out.println(lines.append("classpath ").append(plan.classPath()));
+  }
+
+  static Plan plan(
+      Installation installation,
+      String script,
+      List<String> arguments,
+      Map<String, String> environment)
+      throws IOException {
+    String command = arguments.isEmpty() ? "" : arguments.getFirst();
+    UserOptions user = UserOptions.parse(environment.getOrDefault("USER_JVM_OPTIONS", ""));
+    List<String> variables = new ArrayList<>();
+    List<String> options = new ArrayList<>(Installation.COMMON_OPTIONS);
+    if (command.equals("standalone") || ROLES.contains(command)) {
+      long budgetMb = ServerHeap.budgetMb(arguments, environment);
+      options.addAll(ServerHeap.options(installation, user, budgetMb));
+      options.addAll(new AotCache(installation).serverOptions(user));
+      for (String variable : SERVER_VARIABLES) {
+        String name = variable.substring(0, variable.indexOf('='));
+        if (environment.getOrDefault(name, "").isEmpty()) {
+          variables.add(variable);
+        }
+      }
+    } else if (!user.choosesCollector()) {
+      options.add("-XX:+UseSerialGC");
+    }
+    if (command.equals("cluster")) {
+      // This JVM only supervises the processes that it starts with the script.
+      options.addAll(List.of("-Delanus.launcher=" + script, "-XX:TieredStopAtLevel=1"));
+    }
+    boolean withCluster = ROLES.contains(command) || CLUSTER_TOOLS.contains(command);
+    return new Plan(variables, options, installation.classPath(withCluster));
+  }
+}
