@@ -3,7 +3,11 @@
 
   python quickstart.py [URI]      (default http://127.0.0.1:19530)
 """
-import base64, json, os, sys
+import base64
+import json
+import os
+import sys
+
 import numpy as np
 from pymilvus import DataType, MilvusClient
 

@@ -13,19 +13,18 @@ fails if the collection ends up with other keys or versions than were written. N
 """
 import contextlib
 import os
-import re
 import time
-import urllib.request
 from pathlib import Path
 
 import numpy as np
 from pymilvus import DataType
 
+from harness import ELANUS
+from harness.bench.dataset import Dataset, normalize, widen
+from harness.bench.server import running_server
+from harness.bench.stats import Latencies
 from harness.cli import new_parser, report
-from harness.dataset import Dataset, normalize, widen
-from harness.process import cpu_seconds, disk_counters, memory_mib, process_tree
-from harness.server import running_server
-from harness.stats import Latencies
+from harness.usage import cpu_seconds, disk_counters, memory_mib, process_tree
 
 NAME, DIM, INSERTED_ROWS = "churn", 768, 2000
 MIB = 2**20
@@ -80,15 +79,9 @@ class Collection:
         return versions
 
 
-def metric(server, name, label=""):
-    with urllib.request.urlopen(server.management_uri + "/metrics") as response:
-        series = re.findall(rf"^{name}(\{{.*\}})? (\S+)$", response.read().decode(), re.MULTILINE)
-    return sum(float(value) for labels, value in series if label in labels)
-
-
 def written_mib(server):
     """Returns the size of the flushed and of the compacted segments, and all writes to disk."""
-    segments = (metric(server, "elanus_datacoord_written_bytes_total", f'"{source}"') / MIB for source in ("flush", "compaction"))
+    segments = (sum(server.metric("elanus_datacoord_written_bytes_total", f'"{source}"')) / MIB for source in ("flush", "compaction"))
     return np.array([*segments, sum(disk_counters(pid)["written_mib"] for pid in process_tree(server.pid))])
 
 
@@ -110,8 +103,8 @@ def sample(server, store, queries, minute):
            anonymous_mib=memory_mib(server.pid)["anonymous_mib"], disk_mib=disk_mib(store),
            delta_logs=sum(len(names) for directory, _, names in os.walk(store) if "deltas" in Path(directory).parts),
            segments=len(server.client.list_persistent_segments(NAME)),
-           segment_rows=int(metric(server, "elanus_datacoord_segment_rows")),
-           deleted_rows=int(metric(server, "elanus_datacoord_deleted_rows")),
+           segment_rows=int(sum(server.metric("elanus_datacoord_segment_rows"))),
+           deleted_rows=int(sum(server.metric("elanus_datacoord_deleted_rows"))),
            compacted_mib=written_mib(server)[1])
 
 
@@ -148,7 +141,7 @@ def main():
     parser = new_parser(__doc__)
     parser.add_argument("work", type=Path, help="new directory for the store and the log")
     parser.add_argument("--data", type=Path, required=True, help="directory written by make_data.py")
-    parser.add_argument("--launcher", default=os.environ.get("ELANUS", "bin/elanus"))
+    parser.add_argument("--launcher", default=ELANUS)
     parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a setting of Elanus")
     parser.add_argument("--minutes", type=float, default=60, help="duration of the changes (default: 60)")
     for option, default, text in (

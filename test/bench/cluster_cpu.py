@@ -27,9 +27,9 @@ from pymilvus import DataType, MilvusClient
 from pymilvus.client.types import ResourceGroupConfig
 from pymilvus.grpc_gen import common_pb2, milvus_pb2, milvus_pb2_grpc, schema_pb2
 
+from harness.bench.server import running_server
 from harness.cli import new_parser, report
-from harness.process import machine_cpu_seconds, process_tree, thread_cpu_ns
-from harness.server import running_server
+from harness.usage import machine_cpu_seconds, process_tree, thread_cpu_ns
 
 DIM, TOP_K, ROWS_PER_CALL, TIMEOUT_S = 768, 10, 500, 120
 NAME, GROUP = "bench_cluster", "bench_cluster_nodes"

@@ -16,11 +16,11 @@ from concurrent.futures import ThreadPoolExecutor
 import numpy as np
 from pymilvus import MilvusClient
 
+from harness.bench.dataset import Dataset, exact_neighbors, widen
+from harness.bench.server import restarted_server
+from harness.bench.stats import Latencies, hit_ids, recall
 from harness.cli import report, server_parser
-from harness.dataset import Dataset, exact_neighbors, widen
-from harness.process import Usage, cpu_seconds, memory_mib
-from harness.server import restarted_server
-from harness.stats import Latencies, hit_ids, recall
+from harness.usage import Usage, cpu_seconds, memory_mib
 
 TOP_K = 10
 TEXT = "a sentence of some document. " * 20

@@ -11,8 +11,8 @@ from pathlib import Path
 
 import numpy as np
 
+from harness.bench.dataset import Dataset, widen
 from harness.cli import new_parser
-from harness.dataset import Dataset, widen
 
 
 def main():

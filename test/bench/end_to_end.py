@@ -13,14 +13,14 @@ from collections import defaultdict
 import numpy as np
 import pymilvus
 
-from harness import collection
+from harness.bench import collection
+from harness.bench.clients import ClientProcess, search_concurrently
+from harness.bench.collection import NAME, TIMEOUT_S, TOP_K
+from harness.bench.dataset import Dataset, exact_neighbors
+from harness.bench.stats import Latencies, hit_ids, recall
+from harness.bench.workloads import QueryByKey, Search, SteadyInsert, bounded_range
 from harness.cli import report, server_parser
-from harness.clients import ClientProcess, search_concurrently
-from harness.collection import NAME, TIMEOUT_S, TOP_K
-from harness.dataset import Dataset, exact_neighbors
-from harness.process import Usage, memory_mib
-from harness.stats import Latencies, hit_ids, recall
-from harness.workloads import QueryByKey, Search, SteadyInsert, bounded_range
+from harness.usage import Usage, memory_mib
 
 STEPS = ["ddl", "insert", "index", "search", "batch", "filter", "query", "read_your_write", "consistency", "mutate"]
 LEVELS = ["Strong", "Bounded", "Session", "Eventually"]

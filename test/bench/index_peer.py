@@ -13,9 +13,9 @@ import time
 
 import numpy as np
 
+from harness.bench.dataset import Dataset, exact_neighbors, normalize
+from harness.bench.stats import recall
 from harness.cli import new_parser
-from harness.dataset import Dataset, exact_neighbors, normalize
-from harness.stats import recall
 
 FAISS_FACTORY_STRINGS = {
     "faiss-flat": "Flat",

@@ -11,17 +11,19 @@ import os
 import re
 import tempfile
 import time
+from functools import partial
 from pathlib import Path
 
 import numpy as np
 from pymilvus import MilvusException
 
 from default_settings import TOP_K, cores_used
+from harness.bench.dataset import Dataset, normalize, widen
+from harness.bench.server import running_server
+from harness.bench.stats import Latencies, hit_ids, recall
 from harness.cli import new_parser, report
-from harness.dataset import Dataset, normalize, widen
-from harness.process import cpu_seconds, memory_mib
-from harness.server import running_server
-from harness.stats import Latencies, hit_ids, recall
+from harness.process import wait_for
+from harness.usage import cpu_seconds, memory_mib
 
 NAME = "large"
 BATCH_ROWS = 1000
@@ -63,17 +65,6 @@ def measure_searches(client, pid, workload):
             "server_cpu_s": cpu_seconds(pid), **memory_mib(pid)}
 
 
-def await_first_search(client, query):
-    deadline = time.monotonic() + RESTART_TIMEOUT_S
-    while True:
-        try:
-            return search(client, query)
-        except MilvusException:
-            if time.monotonic() > deadline:
-                raise
-            time.sleep(0.05)
-
-
 def longest_pause_ms(directory):
     """Returns the longest garbage collection pause of all servers so far."""
     logs = "".join(path.read_text() for path in directory.glob("gc-*.log*"))
@@ -104,12 +95,12 @@ def main():
         os.environ["JAVA_OPTS"] = f"{os.environ.get('JAVA_OPTS', '')} -Xlog:gc:file={directory}/gc-%p.log"
         for size in [*args.sizes, None]:
             started = time.monotonic()
-            with running_server(args.launcher, directory / "data", args.log,
-                                [f"elanus.memory.budgetMb={args.budget_mb}"]) as (pid, _, client, _):
+            with running_server(args.launcher, directory / "data", args.log, [f"elanus.memory.budgetMb={args.budget_mb}"]) as server:
+                pid, client = server.pid, server.client
                 if workload.rows == 0:
                     client.create_collection(NAME, dimension=args.dim)
                 else:
-                    await_first_search(client, workload.queries[0])
+                    wait_for("a search", partial(search, client, workload.queries[0]), RESTART_TIMEOUT_S, tolerate=MilvusException)
                     report("restarted", rows=workload.rows, first_search_s=time.monotonic() - started)
                     while cores_used(pid, 8) >= 0.1:
                         pass

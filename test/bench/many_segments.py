@@ -14,9 +14,9 @@ from pathlib import Path
 
 from pymilvus import DataType
 
+from harness.bench.server import running_server
 from harness.cli import new_parser, report
-from harness.process import cpu_seconds, memory_mib, process_tree
-from harness.server import running_server
+from harness.usage import cpu_seconds, memory_mib, process_tree
 
 NAME = "many_segments"
 LOAD_TIMEOUT_S = 600
@@ -65,7 +65,8 @@ def main():
     scalars = [f"f{number}" for number in range(args.fields - 3)]
     rows = 0
     with tempfile.TemporaryDirectory() as data:
-        with running_server(args.launcher, data, args.log, SETTINGS) as (pid, _, client, _):
+        with running_server(args.launcher, data, args.log, SETTINGS) as server:
+            pid, client = server.pid, server.client
             create(client, args.partitions, scalars, args.compact)
             for flush in range(1, args.flushes + 1):
                 keys = range(rows, rows + ROWS_PER_PARTITION * args.partitions)
@@ -78,7 +79,8 @@ def main():
                        **footprint(pid))
         objects = sum(len(files) for _, _, files in os.walk(Path(data, "objects", "segments")))
         start = time.perf_counter()
-        with running_server(args.launcher, data, args.log, SETTINGS) as (pid, _, client, _):
+        with running_server(args.launcher, data, args.log, SETTINGS) as server:
+            pid, client = server.pid, server.client
             client.load_collection(NAME, timeout=LOAD_TIMEOUT_S)
             report("restart", objects=objects, seconds=time.perf_counter() - start, **check_reads(client, rows),
                    **footprint(pid))

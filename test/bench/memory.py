@@ -16,10 +16,10 @@ from pathlib import Path
 import numpy as np
 from pymilvus import DataType, MilvusClient
 
+from harness.bench.dataset import Dataset, exact_neighbors
+from harness.bench.stats import hit_ids, recall
 from harness.cli import report, server_parser
-from harness.dataset import Dataset, exact_neighbors
-from harness.process import Usage, process_tree
-from harness.stats import hit_ids, recall
+from harness.usage import Usage, process_tree
 
 NAME = "memory"
 QUERIES = 200

@@ -11,17 +11,15 @@ its cache. Add `--set elanus.idle.timeout=20s` to search collections that have b
 Needs Linux, numpy, pymilvus, and the stores of `elanus cluster`, with MinIO on the PATH.
 """
 import contextlib
-import json
 import os
 import re
 import shlex
 import shutil
 import signal
-import subprocess
 import sys
 import time
-import urllib.request
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from pathlib import Path
 
 import grpc
@@ -29,30 +27,18 @@ import numpy as np
 from pymilvus import DataType, MilvusClient, MilvusException
 from pymilvus.grpc_gen import milvus_pb2, milvus_pb2_grpc, schema_pb2
 
+from harness import ELANUS, rest
+from harness.bench.slow_store import open_counters
+from harness.bench.stats import Latencies, hit_ids, recall
 from harness.cli import new_parser, report
-from harness.process import cpu_seconds
-from harness.slow_store import open_counters
-from harness.stats import Latencies, hit_ids, recall
+from harness.process import Process, free_port, wait_for
+from harness.server import Server
+from harness.usage import cpu_seconds
 from scale import DIM, GENERATED_ROWS, WORKLOADS, Corpus, files_of, query_numbers
-from startup import free_ports
 
 LARGE, TENANT_ROWS, TOP_K, TIMEOUT_S = "large", 2000, 10, 300
-SESSION_TTL_S, OUTAGE_S = 10, 40
+SESSION_TTL_S, OUTAGE_S, POLL_INTERVAL_S = 10, 40, 0.02
 CACHE_LIMIT_SETTING = "elanus.cache.maxBytes"
-
-
-def wait_for(condition):
-    deadline = time.monotonic() + TIMEOUT_S
-    while not condition():
-        if time.monotonic() > deadline:
-            raise SystemExit("Timed out; see the logs in the work directory.")
-        time.sleep(0.02)
-
-
-def is_ready(management_port):
-    with contextlib.suppress(OSError), urllib.request.urlopen(f"http://127.0.0.1:{management_port}/readyz", timeout=5):
-        return True
-    return False
 
 
 def allocated_mib(directory):
@@ -72,45 +58,38 @@ class Cluster:
         counters, store = args.work / "counters", args.work / "slow-minio"
         counters.write_bytes(bytes(24))
         self._counters = open_counters(counters)
-        proxy = [sys.executable, "-m", "harness.slow_store", str(counters), str(args.delay_ms), shutil.which("minio")]
+        proxy = [sys.executable, "-m", "harness.bench.slow_store", str(counters), str(args.delay_ms), shutil.which("minio")]
         store.write_text(f'#!/bin/sh\ncd {shlex.quote(str(Path(__file__).resolve().parent))} && exec {shlex.join(proxy)} "$@"\n')
         store.chmod(0o755)
-        self._log = stack.enter_context(open(args.work / "cluster.log", "wb"))
-        port, management_port = free_ports()
-        self.launcher = stack.enter_context(subprocess.Popen(
-            [args.launcher, "cluster", "--data", self.data, "--port", str(port),
-             "--management-port", str(management_port), *self._options(())],
-            env=os.environ | {"ELANUS_MINIO": str(store)}, stdout=self._log, stderr=self._log))
-        stack.callback(self.launcher.terminate)
+        self.launcher = stack.enter_context(Server(self.data, args.work / "cluster.log", self._settings(), mode="cluster",
+                                                   launcher=args.launcher, environment=os.environ | {"ELANUS_MINIO": str(store)}))
+        stack.callback(self.launcher.stop)
         stack.callback(self.kill_node)
-        wait_for(lambda: self.launcher.poll() is not None or "elanus ready" in (args.work / "cluster.log").read_text())
-        if self.launcher.returncode is not None:
-            raise SystemExit((args.work / "cluster.log").read_text())
-        self._processes = {each["name"]: each for each in json.loads((self.data / "processes.json").read_text())}
-        self.launcher.send_signal(signal.SIGSTOP)  # It would restart its QueryNode.
-        stack.callback(self.launcher.send_signal, signal.SIGCONT)
+        self._processes = self.launcher.processes()
+        self.launcher.child.send_signal(signal.SIGSTOP)  # It would restart its QueryNode.
+        stack.callback(self.launcher.child.send_signal, signal.SIGCONT)
         os.kill(self._processes["querynode-1"]["pid"], signal.SIGKILL)
         time.sleep(SESSION_TTL_S + 1)
-        self.client = stack.enter_context(contextlib.closing(MilvusClient(f"http://127.0.0.1:{port}")))
-        self.stub = milvus_pb2_grpc.MilvusServiceStub(stack.enter_context(grpc.insecure_channel(f"127.0.0.1:{port}")))
+        self.client = stack.enter_context(contextlib.closing(MilvusClient(self.launcher.uri)))
+        self.stub = milvus_pb2_grpc.MilvusServiceStub(stack.enter_context(grpc.insecure_channel(f"127.0.0.1:{self.launcher.port}")))
 
-    def _options(self, settings):
-        return [part for each in (f"common.session.ttl={SESSION_TTL_S}", *settings, *self._args.set) for part in ("--set", each)]
+    def _settings(self, *settings):
+        return [f"common.session.ttl={SESSION_TTL_S}", *settings, *self._args.set]
 
     def start_node(self, *settings):
         """Returns when the QueryNode is ready."""
         ports = {name: each["port"] for name, each in self._processes.items()}
-        management_port, _ = free_ports()
-        options = self._options((f"etcd.endpoints=127.0.0.1:{ports['etcd']}", f"minio.address=127.0.0.1:{ports['minio']}",
-                                 f"localStorage.path={self.node_files}", *settings))
-        self._node = subprocess.Popen([self._args.launcher, "querynode", "--management-port", str(management_port), *options],
-                                      stdout=self._log, stderr=self._log)
-        wait_for(lambda: is_ready(management_port))
+        settings = self._settings(f"etcd.endpoints=127.0.0.1:{ports['etcd']}", f"minio.address=127.0.0.1:{ports['minio']}",
+                                  f"localStorage.path={self.node_files}", *settings)
+        port = free_port()
+        self._node = Process([self._args.launcher, "querynode", "--management-port", port, *(f"--set={each}" for each in settings)],
+                             self._args.work / "querynode.log")
+        self._node.start()
+        wait_for("the QueryNode", lambda: rest.get(f"http://127.0.0.1:{port}/readyz") is not None, TIMEOUT_S, interval=POLL_INTERVAL_S)
 
     def kill_node(self):
         if self._node:
             self._node.kill()
-            self._node.wait()
 
     def traffic(self):
         """Returns the requests to the object store so far, and the MiB of their responses."""
@@ -225,7 +204,7 @@ def large(args, cluster, corpus):
         before, launched = cluster.traffic(), time.perf_counter()
         cluster.start_node()
         ready, cpu_before = time.perf_counter(), cluster.cpu_seconds()
-        wait_for(lambda: cluster.responds(LARGE, queries[number]))
+        wait_for("a search", partial(cluster.responds, LARGE, queries[number]), TIMEOUT_S, interval=POLL_INTERVAL_S)
         now, (requests, mib) = time.perf_counter(), cluster.traffic() - before
         node_s, store_s = cluster.cpu_seconds() - cpu_before
         report(f"{label}: first search", query=number, since_launch_s=now - launched, since_ready_s=now - ready, requests=requests,
@@ -331,7 +310,7 @@ def tenants(args, cluster, corpus):
         cluster.kill_node()
         corrupt(cluster.node_files, random)
         cluster.start_node(limit)
-    wait_for(lambda: all(cluster.client.get_load_state(name)["state"].name == "Loaded" for name in names))
+    wait_for("the tenants to load", lambda: all(cluster.client.get_load_state(name)["state"].name == "Loaded" for name in names), TIMEOUT_S)
     searched.clear()
     measure("zipf after kill -9 and corruption", args.checked)
     for name in names:
@@ -343,7 +322,7 @@ def main():
     parser = new_parser(__doc__)
     parser.add_argument("step", choices=steps)
     parser.add_argument("work", type=lambda path: Path(path).resolve(), help="directory written by scale.py make")
-    parser.add_argument("--launcher", default=os.environ.get("ELANUS", "bin/elanus"))
+    parser.add_argument("--launcher", default=ELANUS)
     parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a setting of all roles")
     for option, default, text in (
             ("--delay-ms", 30, "time that the proxy adds to each request"),

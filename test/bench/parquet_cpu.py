@@ -6,22 +6,18 @@ Needs Linux, pymilvus, numpy and pyarrow. The file has pyarrow's default options
 their rows are flushed, in collections without an index. Each round prints one line; the first includes the warm-up of
 the JVM. Only `ratio_with_jit` and the export count the JIT compiler's threads.
 """
-import json
 import resource
-import subprocess
 import tempfile
-import time
 from pathlib import Path
-from urllib.request import Request, urlopen
 
 import numpy as np
 import pyarrow as pa
 import pyarrow.parquet as pq
 from pymilvus import DataType
 
+from harness.bench.server import running_server
 from harness.cli import new_parser, report
-from harness.process import cpu_seconds, thread_cpu_ns
-from harness.server import running_server
+from harness.usage import cpu_seconds, thread_cpu_ns
 
 DIM = 768
 INSERT_ROWS = 1000
@@ -43,17 +39,10 @@ def insert(server, vectors):
 
 
 def import_file(server, name):
-    def call(route, **body):
-        request = Request(f"{server.uri}/v2/vectordb/jobs/import/{route}", json.dumps(body).encode(),
-                          {"Content-Type": "application/json"})
-        with urlopen(request) as response:
-            return json.load(response)["data"]
-
-    job = call("create", collectionName="imported", files=[[name]])
-    while (status := call("describe", **job))["state"] != "Completed":
-        if status["state"] == "Failed":
-            raise SystemExit(status["reason"])
-        time.sleep(0.5)
+    job = server.rest("jobs/import/create", collectionName="imported", files=[[name]])
+    # Polls rarely, because the calls count towards the server's CPU time.
+    if (status := server.await_import(job, interval=0.5))["state"] == "Failed":
+        raise SystemExit(status["reason"])
 
 
 def server_seconds(server, action):
@@ -64,7 +53,7 @@ def server_seconds(server, action):
     return spent / 1e9, cpu_seconds(server.pid) - total
 
 
-def export_seconds(launcher, server, file):
+def export_seconds(server, file):
     """Returns the CPU time of the client process, less that for exporting one row."""
     index = server.client.prepare_index_params()
     index.add_index("v", index_type="FLAT", metric_type="L2")
@@ -73,8 +62,7 @@ def export_seconds(launcher, server, file):
 
     def seconds(expression):
         before = resource.getrusage(resource.RUSAGE_CHILDREN)
-        subprocess.run([launcher, "export", "imported", "--uri", server.uri, "--filter", expression, "--force",
-                        "--output", file], check=True, capture_output=True)
+        server.run("export", "imported", "--filter", expression, "--force", "--output", file)
         after = resource.getrusage(resource.RUSAGE_CHILDREN)
         return after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime
 
@@ -108,7 +96,7 @@ def main():
                 imported, imported_total = server_seconds(server, lambda: import_file(server, "rows.parquet"))
                 report("import", insert_us=inserted * per_row, import_us=imported * per_row, ratio=imported / inserted,
                        ratio_with_jit=imported_total / inserted_total)
-            report("export", client_us=export_seconds(args.launcher, server, root / "export.parquet") * per_row)
+            report("export", client_us=export_seconds(server, root / "export.parquet") * per_row)
         exported = pq.read_table(root / "export.parquet")["v"].combine_chunks().flatten().to_numpy()
         if not np.array_equal(exported, vectors.ravel()):
             raise SystemExit("The exported vectors differ from the imported ones")

@@ -7,19 +7,18 @@ DATA is written by make_data.py or embed_data.py. The rows are flushed in four p
 searched together. Needs numpy and pymilvus.
 """
 import itertools
-import re
+import math
 import tempfile
-import time
-import urllib.request
 from pathlib import Path
 
 import numpy as np
 from pymilvus import DataType
 
+from harness.bench.dataset import Dataset, exact_neighbors, normalize
+from harness.bench.server import running_server
+from harness.bench.stats import hit_ids, recall
 from harness.cli import new_parser, report
-from harness.dataset import Dataset, exact_neighbors, normalize
-from harness.server import running_server
-from harness.stats import hit_ids, recall
+from harness.process import wait_for
 
 NAME, PARTS, GROUPS, BATCH_ROWS, PAGES = "recall", 4, 100, 2000, 5
 
@@ -34,8 +33,7 @@ def load(client, base):
         for ids in np.array_split(part, -(-len(part) // BATCH_ROWS)):
             client.insert(NAME, [{"id": key, "bucket": key % GROUPS, "vector": base[key].tolist()} for key in ids.tolist()])
         client.flush(NAME)
-    while client.describe_index(NAME, "vector")["pending_index_rows"]:
-        time.sleep(0.5)
+    wait_for("the index", lambda: not client.describe_index(NAME, "vector")["pending_index_rows"], math.inf, interval=0.5)
     client.release_collection(NAME)
     client.load_collection(NAME)
 
@@ -44,11 +42,8 @@ def sampled_recall(server, queries):
     """Searches until the server has measured as many queries as there are, and returns its metric."""
     for number in itertools.count():
         server.client.search(NAME, [queries[number % len(queries)].tolist()], limit=10)
-        if number % 100 == 0:
-            with urllib.request.urlopen(f"{server.management_uri}/metrics") as response:
-                values = dict(re.findall(r"^elanus_proxy_sampled_(\w+)\S* (\S+)$", response.read().decode(), re.M))
-            if float(values.get("queries", 0)) >= len(queries):
-                return float(values["recall"])
+        if number % 100 == 0 and sum(server.metric("elanus_proxy_sampled_queries")) >= len(queries):
+            return server.metric("elanus_proxy_sampled_recall")[0]
 
 
 def measure(server, base, queries):
@@ -61,7 +56,8 @@ def measure(server, base, queries):
                **({"sampled_recall": sampled} if limit == 10 else {}))
     for percent in 1, 15, 50:
         ids = np.flatnonzero(np.arange(len(base)) % GROUPS < percent)
-        report(f"filter {percent} %", recall=recall(search(limit=10, filter=f"bucket < {percent}"), ids[exact_neighbors(base[ids], queries, 10)]))
+        report(f"filter {percent} %",
+               recall=recall(search(limit=10, filter=f"bucket < {percent}"), ids[exact_neighbors(base[ids], queries, 10)]))
     scores = queries @ base.T
     best = np.stack([group + GROUPS * scores[:, group::GROUPS].argmax(axis=1) for group in range(GROUPS)], axis=1)
     order = np.argsort(-np.take_along_axis(scores, best, 1))[:, :10]

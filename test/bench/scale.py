@@ -20,6 +20,7 @@ import contextlib
 import importlib
 import itertools
 import json
+import math
 import multiprocessing
 import os
 import subprocess
@@ -31,11 +32,13 @@ from pathlib import Path
 import numpy as np
 from pymilvus import DataType, MilvusClient
 
+from harness import ELANUS
+from harness.bench.dataset import Dataset, normalize, widen
+from harness.bench.server import running_server
+from harness.bench.stats import Latencies, hit_ids, recall
 from harness.cli import new_parser, report
-from harness.dataset import Dataset, normalize, widen
-from harness.process import cpu_seconds, disk_counters
-from harness.server import running_server
-from harness.stats import Latencies, hit_ids, recall
+from harness.process import wait_for
+from harness.usage import cpu_seconds, disk_counters
 
 NAME, DIM, BUCKETS, TOPICS = "scale", 768, 100, 20
 GENERATED_ROWS, INSERTED_ROWS = 20_000, 2000
@@ -117,8 +120,8 @@ def search_elanus(client, query, expression="", limit=10):
 class Elanus:
     def __init__(self, args, stack):
         settings = [f"elanus.memory.budgetMb={args.budget_mib}", *args.set]
-        server = running_server(args.launcher, str(args.store), args.work / "elanus.log", settings)
-        self.pid, self.uri, self.client, _ = stack.enter_context(server)
+        server = stack.enter_context(running_server(args.launcher, args.store, args.work / "elanus.log", settings))
+        self.pid, self.uri, self.client = server.pid, server.uri, server.client
         self._args = args
 
     def load(self, corpus):
@@ -139,8 +142,7 @@ class Elanus:
                 return cpu_seconds(self.pid)
 
     def open(self):
-        while self.client.get_load_state(NAME)["state"].name != "Loaded":
-            time.sleep(0.1)
+        wait_for("the collection to load", lambda: self.client.get_load_state(NAME)["state"].name == "Loaded", math.inf, interval=0.1)
 
     def search(self, query, expression, limit):
         return search_elanus(self.client, query, expression, limit)
@@ -339,7 +341,7 @@ def main():
     parser.add_argument("work", type=Path, help="directory for the exact neighbors and the stores")
     parser.add_argument("system", nargs="?", choices=SYSTEMS, default="elanus")
     parser.add_argument("--data", type=Path, help="make: directory written by make_data.py")
-    parser.add_argument("--launcher", default=os.environ.get("ELANUS", "bin/elanus"))
+    parser.add_argument("--launcher", default=ELANUS)
     parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a setting of Elanus")
     for option, default, text in (
             ("--rows", 1_000_000, "make: size of the collection"),

@@ -5,11 +5,8 @@
 Needs Linux, pymilvus and numpy. The collection is small (HNSW, 128 dimensions, top 10), so the cost of the
 request path is not hidden by that of the index. The JIT compiler's threads are not counted.
 """
-import argparse
 import contextlib
-import socket
 import statistics
-import subprocess
 import tempfile
 
 import grpc
@@ -17,25 +14,23 @@ import numpy as np
 from pymilvus import DataType, MilvusClient
 from pymilvus.grpc_gen import common_pb2, milvus_pb2, milvus_pb2_grpc
 
-from harness.process import thread_cpu_ns
+from harness.cli import new_parser
+from harness.process import free_port
+from harness.server import Server
+from harness.usage import thread_cpu_ns
 
 DIM = 128
 
 
-class Server:
+class Build:
     def __init__(self, launcher, stack):
-        with socket.create_server(("127.0.0.1", 0)) as probe:
-            self.port = probe.getsockname()[1]
-        data = stack.enter_context(tempfile.TemporaryDirectory())
-        command = [launcher, "standalone", "--data", data, "--port", str(self.port), "--management-port", "-1"]
-        self.process = stack.enter_context(subprocess.Popen(command, stdout=subprocess.PIPE, text=True))
-        stack.callback(self.process.kill)
-        if not any("elanus ready" in line for line in self.process.stdout):
-            raise SystemExit(f"{launcher} did not start")
-        self.stub = milvus_pb2_grpc.MilvusServiceStub(grpc.insecure_channel(f"127.0.0.1:{self.port}"))
+        directory = stack.enter_context(tempfile.TemporaryDirectory())
+        server = Server(f"{directory}/data", f"{directory}/server.log", launcher=launcher, ports=(free_port(), -1))
+        self.server = stack.enter_context(server)
+        self.stub = milvus_pb2_grpc.MilvusServiceStub(grpc.insecure_channel(f"127.0.0.1:{self.server.port}"))
 
     def load(self, vectors):
-        client = MilvusClient(f"http://127.0.0.1:{self.port}")
+        client = MilvusClient(self.server.uri)
         schema = client.create_schema()
         schema.add_field("id", DataType.INT64, is_primary=True)
         schema.add_field("v", DataType.FLOAT_VECTOR, dim=DIM)
@@ -49,11 +44,11 @@ class Server:
         client.load_collection("c")
 
     def microseconds_per_search(self, requests):
-        before = thread_cpu_ns(self.process.pid)
+        before = thread_cpu_ns(self.server.pid)
         for request in requests:
             response = self.stub.Search(request)
             assert len(response.results.scores) == 10, response.status
-        spent = sum(ns - before.get(thread, 0) for thread, ns in thread_cpu_ns(self.process.pid).items())
+        spent = sum(ns - before.get(thread, 0) for thread, ns in thread_cpu_ns(self.server.pid).items())
         return spent / len(requests) / 1000
 
 
@@ -67,7 +62,7 @@ def search_request(vector):
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser = new_parser(__doc__)
     parser.add_argument("launchers", nargs="+")
     parser.add_argument("--rows", type=int, default=20_000)
     parser.add_argument("--warmup", type=int, default=50, help="rounds of 1,000 searches that are discarded")
@@ -77,10 +72,10 @@ def main():
     vectors = random.random((args.rows, DIM), dtype="f")
     requests = [search_request(vector) for vector in random.random((1000, DIM), dtype="f")]
     with contextlib.ExitStack() as stack:
-        servers = [Server(launcher, stack) for launcher in args.launchers]
-        for server in servers:
-            server.load(vectors)
-        rounds = [[server.microseconds_per_search(requests) for server in servers]
+        builds = [Build(launcher, stack) for launcher in args.launchers]
+        for build in builds:
+            build.load(vectors)
+        rounds = [[build.microseconds_per_search(requests) for build in builds]
                   for _ in range(args.warmup + args.rounds)]
     rounds = rounds[args.warmup:]
     for i, launcher in enumerate(args.launchers):

@@ -6,59 +6,26 @@
 Startup lasts from running the launcher to the first successful ShowCollections call. Each build restarts on its own
 data directory, which a discarded first round creates. Needs Linux and pymilvus.
 """
-import contextlib
-import socket
+import os
 import statistics
-import subprocess
 import tempfile
 import time
 
-import grpc
-from pymilvus.grpc_gen import milvus_pb2, milvus_pb2_grpc
-
+from harness.bench.server import TimedServer
 from harness.cli import new_parser
-from harness.process import cpu_seconds, memory_mib
-
-POLL_INTERVAL_S = 0.005
-TIMEOUT_S = 900  # The launcher may have to build the server first.
-
-
-def is_serving(port):
-    with contextlib.suppress(OSError, grpc.RpcError):
-        socket.create_connection(("127.0.0.1", port), timeout=1).close()
-        # A new channel for each attempt avoids gRPC's reconnect backoff.
-        with grpc.insecure_channel(f"127.0.0.1:{port}") as channel:
-            stub = milvus_pb2_grpc.MilvusServiceStub(channel)
-            status = stub.ShowCollections(milvus_pb2.ShowCollectionsRequest(), timeout=10).status
-            return status.code == 0 and status.error_code == 0
-    return False
-
-
-def free_ports():
-    with socket.create_server(("127.0.0.1", 0)) as first, socket.create_server(("127.0.0.1", 0)) as second:
-        return first.getsockname()[1], second.getsockname()[1]
+from harness.usage import cpu_seconds, memory_mib
 
 
 def start_and_stop(launcher, data, idle_s):
     """Returns the figures of one server run, keyed by their labels."""
-    port, management_port = free_ports()
-    command = [launcher, "standalone", "--data", data, "--port", str(port), "--management-port", str(management_port)]
-    start = time.perf_counter()
-    with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as server:
-        try:
-            while not is_serving(port):
-                if server.poll() is not None or time.perf_counter() - start > TIMEOUT_S:
-                    raise SystemExit(f"The server did not start: {' '.join(command)}")
-                time.sleep(POLL_INTERVAL_S)
-            figures = {"startup (s)": time.perf_counter() - start, "startup CPU (s)": cpu_seconds(server.pid)}
-            time.sleep(idle_s)
-            figures["RSS (MiB)"] = memory_mib(server.pid)["rss_mib"]
-            start = time.perf_counter()
-            server.terminate()
-            server.wait(60)
-            return figures | {"shutdown (s)": time.perf_counter() - start}
-        finally:
-            server.kill()
+    server, start = TimedServer(data, os.devnull, launcher=launcher), time.perf_counter()
+    with server:
+        figures = {"startup (s)": time.perf_counter() - start, "startup CPU (s)": cpu_seconds(server.pid)}
+        time.sleep(idle_s)
+        figures["RSS (MiB)"] = memory_mib(server.pid)["rss_mib"]
+        start = time.perf_counter()
+        server.stop()
+        return figures | {"shutdown (s)": time.perf_counter() - start}
 
 
 def print_summary(launcher, runs, baseline_runs):

@@ -21,10 +21,10 @@ import psycopg
 import pyarrow as pa
 import pyarrow.parquet as pq
 
+from harness.bench.dataset import normalize
+from harness.bench.server import running_server
 from harness.cli import new_parser, report
-from harness.dataset import normalize
-from harness.server import running_server
-from startup import free_ports
+from harness.process import free_port
 
 TOP_K = 10
 HNSW = ["--m", "16", "--ef-construction", "200"]
@@ -74,7 +74,7 @@ class Runner:
 @contextlib.contextmanager
 def running_postgres(programs, directory):
     """Yields the port of a new server. PostgreSQL refuses to run as root, so root runs it as nobody."""
-    port, user = free_ports()[0], "nobody" if os.geteuid() == 0 else None
+    port, user = free_port(), "nobody" if os.geteuid() == 0 else None
     directory.mkdir()
     if user:
         directory.parent.chmod(0o755)

@@ -8,16 +8,14 @@ for which the worst client was unavailable; a client gives up a call after 3 s.
 
 Requires pymilvus, HAProxy, iproute2, nftables, the stores of `elanus cluster`, and root or user namespaces.
 """
-import argparse
 import itertools
 import random
 import signal
-import sys
 import time
 from collections import defaultdict
 
-from client import CallFailed
-from cluster import Cluster, Failure, add_common_options
+from cluster import Cluster
+from harness.cli import run_script, workspace_parser
 from network import Namespaces
 from workload import Workload, print_errors, print_header, print_row
 
@@ -80,11 +78,11 @@ def run(cluster, workload, options, results):
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser = workspace_parser(__doc__)
     parser.add_argument("faults", nargs="*", help="run only these, once each: " + ", ".join(FAULTS))
     parser.add_argument("--minutes", type=float, default=30)
     parser.add_argument("-v", "--verbose", action="store_true", help="show the clients' errors")
-    add_common_options(parser)
+    parser.add_argument("--seed", type=int, default=int(time.time()))
     options = parser.parse_args()
     if unknown := set(options.faults) - set(FAULTS):
         parser.error(f"unknown faults: {sorted(unknown)}")
@@ -106,7 +104,4 @@ def main():
 
 
 if __name__ == "__main__":
-    try:
-        main()
-    except (Failure, CallFailed) as failure:
-        sys.exit(f"FAILED: {failure}")
+    run_script(main)

@@ -6,37 +6,15 @@ import json
 import os
 import secrets
 import shutil
-import signal
-import socket
-import subprocess
-import tempfile
-import time
-import urllib.request
 from collections import Counter
 from pathlib import Path
 
-from network import BOUND_TO_PARENT
+from harness import ELANUS, ROOT, Failure, rest
+from harness.process import STARTUP_SECONDS, Process, Workspace, is_listening, wait_for
 
-ROOT = Path(__file__).resolve().parents[2]
-ELANUS = os.environ.get("ELANUS", str(ROOT / "bin/elanus"))
 # Small enough for 17 processes on two cores. $JAVA_OPTS is appended for the roles.
 JVM_OPTIONS = ["-Xmx384m", "-XX:TieredStopAtLevel=1"]
 PORT, PEER_PORT, MANAGEMENT_PORT = 25000, 25001, 25002
-STARTUP_SECONDS = 300
-HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-
-
-class Failure(Exception):
-    """The cluster did not do what it must, or could not be started."""
-
-
-def wait_for(what, condition, seconds):
-    deadline = time.monotonic() + seconds
-    while not (result := condition()):
-        if time.monotonic() > deadline:
-            raise Failure(f"waited {seconds} s for {what}")
-        time.sleep(0.2)
-    return result
 
 
 def find_program(*names):
@@ -57,55 +35,30 @@ def kafka_command():
             "-Dorg.slf4j.simpleLogger.showDateTime=true", "-cp", f"{libs}/*"]
 
 
-class Process:
-    """A store, a role or the load balancer. Start it from the main thread, whose end kills it."""
+class Member(Process):
+    """A store, a role or the load balancer."""
 
     def __init__(self, kind, name, host, directory):
-        self.kind, self.name, self.host, self.address = kind, name, host, host.address
-        self.data, self.log = directory / name, directory / f"{name}.log"
-        self.command, self.environment, self.is_role, self.child = [], {}, False, None
+        super().__init__([], directory / f"{name}.log")
+        self.kind, self.host, self.address, self.data = kind, host, host.address, directory / name
+        self.environment, self.is_role = {}, False
 
     def start(self, command=None):
-        with self.log.open("a") as log:
-            self.child = subprocess.Popen([*self.host.enter, *BOUND_TO_PARENT, *(command or self.command)], stdout=log,
-                                          stderr=log, env=os.environ | self.environment, start_new_session=True)
-
-    def is_alive(self):
-        return self.child is not None and self.child.poll() is None
-
-    def stop(self, number):
-        """Sends a signal and waits for the process to exit."""
-        if self.is_alive():
-            self.child.send_signal(number)
-            wait_for(f"{self.name} to exit", lambda: not self.is_alive(), STARTUP_SECONDS)
+        self.options["env"] = os.environ | self.environment
+        super().start([*self.host.enter, *(command or self.command)])
 
     def get(self, path):
         """Returns the body of a successful response from the management port, or None."""
-        try:
-            with HTTP.open(f"http://{self.address}:{MANAGEMENT_PORT}{path}", timeout=3) as response:
-                return response.read()
-        except OSError:
-            return None
+        return rest.get(f"http://{self.address}:{MANAGEMENT_PORT}{path}")
 
     def is_ready(self):
-        if not self.is_alive():
-            raise Failure(f"{self.name} exited with code {self.child.returncode}; see {self.log}")
-        if self.is_role:
-            return self.get("/readyz") is not None
-        with socket.socket() as probe:
-            probe.settimeout(1)
-            return probe.connect_ex((self.address, PORT)) == 0
-
-    def await_ready(self):
-        wait_for(f"{self.name} to be ready", self.is_ready, STARTUP_SECONDS)
+        return self.get("/readyz") is not None if self.is_role else is_listening(PORT, self.address)
 
 
-class Cluster:
-    """A context manager that kills all processes on exit, and keeps their data and logs after a failure."""
-
+class Cluster(Workspace):
     def __init__(self, network, roles, store_replicas, settings=(), keep=False):
-        self.network, self.keep, self.processes = network, keep, []
-        self.directory = Path(tempfile.mkdtemp(prefix="elanus-cluster-test-"))
+        super().__init__("cluster", keep)
+        self.network = network
         self.secret = secrets.token_hex(16)
         self.add_etcd(store_replicas)
         self.add_kafka(store_replicas)
@@ -115,20 +68,8 @@ class Cluster:
                 self.configure_role(process, settings)
         self.balancer = self.add_balancer()
 
-    def __enter__(self):
-        signal.signal(signal.SIGTERM, signal.default_int_handler)
-        return self
-
-    def __exit__(self, error_type, *_):
-        for process in reversed(self.processes):
-            process.stop(signal.SIGKILL)
-        if error_type or self.keep:
-            print(f"data and logs are in {self.directory}")
-        else:
-            shutil.rmtree(self.directory)
-
     def add(self, kind, count):
-        self.processes += [Process(kind, f"{kind}-{i + 1}", self.network.add_host(), self.directory) for i in range(count)]
+        self.processes += [Member(kind, f"{kind}-{i + 1}", self.network.add_host(), self.directory) for i in range(count)]
         return self.of(kind)
 
     def of(self, kind):
@@ -227,9 +168,3 @@ class Cluster:
         """Returns the number of open channels of each streaming node that has any, in ascending order."""
         channels = json.loads(self.active_coordinator().get("/api/v1/_cluster/channels") or "[]")
         return sorted(Counter(channel["node"] for channel in channels if channel["open"]).values())
-
-
-def add_common_options(parser):
-    parser.add_argument("--seed", type=int, default=int(time.time()))
-    parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a setting for all roles")
-    parser.add_argument("--keep", action="store_true", help="keep the data and the logs even on success")

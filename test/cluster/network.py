@@ -3,11 +3,9 @@ import itertools
 import os
 import subprocess
 import sys
-import time
 from typing import NamedTuple
 
-# Has the kernel kill a child when the thread that started it ends, so that nothing outlives a killed harness.
-BOUND_TO_PARENT = ["setpriv", "--pdeathsig", "KILL"]
+from harness.process import BOUND_TO_PARENT, wait_for
 
 
 class Host(NamedTuple):
@@ -51,8 +49,7 @@ class Namespaces:
         holder = subprocess.Popen([*BOUND_TO_PARENT, "unshare", "--net", "sleep", "infinity"], start_new_session=True)
         self.holders.append(holder)
         namespace = f"/proc/{holder.pid}/ns/net"
-        while os.readlink(namespace) == os.readlink("/proc/self/ns/net"):
-            time.sleep(0.01)
+        wait_for("a new namespace", lambda: os.readlink(namespace) != os.readlink("/proc/self/ns/net"), interval=0.01)
         host = Host(f"{self.SUBNET}.{number}", ("nsenter", f"--net={namespace}"))
         ip((), f"link add host{number} type veth peer name eth0 netns {holder.pid}", f"link set host{number} master hub up")
         ip(host.enter, "link set lo up", f"address add {host.address}/24 dev eth0", "link set eth0 up")

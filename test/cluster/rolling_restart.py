@@ -4,13 +4,13 @@
 First checks that a second streaming node gets 8 ± 1 of the 16 channels within 30 s of joining. The table shows the
 longest wait of a client in seconds. Requires pymilvus, HAProxy and the stores of `elanus cluster`.
 """
-import argparse
 import signal
-import sys
 import time
 
-from client import CallFailed
-from cluster import Cluster, Failure, add_common_options, wait_for
+from cluster import Cluster
+from harness import Failure
+from harness.cli import run_script, workspace_parser
+from harness.process import wait_for
 from network import Loopback
 from workload import Workload, print_errors, print_header, print_row
 
@@ -45,8 +45,8 @@ def restart_all(cluster, workload):
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    add_common_options(parser)
+    parser = workspace_parser(__doc__)
+    parser.add_argument("--seed", type=int, default=int(time.time()))
     options = parser.parse_args()
     print(f"seed {options.seed}", flush=True)
     with Cluster(Loopback(), ROLES, store_replicas=1, settings=options.set, keep=options.keep) as cluster:
@@ -64,7 +64,4 @@ def main():
 
 
 if __name__ == "__main__":
-    try:
-        main()
-    except (Failure, CallFailed) as failure:
-        sys.exit(f"FAILED: {failure}")
+    run_script(main)

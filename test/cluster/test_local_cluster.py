@@ -1,64 +1,40 @@
 """Runs `elanus cluster` with its real stores. Requires pytest, etcd, and MinIO or versitygw. $ELANUS names the launcher."""
-import json
 import os
 import re
 import signal
 import subprocess
-import time
-import urllib.request
-from pathlib import Path
 
 import pytest
 
-ROOT = Path(__file__).resolve().parents[2]
-ELANUS = os.environ.get("ELANUS", str(ROOT / "bin/elanus"))
+from harness import ROOT
+from harness.process import is_running, wait_for
+from harness.rest import post
+from harness.server import Server
+
 TIMEOUT_SECONDS = 300
-HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
-def wait_for(condition):
-    deadline = time.monotonic() + TIMEOUT_SECONDS
-    while not (result := condition()):
-        assert time.monotonic() < deadline, "timed out"
-        time.sleep(0.1)
-    return result
+class Launcher(Server):
+    """A cluster that chooses its own ports."""
 
-
-def is_running(pid):
-    try:
-        return Path(f"/proc/{pid}/stat").read_text().rpartition(") ")[2][0] != "Z"
-    except OSError:
-        return False
-
-
-class Launcher:
     def __init__(self, directory):
-        self.data, self.log, self.process, self.uri = directory / "data", directory / "output", None, None
-        self.command = [ELANUS, "cluster", "--data", self.data, "--port", "0", "--management-port", "0",
-                        "--set", "rootCoord.dmlChannelNum=2"]
-
-    def start(self):
         environment = os.environ | {"JAVA_OPTS": "-XX:TieredStopAtLevel=1", "ELANUS_PROXY_MAXDIMENSION": "8"}
-        with self.log.open("w") as output:
-            # A shell starts background jobs with SIGINT ignored, which their children inherit.
-            self.process = subprocess.Popen(self.command, stdout=output, stderr=output, env=environment, start_new_session=True,
-                                            preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL))
-        self.uri = wait_for(lambda: self.printed(r"elanus ready: (\S+)"))[1]
+        # A shell starts background jobs with SIGINT ignored, which their children inherit.
+        super().__init__(directory / "data", directory / "cluster.log", ["rootCoord.dmlChannelNum=2"], mode="cluster", ports=(0, 0),
+                         environment=environment, preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL))
 
-    def printed(self, pattern):
-        assert self.process.poll() is None, self.log.read_text()
-        return re.search(pattern, self.log.read_text())
+    def await_ready(self):
+        self.uri = self.await_output(r"elanus ready: (\S+)")[1]
 
-    def processes(self):
-        return {entry["name"]: entry for entry in json.loads((self.data / "processes.json").read_text())}
+    def await_output(self, pattern):
+        def search():
+            self.require_alive()
+            return re.search(pattern, self.output())
 
-    def pids(self):
-        return [entry["pid"] for entry in self.processes().values()]
+        return wait_for(f"'{pattern}' in {self.log}", search, TIMEOUT_SECONDS)
 
-    def call(self, path, **body):
-        request = json.dumps({"collectionName": "notes"} | body).encode()
-        with HTTP.open(f"{self.uri}/v2/vectordb/{path}", request, TIMEOUT_SECONDS) as response:
-            return json.load(response)
+    def call(self, route, **body):
+        return post(self.uri, route, {"collectionName": "notes"} | body)
 
     def ids(self):
         rows = self.call("entities/query", filter="id > 0", consistencyLevel="Strong").get("data", [])
@@ -67,16 +43,12 @@ class Launcher:
 
 @pytest.fixture
 def launcher(tmp_path):
-    launcher = Launcher(tmp_path)
-    yield launcher
-    if launcher.process:
-        launcher.process.kill()
-        launcher.process.wait()
+    with Launcher(tmp_path) as started:
+        yield started
 
 
 def test_lifecycle(launcher):
     """One scenario, because each start takes many seconds."""
-    launcher.start()
     assert launcher.call("collections/create", dimension=16)["code"] != 0, "the roles inherit the environment"
     assert launcher.call("collections/create", dimension=2)["code"] == 0
     assert launcher.call("models/describe", modelName="absent")["data"]["state"] == "NotInstalled", "there is a model directory"
@@ -91,19 +63,20 @@ def test_lifecycle(launcher):
 
     killed = launcher.processes()["datanode-1"]["pid"]
     os.kill(killed, signal.SIGKILL)
-    wait_for(lambda: launcher.printed("datanode-1 exited with code 137, restarting") and killed not in launcher.pids())
+    launcher.await_output("datanode-1 exited with code 137, restarting")
+    wait_for("the new process", lambda: killed not in launcher.pids(), TIMEOUT_SECONDS)
 
     pids = launcher.pids()
     assert len(pids) == 8 and all(map(is_running, pids))
-    launcher.process.kill()
-    launcher.process.wait()
-    wait_for(lambda: not any(map(is_running, pids)))
+    launcher.stop(signal.SIGKILL)
+    wait_for("the processes to follow their launcher", lambda: not any(map(is_running, pids)), TIMEOUT_SECONDS)
 
     launcher.start()
-    assert sorted(wait_for(launcher.ids)) == [1, 2]
+    launcher.await_ready()
+    assert sorted(wait_for("the rows", launcher.ids, TIMEOUT_SECONDS)) == [1, 2]
 
     pids = launcher.pids()
-    os.killpg(launcher.process.pid, signal.SIGINT)
-    assert launcher.process.wait(TIMEOUT_SECONDS) == 130
+    os.killpg(launcher.pid, signal.SIGINT)
+    assert launcher.child.wait(TIMEOUT_SECONDS) == 130
     assert not any(map(is_running, pids))
     assert not (launcher.data / "processes.json").exists()

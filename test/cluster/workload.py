@@ -6,8 +6,9 @@ import threading
 import time
 from collections import Counter
 
-from client import CallFailed, Client
-from cluster import STARTUP_SECONDS, Failure, wait_for
+from harness import CallFailed, Failure
+from harness.client import Client
+from harness.process import STARTUP_SECONDS, wait_for
 from history import History
 
 BATCH = 10

@@ -6,13 +6,12 @@ import json
 import os
 import re
 import subprocess
-from pathlib import Path
 
 import pytest
 import yaml
 
-ROOT = Path(__file__).resolve().parents[2]
-ELANUS = os.environ.get("ELANUS", str(ROOT / "bin/elanus"))
+from harness import ELANUS, ROOT
+
 CHART = ROOT / "deploy/helm/elanus"
 ROLES = {"coordinator", "proxy", "streamingnode", "querynode", "datanode"}
 STORES = {"config.etcd.endpoints": "{a:2379,b:2379}", "config.kafka.brokerList": "k:9092", "config.minio.address": "s3:9000"}

@@ -11,12 +11,12 @@ External links are not fetched, so the check works offline.
 import re
 import subprocess
 import sys
-from pathlib import Path
 from urllib.parse import unquote, urlsplit
 
 from markdown_it import MarkdownIt
 
-ROOT = Path(__file__).resolve().parents[2]
+from harness import ROOT
+
 MARKDOWN = MarkdownIt().enable("table")
 MAX_WORDS_PER_CELL = 25
 

@@ -19,43 +19,32 @@ import re
 import subprocess
 import sys
 import tempfile
-import time
 from pathlib import Path
 
 from markdown_it import MarkdownIt
 
-ROOT = Path(__file__).resolve().parents[2]
+from harness import ELANUS, ROOT
+from harness.process import Process
+from harness.server import READY
+
 TIMEOUT_SECONDS = 300
 START = "bin/elanus standalone"
 NOT_EXECUTED_HERE = {"java", "json", "mermaid", "text", "xml", "yaml"}
 
 
-class Server:
-    """A standalone server of the current page."""
-
-    process = None
+class PageServer(Process):
+    """A standalone server that runs the command of an example."""
 
     def __init__(self, name):
-        self.name = name
+        super().__init__(None, f"{name}.log")
 
-    def start(self, command):
+    def is_ready(self):
+        return READY in self.output()
+
+    def restart(self, command):
         self.stop()
-        log = Path(f"{self.name}.log")
-        with log.open("w") as output:
-            self.process = subprocess.Popen(["bash", "-c", "exec " + command], stdout=output, stderr=output)
-        deadline = time.monotonic() + TIMEOUT_SECONDS
-        while "elanus ready" not in log.read_text():
-            assert self.process.poll() is None and time.monotonic() < deadline, log.read_text()
-            time.sleep(0.1)
-
-    def stop(self):
-        if self.process:
-            self.process.terminate()
-            self.process.wait(TIMEOUT_SECONDS)
-
-    def kill(self):
-        self.process.kill()
-        self.process.wait(TIMEOUT_SECONDS)
+        self.start(["bash", "-c", "exec " + command])
+        self.await_ready()
 
 
 def code_blocks(page):
@@ -92,15 +81,15 @@ def run_block(block, directive, expected, server, second, variables):
     if block.info in NOT_EXECUTED_HERE:
         return False
     if block.content.startswith(START):
-        (second if directive == "second server" else server).start(block.content)
+        (second if directive == "second server" else server).restart(block.content)
         return True
     assert directive in ("", "stop the server", "kill the server", "exits with 1"), f"unknown directive '{directive}'"
     if directive == "stop the server":
         server.stop()
     elif directive == "kill the server":
         server.kill()
-    elif server.process is None:
-        server.start(START)
+    elif server.child is None:
+        server.restart(START)
     output = execute(block, variables, status=1 if directive == "exits with 1" else 0)
     if expected is None:
         assert not re.search(r'"code":\s*[1-9]', output), output
@@ -110,11 +99,11 @@ def run_block(block, directive, expected, server, second, variables):
 
 
 def run_page(page):
-    server, second, variables, executed = Server("server"), Server("second"), {}, 0
+    server, second, variables, executed = PageServer("server"), PageServer("second"), {}, 0
     with tempfile.TemporaryDirectory() as directory:
         os.chdir(directory)
         Path("bin").mkdir()
-        Path("bin/elanus").symlink_to(os.environ.get("ELANUS", ROOT / "bin/elanus"))
+        Path("bin/elanus").symlink_to(ELANUS)
         try:
             for block, directive, expected in code_blocks(page):
                 try:

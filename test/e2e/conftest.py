@@ -1,6 +1,6 @@
 import pytest
 
-from harness import standalone
+from harness.server import standalone
 
 
 @pytest.fixture(scope="module")

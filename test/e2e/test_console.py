@@ -14,7 +14,8 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from playwright.sync_api import expect, sync_playwright
 
-from harness import LONG, standalone
+from harness import LONG, CallFailed
+from harness.server import standalone
 
 HOSTILE = '"><img src=x onerror=alert(1)><script>alert(2)</script>${7*7}'
 LARGE_KEY = 2 ** 62 + 1
@@ -49,14 +50,17 @@ def screenshot(page, name):
 
 def populate(server):
     fields = [{"fieldName": "id", "dataType": "Int64", "isPrimary": True},
-              {"fieldName": "text", "dataType": "VarChar", "description": HOSTILE, "elementTypeParams": {"max_length": 500, "enable_analyzer": True}},
+              {"fieldName": "text", "dataType": "VarChar", "description": HOSTILE,
+               "elementTypeParams": {"max_length": 500, "enable_analyzer": True}},
               {"fieldName": "vector", "dataType": "FloatVector", "elementTypeParams": {"dim": 2}},
               {"fieldName": "words", "dataType": "SparseFloatVector"}]
     functions = [{"name": "bm25", "type": "BM25", "inputFieldNames": ["text"], "outputFieldNames": ["words"]}]
-    indexes = [{"fieldName": field, "indexType": "AUTOINDEX", "metricType": metric} for field, metric in (("vector", "L2"), ("words", "BM25"))]
+    indexes = [{"fieldName": field, "indexType": "AUTOINDEX", "metricType": metric}
+               for field, metric in (("vector", "L2"), ("words", "BM25"))]
     server.rest("collections/create", collectionName="birds", description=HOSTILE, indexParams=indexes, properties={HOSTILE: HOSTILE},
                 schema={"fields": fields, "functions": functions, "enableDynamicField": True})
-    server.rest("entities/insert", collectionName="birds", data=[{"id": key, "text": f"sparrow {key}", "vector": [key, 0]} for key in range(30)])
+    server.rest("entities/insert", collectionName="birds",
+                data=[{"id": key, "text": f"sparrow {key}", "vector": [key, 0]} for key in range(30)])
     server.rest("collections/flush", collectionName="birds")
     server.rest("entities/insert", collectionName="birds",
                 data=[{"id": LARGE_KEY, "text": f"kite {HOSTILE}", "vector": [100, 0], HOSTILE: HOSTILE, "__proto__": 1, "constructor": 2}])
@@ -79,7 +83,7 @@ def sign_in(page, token):
 
 
 def visit(page, server, route=""):
-    page.goto(f"{server.console}/#/{route}")
+    page.goto(f"{server.management_uri}/#/{route}")
     if server.token:
         sign_in(page, server.token)
 
@@ -171,7 +175,7 @@ def test_broadcasts_show_six_phases_and_locks(page, site):
 
 def test_channels_show_a_read_that_waits_for_its_guarantee(page, site):
     def read():
-        with contextlib.suppress(AssertionError, OSError):  # It is never satisfied.
+        with contextlib.suppress(CallFailed):  # It is never satisfied.
             site.rest("entities/query", collectionName="birds", guaranteeTimestamp=str(int(time.time() + 600) * 1000 << 18))
 
     visit(page, site, "channels")
@@ -186,9 +190,10 @@ def test_hostile_addresses_give_errors(page, site):
     visit(page, site, "collection?" + urllib.parse.urlencode({"db": HOSTILE, "name": HOSTILE}))
     expect(page.get_by_role("alert")).to_be_visible()
     expect(page.get_by_role("heading", level=1)).to_contain_text(HOSTILE)
-    for route, text in (("constructor", "There is no such page."), ("collection?name=__proto__&tab=constructor", "The collection is empty."),
+    for route, text in (("constructor", "There is no such page."),
+                        ("collection?name=__proto__&tab=constructor", "The collection is empty."),
                         ("search?name=%&db=default", "invalid")):
-        page.goto(f"{site.console}/#/{route}")
+        page.goto(f"{site.management_uri}/#/{route}")
         expect(page.get_by_text(text)).to_be_visible()
 
 
@@ -205,14 +210,14 @@ def test_every_view_is_reachable_by_keyboard(page, site):
 
 def test_login_and_grants(page, site):
     if not site.token:
-        page.goto(site.console)
+        page.goto(site.management_uri)
         expect(page.get_by_role("heading", level=1)).to_have_text("Overview")
         return
     site.rest("users/create", userName="ann", password="sécret!")
     site.rest("roles/create", roleName="reader")
     site.rest("roles/grant_privilege_v2", roleName="reader", privilege="CollectionReadOnly", dbName="default", collectionName="birds")
     site.rest("users/grant_role", userName="ann", roleName="reader")
-    page.goto(site.console)
+    page.goto(site.management_uri)
     sign_in(page, "ann:wrong")
     expect(page.get_by_role("alert")).to_contain_text("wrong")
     screenshot(page, "login")
@@ -221,7 +226,7 @@ def test_login_and_grants(page, site):
     expect(row(page, "birds")).to_contain_text("31")
     assert page.get_by_role("link").all_inner_texts() == ["Collections", "Search", "Jobs", "REST API", "birds"]
     for route, text in ("broadcasts", "requires the admin role"), ("collection?name=__proto__", "permission deny"):
-        page.goto(f"{site.console}/#/{route}")
+        page.goto(f"{site.management_uri}/#/{route}")
         expect(page.get_by_text(text)).to_be_visible()
     page.get_by_role("button", name="Sign out").click()
     page.reload()

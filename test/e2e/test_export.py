@@ -11,7 +11,7 @@ import pyarrow.parquet
 import pytest
 from pymilvus import DataType, Function, FunctionType, MilvusClient
 
-from harness import standalone
+from harness.server import standalone
 
 ROWS = 200
 SCALARS = {
@@ -61,7 +61,8 @@ def source(tmp_path_factory):
             indexes.add_index(f"v_{kind.name}", "AUTOINDEX", metric_type=metric)
             for row in rows:
                 row[f"v_{kind.name}"] = convert(rng.standard_normal(8))
-        clip = client.create_struct_field_schema().add_field("label", DataType.VARCHAR, max_length=10).add_field("v", DataType.FLOAT_VECTOR, dim=2)
+        clip = client.create_struct_field_schema().add_field("label", DataType.VARCHAR, max_length=10)
+        clip.add_field("v", DataType.FLOAT_VECTOR, dim=2)
         schema.add_field("clips", DataType.ARRAY, element_type=DataType.STRUCT, struct_schema=clip, max_capacity=4)
         indexes.add_index("clips[v]", "AUTOINDEX", metric_type="MAX_SIM_COSINE")
         for i, row in enumerate(rows):
@@ -88,7 +89,8 @@ def contents(server, name):
     rows = [server.rest("entities/query", collectionName=name, partitionNames=[partition], limit=ROWS, consistencyLevel="Strong")
             for partition in ("_default", "late")]
     assert list(map(len, rows)) == [150, 50]
-    return {key: described[key] for key in ("fields", "structFields", "functions", "shardsNum", "consistencyLevel")}, properties, indexes, rows
+    schema = {key: described[key] for key in ("fields", "structFields", "functions", "shardsNum", "consistencyLevel")}
+    return schema, properties, indexes, rows
 
 
 def test_export_then_import_preserves_everything(source, tmp_path):
@@ -112,7 +114,8 @@ def test_export_keeps_extreme_values_and_warns_of_what_it_cannot_keep(source, tm
     schema = client.create_schema().add_field("id", DataType.INT64, is_primary=True).add_field("vector", DataType.FLOAT_VECTOR, dim=2)
     schema.add_field("at", DataType.TIMESTAMPTZ).add_field("text", DataType.VARCHAR, max_length=10)
     schema.add_field("reals", DataType.ARRAY, element_type=DataType.DOUBLE, max_capacity=2)
-    client.create_collection("odd", schema=schema, index_params=client.prepare_index_params("vector"), properties={"timezone": "Asia/Tokyo"})
+    client.create_collection("odd", schema=schema, index_params=client.prepare_index_params("vector"),
+                             properties={"timezone": "Asia/Tokyo"})
     row = {"id": 1, "vector": [1, 0], "at": "9999-12-31T23:59:59Z", "text": "0123456789", "reals": [float("nan"), float("inf")]}
     client.insert("odd", [row])
     export = ["export", "odd", "--output", tmp_path / "odd.parquet", "--force"]

@@ -13,7 +13,8 @@ import pyarrow
 import pyarrow.parquet
 import pytest
 
-from harness import LONG, running, wait_for
+from harness import LONG
+from harness.process import Process, wait_for
 
 
 def types(result):
@@ -53,7 +54,8 @@ def test_parquet_and_append(server, tmp_path):
 def test_invalid_rows_are_skipped_on_request_and_a_collection_is_replaced(server, tmp_path):
     file = tmp_path / "a.csv"
     file.write_text("id,text,day\n1,Rain jackets,2025-08-16\n2,,\n3,A lamp for reading,\n3,Repeated,\n4,Boots,soon\n")
-    command = ["import", file, "--collection", "n" * 255, "--embed", "text", "--model", "none", "--primary-key", "id", "--type", "day=Timestamptz"]
+    command = ["import", file, "--collection", "n" * 255, "--embed", "text", "--model", "none",
+               "--primary-key", "id", "--type", "day=Timestamptz"]
     assert "line 3: field text has no value; --skip-invalid" in server.run(*command, status=1).stderr
     result = server.run(*command, "--skip-invalid")
     assert "Skipped 3 invalid rows" in result.stdout and all(f"line {line}: " in result.stderr for line in (3, 5, 6))
@@ -66,17 +68,19 @@ def test_invalid_rows_are_skipped_on_request_and_a_collection_is_replaced(server
     server.run(*command, "--replace")
     assert [row["id"] for row in server.rows("n" * 255)] == [7]
     with open("/dev/full", "w") as full:
-        assert subprocess.run(server.command("collections"), stdout=full).returncode == 1
+        assert subprocess.run(server.client_command("collections"), stdout=full).returncode == 1
 
 
 def test_parquet_values_are_kept_or_rejected(server, tmp_path):
     day, price = datetime.date(2020, 1, 31), decimal.Decimal("12345678901234567890.12")
-    columns = {"vector": [[1.0, 0.0]], "day": [day], "at": [datetime.time(7, 30)], "nested": [{"day": day}], "price": [price], "distance": [42]}
+    columns = {"vector": [[1.0, 0.0]], "day": [day], "at": [datetime.time(7, 30)], "nested": [{"day": day}],
+               "price": [price], "distance": [42]}
     pyarrow.parquet.write_table(pyarrow.table(columns), tmp_path / "a.parquet")
     server.run("import", tmp_path / "a.parquet", "--collection", "typed")
     hit = json.loads(server.run("search", "typed", "[1, 0]", "--json").stdout, parse_float=decimal.Decimal)[0]
     del hit["fields"]["id"]
-    assert hit == {"score": 1, "fields": {"day": "2020-01-31", "at": "07:30:00", "nested": {"day": "2020-01-31"}, "price": price, "distance": 42}}
+    assert hit == {"score": 1,
+                   "fields": {"day": "2020-01-31", "at": "07:30:00", "nested": {"day": "2020-01-31"}, "price": price, "distance": 42}}
 
     pyarrow.parquet.write_table(pyarrow.table(columns | {"nested": [{"x": float("nan")}]}), tmp_path / "a.parquet")
     assert "row 1: field nested holds NaN" in server.run("import", tmp_path / "a.parquet", "--collection", "nan", status=1).stderr
@@ -92,7 +96,8 @@ def test_parquet_values_are_kept_or_rejected(server, tmp_path):
 def test_append_replaces_a_row_of_another_partition(server, tmp_path):
     server.rest("collections/create", collectionName="split", dimension=2)
     server.rest("partitions/create", collectionName="split", partitionName="old")
-    server.rest("entities/insert", collectionName="split", partitionName="old", data=[{"id": key, "vector": [1, 0], "n": 1} for key in (1, 2)])
+    server.rest("entities/insert", collectionName="split", partitionName="old",
+                data=[{"id": key, "vector": [1, 0], "n": 1} for key in (1, 2)])
     (tmp_path / "a.jsonl").write_text('{"id": 1, "vector": [1, 0], "n": 9}')
     server.run("import", tmp_path / "a.jsonl", "--collection", "split", "--append")
     assert [row["n"] for row in server.rows("split")] == [9, 1]
@@ -123,7 +128,8 @@ GOOD_ROWS = 25_000  # More than the sample and than a batch, so rows have been w
 ])
 def test_bad_row_is_located_and_nothing_is_imported(server, tmp_path, name, last, reason):
     is_csv = name.endswith(".csv")
-    lines = ["id,vector,n"] * is_csv + [f'{i},"[1,{i}]",{i}' if is_csv else json.dumps({"id": i, "vector": [1, i], "n": i}) for i in range(GOOD_ROWS)]
+    lines = ["id,vector,n"] * is_csv + [f'{i},"[1,{i}]",{i}' if is_csv else json.dumps({"id": i, "vector": [1, i], "n": i})
+                                        for i in range(GOOD_ROWS)]
     (tmp_path / name).write_bytes("\n".join(lines).encode() + b"\n" + last + b"\n")
     error = server.run("import", tmp_path / name, "--collection", "bad", status=1).stderr.splitlines()[-1]
     assert f"{name}, line {len(lines) + 1}: " in error and reason in error
@@ -135,21 +141,21 @@ def test_a_large_file_needs_a_small_heap_and_a_killed_import_leaves_no_collectio
     vectors = [json.dumps(rng.random(64).round(6).tolist()) for _ in range(1009)]
     with file.open("w") as out:
         while out.tell() < float(os.environ.get("IMPORT_GB", 2 if LONG else 0.4)) * 2 ** 30:
-            out.writelines(f'{{"id": {key}, "vector": {vectors[key % 1009]}, "text": "{key} {"text " * 3000}"}}\n' for key in range(rows, rows + 1000))
+            out.writelines(f'{{"id": {key}, "vector": {vectors[key % 1009]}, "text": "{key} {"text " * 3000}"}}\n'
+                           for key in range(rows, rows + 1000))
             rows += 1000
 
     def staged():
         return [name for name in server.rest("collections/list") if name.startswith("large")]
 
     for number in signal.SIGTERM, signal.SIGKILL:
-        with running(server.command("import", file, "--collection", "large"), tmp_path / "log") as process:
-            wait_for("progress", lambda: "ETA" in (tmp_path / "log").read_text() or process.poll() is not None)
-            process.send_signal(number)
-            process.wait()
-        assert len(staged()) == (number == signal.SIGKILL) and "large" not in staged(), (tmp_path / "log").read_text()
+        with Process(server.client_command("import", file, "--collection", "large"), tmp_path / "log") as process:
+            wait_for("progress", lambda: "ETA" in process.output() or not process.is_alive())
+            process.stop(number)
+        assert len(staged()) == (number == signal.SIGKILL) and "large" not in staged(), process.output()
 
     terminal, device = pty.openpty()
-    process = subprocess.Popen(server.command("import", file, "--collection", "large"), stdin=device, stdout=device, stderr=device,
+    process = subprocess.Popen(server.client_command("import", file, "--collection", "large"), stdin=device, stdout=device, stderr=device,
                                env=server.environment | {"JAVA_OPTS": "-Xmx256m"})
     os.close(device)
     output = b""

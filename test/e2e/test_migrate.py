@@ -6,7 +6,8 @@ import numpy
 import pytest
 from pymilvus import Collection, CollectionSchema, DataType, FieldSchema, MilvusClient, connections, db, utility
 
-from harness import LONG, free_port, running, wait_for
+from harness import LONG
+from harness.process import Process, free_port, wait_for
 
 # Milvus 2.3 predates most of MilvusClient.
 pytestmark = pytest.mark.filterwarnings("ignore:.*ORM-style")
@@ -17,9 +18,9 @@ ODD_KEYS = ["", "a", 'quote"d', "back\\slash", "new\nline", "Ã©", "\uffff", "ðŸ˜
 @pytest.fixture(scope="module")
 def milvus(tmp_path_factory):
     directory, port = tmp_path_factory.mktemp("milvus"), free_port()
-    with running([os.environ["MILVUS_SERVER"], "--data", directory / "data", "--proxy-port", port], directory / "log") as process:
+    with Process([os.environ["MILVUS_SERVER"], "--data", directory / "data", "--proxy-port", port], directory / "log") as process:
         def connect():
-            assert process.poll() is None, (directory / "log").read_text()
+            process.require_alive()
             try:
                 connections.connect(uri=f"http://127.0.0.1:{port}", timeout=2)
                 return utility.list_collections() == []
@@ -38,8 +39,10 @@ def create(name, fields, index, **options):
 
 def test_migration_resumes_after_a_kill_and_every_row_is_equal(milvus, server, tmp_path):
     vectors, expected = numpy.random.default_rng(0).random((ROWS, DIMENSION), "float32"), {}
-    docs = create("docs", [FieldSchema("id", DataType.INT64, is_primary=True, auto_id=True), FieldSchema("vector", DataType.FLOAT_VECTOR, dim=DIMENSION),
-                           FieldSchema("title", DataType.VARCHAR, max_length=50), FieldSchema("meta", DataType.JSON), FieldSchema("small", DataType.INT8),
+    docs = create("docs", [FieldSchema("id", DataType.INT64, is_primary=True, auto_id=True),
+                           FieldSchema("vector", DataType.FLOAT_VECTOR, dim=DIMENSION),
+                           FieldSchema("title", DataType.VARCHAR, max_length=50), FieldSchema("meta", DataType.JSON),
+                           FieldSchema("small", DataType.INT8),
                            FieldSchema("tags", DataType.ARRAY, element_type=DataType.INT32, max_capacity=3)],
                   {"index_type": "IVF_FLAT", "metric_type": "L2", "params": {"nlist": 16}}, shards_num=2)
     docs.create_partition("recent")
@@ -52,7 +55,8 @@ def test_migration_resumes_after_a_kill_and_every_row_is_equal(milvus, server, t
     utility.create_alias("docs", "current")
     db.create_database("tenants")
     db.using_database("tenants")
-    keyed = create("keyed", [FieldSchema("id", DataType.VARCHAR, is_primary=True, max_length=20), FieldSchema("vector", DataType.BINARY_VECTOR, dim=8),
+    keyed = create("keyed", [FieldSchema("id", DataType.VARCHAR, is_primary=True, max_length=20),
+                             FieldSchema("vector", DataType.BINARY_VECTOR, dim=8),
                              FieldSchema("tenant", DataType.INT64, is_partition_key=True)],
                    {"index_type": "BIN_FLAT", "metric_type": "HAMMING", "params": {}}, num_partitions=4)
     keyed.insert([{"id": key, "vector": bytes([i]), "tenant": i} for i, key in enumerate(ODD_KEYS)])
@@ -64,9 +68,9 @@ def test_migration_resumes_after_a_kill_and_every_row_is_equal(milvus, server, t
         properties = server.rest("collections/describe", collectionName="docs")["properties"]
         return next(json.loads(each["value"])["rows"] for each in properties if each["key"] == "elanus.migration")
 
-    with running(server.command("migrate", "--from", milvus), tmp_path / "log") as process:
-        wait_for("half of the rows", lambda: checkpoint() >= 0.4 * ROWS or process.poll() is not None)
-    assert 0 < checkpoint() < ROWS, (tmp_path / "log").read_text()
+    with Process(server.client_command("migrate", "--from", milvus), tmp_path / "log") as process:
+        wait_for("half of the rows", lambda: checkpoint() >= 0.4 * ROWS or not process.is_alive())
+    assert 0 < checkpoint() < ROWS, process.output()
 
     resumed = server.run("migrate", "--from", milvus, "--json")
 

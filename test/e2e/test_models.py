@@ -5,7 +5,8 @@ import threading
 
 import pytest
 
-from harness import ROOT, standalone
+from harness import ROOT
+from harness.server import standalone
 
 
 class Hub(http.server.BaseHTTPRequestHandler):
@@ -31,7 +32,8 @@ class Hub(http.server.BaseHTTPRequestHandler):
 def server(tmp_path_factory):
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Hub) as hub:
         threading.Thread(target=hub.serve_forever, daemon=True).start()
-        with standalone(tmp_path_factory.mktemp("server"), f"elanus.model.hub=http://127.0.0.1:{hub.server_port}", token="root:Milvus") as started:
+        setting = f"elanus.model.hub=http://127.0.0.1:{hub.server_port}"
+        with standalone(tmp_path_factory.mktemp("server"), setting, token="root:Milvus") as started:
             yield started
         hub.shutdown()
 

@@ -10,7 +10,10 @@ import urllib.parse
 import pytest
 import yaml
 
-from harness import HTTP, ROOT, free_port, running, standalone, wait_for
+from harness import ROOT
+from harness.process import Process, free_port, wait_for
+from harness.rest import HTTP
+from harness.server import standalone
 
 FILES = ROOT / "deploy/monitoring"
 
@@ -75,7 +78,7 @@ def test_every_query_returns_data(server, tmp_path):
     (tmp_path / "prometheus.yaml").write_text(yaml.safe_dump(config))
     command = ["prometheus", f"--web.listen-address=127.0.0.1:{port}", "--config.file=prometheus.yaml", "--storage.tsdb.path=tsdb"]
     with (standalone(tmp_path / "west", "msgChannel.chanNamePrefix.cluster=west") as secondary,
-          running(command, tmp_path / "prometheus.log", cwd=tmp_path)):
+          Process(command, tmp_path / "prometheus.log", cwd=tmp_path)):
         server.run("replication", "add", "--target", secondary.uri)
         wait_for("the first scrape", lambda: has_data(port, "up == 1"))
         missing = queries()

@@ -7,7 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from harness import ROOT, standalone
+from harness import ROOT, rest
+from harness.server import standalone
 
 # Everything that the launcher runs, apart from Java.
 TOOLS = "bash cat dirname env getconf grep readlink sed tail tr wc".split()
@@ -16,7 +17,8 @@ TOOLS = "bash cat dirname env getconf grep readlink sed tail tr wc".split()
 @pytest.fixture(scope="module")
 def home(tmp_path_factory):
     archive = Path(os.environ.get("ARCHIVE") or
-                   subprocess.run([ROOT / "dist/release.sh", "--archive-only"], check=True, stdout=subprocess.PIPE, text=True).stdout.splitlines()[-1])
+                   subprocess.run([ROOT / "dist/release.sh", "--archive-only"], check=True,
+                                  stdout=subprocess.PIPE, text=True).stdout.splitlines()[-1])
     assert (archive.parent / "SHA256SUMS").read_text().split() == [hashlib.sha256(archive.read_bytes()).hexdigest(), archive.name]
     directory = tmp_path_factory.mktemp("release")
     subprocess.run(["tar", "-C", directory, "-xf", archive], check=True)
@@ -50,5 +52,7 @@ def test_import_and_search_without_a_jdk(home, tmp_path):
         for query, passage in ("raptor hunting rodents", "black-winged kite"), ("patent litigation", "institute patent litigation"):
             assert passage in " ".join(server.json("search", "notes", query)[0]["fields"]["text"].split())
 
-        explain = server.response("entities/search", collectionName="notes", annsField="text_dense", data=["bread"], explain=True)["explain"]
-        assert explain["steps"][0]["step"] == "Proxy-EmbedQuery"
+        search = {"collectionName": "notes", "annsField": "text_dense", "data": ["bread"], "explain": True}
+        response = rest.post(server.uri, "entities/search", search)
+        assert response["code"] == 0, response
+        assert response["explain"]["steps"][0]["step"] == "Proxy-EmbedQuery"

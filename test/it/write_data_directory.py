@@ -7,16 +7,16 @@ Creates NAME/data.zip and NAME/reads.jsonl. Add a directory when a format change
 import base64
 import json
 import random
-import socket
-import subprocess
 import sys
 import tempfile
-import time
-import urllib.request
 import zipfile
 from pathlib import Path
 
 from pymilvus import MilvusClient
+
+from harness import rest
+from harness.process import wait_for
+from harness.server import Server
 
 ROOT = "root:Milvus"
 READER = "reader:pässword-1"
@@ -55,28 +55,18 @@ VECTORS = {
 }
 
 
-class Server:
+class RecordingServer(Server):
     """A standalone server, and the reads that were recorded from it."""
 
     def __init__(self, launcher, directory):
-        with socket.create_server(("127.0.0.1", 0)) as free:
-            port = free.getsockname()[1]
-        self.uri = f"http://127.0.0.1:{port}"
-        self.objects = directory / "objects"
+        super().__init__(directory / "data", directory / "server.log", [f"{key}={value}" for key, value in SETTINGS.items()],
+                         launcher=launcher)
         self.reads = []
-        settings = [part for key, value in SETTINGS.items() for part in ("--set", f"{key}={value}")]
-        self.process = subprocess.Popen(
-            [launcher, "standalone", "--data", directory, "--port", str(port), "--management-port", "0", *settings],
-            stdout=subprocess.PIPE, text=True)
-        assert any("elanus ready" in line for line in self.process.stdout), "the server did not start"
 
     def call(self, route, user=ROOT, key="", **body):
-        headers = {"Content-Type": "application/json", "Accept-Type-Allow-Int64": "true", "Idempotency-Key": key,
+        headers = {"Accept-Type-Allow-Int64": "true", "Idempotency-Key": key,
                    "Authorization": "Basic " + base64.b64encode(user.encode()).decode()}
-        request = urllib.request.Request(f"{self.uri}/v2/vectordb/{route}", json.dumps(body).encode(), headers)
-        response = json.load(urllib.request.urlopen(request))
-        assert response["code"] == 0, (route, response)
-        return response.get("data")
+        return rest.call(self.uri, route, body, headers)
 
     def record(self, route, user=ROOT, key="", only=None, **body):
         """Records a call and its result; `only` names the members that must stay the same."""
@@ -90,15 +80,7 @@ class Server:
         return data
 
     def wait(self, route, is_done, **body):
-        for _ in range(300):
-            if is_done(self.call(route, **body)):
-                return
-            time.sleep(0.1)
-        raise TimeoutError((route, self.call(route, **body)))
-
-    def put(self, path, text):
-        (self.objects / path).parent.mkdir(parents=True, exist_ok=True)
-        (self.objects / path).write_text(text)
+        wait_for(f"{route} of {body}", lambda: is_done(self.call(route, **body)))
 
     def flush(self, collection):
         self.call("collections/flush", collectionName=collection)
@@ -164,7 +146,7 @@ def scalar_row(i):
 def write_scalars(server):
     """Every scalar type and scalar index, structs, a function, a file resource and an added field."""
     name = {"collectionName": "scalars"}
-    server.put("words/stop.txt", "the\nof\n")
+    server.put_object("words/stop.txt", b"the\nof\n")
     server.call("file_resources/add", name="stop", path="words/stop.txt")
     analyzer = {"tokenizer": "standard", "filter": [
         {"type": "stop", "stop_words_file": {"type": "remote", "resource_name": "stop", "file_name": "stop.txt"}}]}
@@ -219,7 +201,7 @@ def write_history(server):
 
     server.call("collections/create", **name, dimension=2, params={"shardsNum": 2, "consistencyLevel": "Strong"})
     server.call("partitions/create", **name, partitionName="imported")
-    server.put("import/rows.json", json.dumps(rows(10, 15)))
+    server.put_object("import/rows.json", json.dumps(rows(10, 15)).encode())
     job = server.call("jobs/import/create", **name, partitionName="imported", files=[["import/rows.json"]])
     server.wait("jobs/import/describe", lambda data: data["state"] == "Completed", **job)
     for start in (0, 5):
@@ -274,18 +256,13 @@ def archive(directory, target):
 
 def main(launcher, output):
     with tempfile.TemporaryDirectory() as temporary:
-        directory = Path(temporary) / "data"
-        server = Server(launcher, directory)
-        try:
+        with RecordingServer(launcher, Path(temporary)) as server:
             # Each part yields once: all DDL and flushes come first, so that the later writes exist only in the WAL.
             parts = [write(server) for write in (write_vectors, write_scalars, write_history, write_catalog)]
             for part in parts * 2:
                 next(part, None)
-        finally:
-            server.process.kill()
-            server.process.wait()
         output.mkdir(parents=True)
-        archive(directory, output / "data.zip")
+        archive(server.data, output / "data.zip")
         (output / "reads.jsonl").write_text("".join(json.dumps(read) + "\n" for read in server.reads))
 
 

@@ -13,11 +13,8 @@ Each phase writes random vectors into a new, loaded collection with one shard an
 
 Exits with status 1 if a target is missed. Requires pymilvus and numpy.
 """
-import argparse
 import contextlib
 import itertools
-import socket
-import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -28,8 +25,12 @@ from pymilvus.grpc_gen import common_pb2 as common
 from pymilvus.grpc_gen import milvus_pb2 as milvus
 from pymilvus.grpc_gen import schema_pb2 as schema
 
+from harness import CallFailed, Failure
+from harness.cli import run_script, workspace_parser
+from harness.process import is_listening
+from harness.usage import cpu_seconds
 from models import Route
-from servers import CALL_TIMEOUT_SECONDS, CallFailed, Failure, Servers, start_all, wait_for
+from servers import CALL_TIMEOUT_SECONDS, Servers, retry_until, start_all
 
 COLLECTION, DIMENSION = "bench", 768
 MAX_LAG_P99_MS, MAX_CPU_RATIO, MIN_CATCH_UP_RATIO, MAX_PAUSE_SECONDS = 250, 1.3, 3, 3
@@ -117,13 +118,13 @@ class Bench:
         self.route = Route(*servers) if is_linked else Route(self.alone, self.alone)
         servers[0].rest("collections/create", collectionName=COLLECTION, dimension=DIMENSION, params={"enableDynamicField": False})
         for server in servers:
-            wait_for(f"{server.name} to load the collection", lambda: server.client().is_loaded(COLLECTION))
+            retry_until(f"{server.name} to load the collection", lambda: server.client().is_loaded(COLLECTION))
         yield
         for server in servers:
-            wait_for(f"{server.name} to have {self.written} rows", lambda: self.count(server) == self.written)
+            retry_until(f"{server.name} to have {self.written} rows", lambda: self.count(server) == self.written)
         (self.primary if is_linked else self.alone).client().drop(COLLECTION)
         for server in servers:
-            wait_for(f"{server.name} to drop the collection", lambda: COLLECTION not in server.client().collections())
+            retry_until(f"{server.name} to drop the collection", lambda: COLLECTION not in server.client().collections())
 
     def count(self, server):
         return server.rest("entities/query", collectionName=COLLECTION, filter="", outputFields=["count(*)"])[0]["count(*)"]
@@ -154,7 +155,7 @@ class Bench:
     def measure(self, seconds, probe):
         """Returns the written server's CPU seconds per row, and the achieved rate."""
         with ThreadPoolExecutor(1) as pool:
-            probing, before = probe and pool.submit(probe.run), self.route.server.cpu_seconds()
+            probing, before = probe and pool.submit(probe.run), cpu_seconds(self.route.server.pid)
             try:
                 rate = self.write(seconds, probe.on_ack) if probe else self.write(seconds)
             finally:
@@ -162,7 +163,7 @@ class Bench:
                     probe.finish()
             if probe:
                 probing.result()
-        return (self.route.server.cpu_seconds() - before) / self.written, rate
+        return (cpu_seconds(self.route.server.pid) - before) / self.written, rate
 
     def steady(self, label, probe=None):
         with self.collection(is_linked=probe is not None):
@@ -177,18 +178,17 @@ class Bench:
         return linked, unlinked, rate
 
     def catch_up(self):
-        def is_listening():
+        def has_opened_port():
             self.secondary.require_alive()
-            with socket.socket() as connection:
-                return connection.connect_ex(("127.0.0.1", self.secondary.port)) == 0
+            return is_listening(self.secondary.port)
 
         with self.collection(is_linked=True):
-            self.secondary.stop()
+            self.secondary.kill()
             self.write(self.options.seconds)
             self.secondary.start()
-            wait_for("the secondary to open its port", is_listening, 300)
+            retry_until("the secondary to open its port", has_opened_port, 300)
             start, client = time.monotonic(), self.secondary.client()
-            wait_for("the secondary to catch up", lambda: visible(client, [self.written - 1], self.options.consistency), 300)
+            retry_until("the secondary to catch up", lambda: visible(client, [self.written - 1], self.options.consistency), 300)
             seconds = time.monotonic() - start
         print(f"catch-up: {self.written} rows in {seconds:.1f} s", flush=True)
         return self.written / seconds
@@ -201,10 +201,10 @@ class Bench:
                 time.sleep(2)
                 for _ in range(SWITCHOVERS):
                     first = max(0, len(acks) - 1)
-                    self.primary.command("switchover")
+                    self.primary.replication("switchover")
                     self.primary, self.secondary = self.secondary, self.primary
                     done = len(acks)
-                    wait_for("writes to resume", lambda: len(acks) > done + 1 or writing.done() and writing.result())
+                    retry_until("writes to resume", lambda: len(acks) > done + 1 or writing.done() and writing.result())
                     time.sleep(2)
                     pauses.append(max(later - earlier for earlier, later in itertools.pairwise(acks[first:])))
             finally:
@@ -224,7 +224,8 @@ class Bench:
         probe_p50, probe_p99 = numpy.percentile(probe.durations, [50, 99]) * 1000
         ratio, rate, wanted = sum(linked) / sum(unlinked), min(rates), self.options.rate
         return [(f"rate with a link: {rate:.0f} rows/s (target {wanted})", rate >= 0.98 * wanted),
-                (f"lag: p50 {p50:.0f} ms, p99 {p99:.0f} ms, max {longest:.0f} ms over {len(probe.lags)} batches (target p99 <= {MAX_LAG_P99_MS}); "
+                (f"lag: p50 {p50:.0f} ms, p99 {p99:.0f} ms, max {longest:.0f} ms over {len(probe.lags)} batches "
+                 f"(target p99 <= {MAX_LAG_P99_MS}); "
                  f"one {self.options.consistency} probe takes p50 {probe_p50:.0f} ms, p99 {probe_p99:.0f} ms", p99 <= MAX_LAG_P99_MS),
                 (f"CPU per row: {ratio:.2f} times that without a link (target <= {MAX_CPU_RATIO})", ratio <= MAX_CPU_RATIO),
                 (f"catch-up: {catch_up:.0f} rows/s (target >= {MIN_CATCH_UP_RATIO * wanted})", catch_up >= MIN_CATCH_UP_RATIO * wanted),
@@ -232,15 +233,13 @@ class Bench:
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser = workspace_parser(__doc__)
     parser.add_argument("--rate", type=int, default=2000, help="rows per second (default: 2000)")
     parser.add_argument("--batch", type=int, default=100, help="rows per insert (default: 100)")
     parser.add_argument("--seconds", type=float, default=30, help="the length of each measured phase (default: 30)")
     parser.add_argument("--rounds", type=int, default=3, help="measured rounds (default: 3)")
     parser.add_argument("--warm-up", type=int, default=2, metavar="ROUNDS", help="rounds before those (default: 2)")
     parser.add_argument("--consistency", choices=["Strong", "Bounded", "Eventually"], default="Strong", help="the probe's level")
-    parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a setting for both servers")
-    parser.add_argument("--keep", action="store_true", help="keep the data and the logs even on success")
     options = parser.parse_args()
     print(f"{options.rate} rows/s of {DIMENSION} dimensions in batches of {options.batch}", flush=True)
     with Servers(options.keep) as servers:
@@ -252,7 +251,4 @@ def main():
 
 
 if __name__ == "__main__":
-    try:
-        main()
-    except (Failure, CallFailed) as failure:
-        sys.exit(f"FAILED: {failure}")
+    run_script(main)

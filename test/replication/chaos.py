@@ -9,17 +9,17 @@ the link. The seed determines the faults and the requests, but not the timing of
 With `--primary cluster`, a kill in a round hits one role, which `elanus cluster` restarts; a kill before a promotion hits
 all processes. Requires pymilvus, and for a cluster the stores of `elanus cluster`.
 """
-import argparse
 import os
 import random
 import signal
-import sys
 import time
 from collections import Counter
 
+from harness import CallFailed, Failure
+from harness.cli import run_script, workspace_parser
 from models import LEDGER, Workload
 from relay import Relay
-from servers import CallFailed, Failure, Servers, start_all, wait_for
+from servers import Servers, retry_until, start_all
 
 FAULTS = ["kill-primary", "kill-secondary", "reset", "black-hole", "lost-responses"]
 ROLES = ("coordinator", "proxy", "streamingnode", "querynode", "datanode")
@@ -63,7 +63,7 @@ class Run:
                 time.sleep(0.5)
                 raise
 
-        return wait_for("a result of verify", attempt, RECOVERY_SECONDS)
+        return retry_until("a result of verify", attempt, RECOVERY_SECONDS)
 
     def verify(self):
         result = self.compare()
@@ -86,7 +86,7 @@ class Run:
         self.primary.client().flush(LEDGER)
         self.workload.await_progress()
         self.primary.add(self.secondary)
-        self.primary.command("verify")
+        self.primary.replication("verify")
         self.check_models()
         return f"{self.secondary.name} joined under load; verify agrees on {self.verify()['rows']} rows"
 
@@ -96,9 +96,9 @@ class Run:
             pid = server.processes()[name]["pid"]
             self.note(f"the victim is {name}")
             os.kill(pid, signal.SIGKILL)
-            wait_for(f"{name} to restart", lambda: server.processes().get(name, {"pid": pid})["pid"] != pid)
+            retry_until(f"{name} to restart", lambda: server.processes().get(name, {"pid": pid})["pid"] != pid)
         else:
-            server.stop()
+            server.kill()
             time.sleep(seconds)
             start_all(server)
 
@@ -114,8 +114,8 @@ class Run:
             relay.black_hole(responses_only=fault == "lost-responses")
         # In a cluster, the coordinator exports the lag, on a port of its own.
         if self.primary.mode != "cluster":
-            wait_for("the metrics to show the lag",
-                     lambda: all(max(self.primary.metric(f"elanus_replication_lag_{unit}")) > 0 for unit in ("bytes", "seconds")))
+            retry_until("the metrics to show the lag",
+                        lambda: all(max(self.primary.metric(f"elanus_replication_lag_{unit}")) > 0 for unit in ("bytes", "seconds")))
         time.sleep(LONG_CUT_SECONDS if self.rng.random() < 0.1 else seconds)
         # The secondary has then applied messages that the primary must send again.
         if fault == "lost-responses":
@@ -146,8 +146,9 @@ class Run:
             client.insert(name, list(range(100)), version)
         self.verify()  # Flushes both clusters.
         ids = [self.secondary.rest("collections/describe", collectionName=name)["collectionID"] for name in names]
-        self.secondary.stop()
-        planted, twin = (sorted(file for file in (self.secondary.data / "objects").glob(f"**/{each}/**/*") if file.is_file()) for each in ids)
+        self.secondary.kill()
+        planted, twin = (sorted(file for file in (self.secondary.data / "objects").glob(f"**/{each}/**/*") if file.is_file())
+                         for each in ids)
         if not planted or len(planted) != len(twin):
             raise Failure(f"cannot pair the files {planted} and {twin}")
         for file, replacement in zip(planted, twin):
@@ -156,9 +157,9 @@ class Run:
         differences = self.compare()["differences"]
         if len(differences) != 1 or "rows of default.planted differ" not in differences[0]:
             raise Failure(f"verify reported {differences} for the planted difference")
-        if differences[0] not in self.primary.command("verify", expect=1):
+        if differences[0] not in self.primary.replication("verify", expect=1):
             raise Failure("`replication verify` does not print the planted difference")
-        self.primary.command("resync", "--target", self.secondary.name, "--yes")
+        self.primary.replication("resync", "--target", self.secondary.name, "--yes")
         self.verify()
         for name in names:
             client.drop(name)
@@ -168,14 +169,14 @@ class Run:
     def switch_over(self):
         def attempt():
             try:
-                return self.primary.command("switchover")
+                return self.primary.replication("switchover")
             except Failure as failure:
                 if "import" not in str(failure):
                     raise
                 self.note("the switchover was rejected because of an uncommitted import")
                 raise CallFailed(failure) from None
 
-        wait_for("a switchover between two imports", attempt, RECOVERY_SECONDS)
+        retry_until("a switchover between two imports", attempt, RECOVERY_SECONDS)
         self.primary, self.secondary = self.secondary, self.primary
 
     def switchovers(self):
@@ -204,10 +205,10 @@ class Run:
         for relay in self.relays.values():
             relay.reset()
         if is_killed:
-            former.stop()
+            former.kill()
         self.workload.stop(abandon=True)
         self.workload.hurry(False)
-        promoted.command("promote", "--yes")
+        promoted.replication("promote", "--yes")
         self.primary, self.secondary = promoted, former
         result = self.workload.adopt(promoted)
         self.heal()
@@ -220,10 +221,10 @@ class Run:
 
     def check_fencing(self, former, promoted):
         """Writes to the former primary, which still has its link, and requires that nothing reaches the promoted one."""
-        wait_for(f"{former.name} to accept DDL", lambda: former.client().create(STRAY) or True, RECOVERY_SECONDS)
-        wait_for(f"{former.name} to accept rows", lambda: former.client().upsert(LEDGER, STRAY_KEYS, 1) or True, RECOVERY_SECONDS)
-        wait_for(f"{former.name} to notice the promotion", lambda: (former.link(promoted) or {}).get("state") == "NEEDS_RESYNC")
-        former.command("status", expect=1)
+        retry_until(f"{former.name} to accept DDL", lambda: former.client().create(STRAY) or True, RECOVERY_SECONDS)
+        retry_until(f"{former.name} to accept rows", lambda: former.client().upsert(LEDGER, STRAY_KEYS, 1) or True, RECOVERY_SECONDS)
+        retry_until(f"{former.name} to notice the promotion", lambda: (former.link(promoted) or {}).get("state") == "NEEDS_RESYNC")
+        former.replication("status", expect=1)
         if STRAY in promoted.client().collections() or promoted.client().query(LEDGER, STRAY_KEYS):
             raise Failure(f"the former primary {former.name} wrote into the promoted {promoted.name}")
         for worker in self.workload.workers:
@@ -231,11 +232,11 @@ class Run:
 
     def resync(self, former, promoted):
         arguments = ["resync", "--target", former.peer_uri, "--advertise", promoted.peer_uri]
-        plan = promoted.command(*arguments, expect=1)
+        plan = promoted.replication(*arguments, expect=1)
         self.note(plan)
         if STRAY not in plan or STRAY not in former.client().collections():
             raise Failure(f"the plan of the resync must name the collection {STRAY} and change nothing:\n{plan}")
-        promoted.command(*arguments, "--yes")
+        promoted.replication(*arguments, "--yes")
         self.verify()
         self.check_models()
         if STRAY in former.client().collections() or former.client().query(LEDGER, STRAY_KEYS):
@@ -250,14 +251,14 @@ class Run:
                 f"({', '.join(f'{what}: {count}' for what, count in sorted(totals.items()))})")
 
     def finish(self):
-        self.primary.command("verify")
+        self.primary.replication("verify")
         self.workload.stop()
         self.workload.check(self.primary, self.secondary)
         return f"both clusters match the models after {self.workload.totals()}"
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser = workspace_parser(__doc__)
     parser.add_argument("--seed", type=int, default=int(time.time()))
     parser.add_argument("--rounds", type=int, default=100)
     parser.add_argument("--switchovers", type=int, default=20)
@@ -266,8 +267,6 @@ def main():
     parser.add_argument("--faults", nargs="+", choices=FAULTS, default=FAULTS)
     parser.add_argument("--check-every", type=int, default=10, metavar="ROUNDS", help="how often the models are checked")
     parser.add_argument("--no-plant", action="store_true", help="skip the planted difference")
-    parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a setting for both clusters")
-    parser.add_argument("--keep", action="store_true", help="keep the data and the logs even on success")
     parser.add_argument("-v", "--verbose", action="store_true", help="show every step")
     options = parser.parse_args()
     print(f"seed {options.seed}", flush=True)
@@ -284,7 +283,4 @@ def main():
 
 
 if __name__ == "__main__":
-    try:
-        main()
-    except (Failure, CallFailed) as failure:
-        sys.exit(f"FAILED: {failure}")
+    run_script(main)

@@ -7,7 +7,6 @@ call kubectl are listed but not run. Neither they nor the tests that Milvus itse
 
 Requires pymilvus, pytest, pytest-timeout, numpy and PyYAML.
 """
-import argparse
 import ast
 import subprocess
 import sys
@@ -16,7 +15,10 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from xml.etree import ElementTree
 
-from servers import BOUND_TO_PARENT, TOKEN, Failure, Servers, start_all
+from harness import Failure
+from harness.cli import run_script, workspace_parser
+from harness.process import BOUND_TO_PARENT
+from servers import TOKEN, Servers, start_all
 
 REQUIRED_PASS_RATE = 0.95
 TEST_TIMEOUT_SECONDS = 600
@@ -81,12 +83,10 @@ def run_group(tests, options):
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser = workspace_parser(__doc__)
     parser.add_argument("directory", metavar="DIRECTORY", type=lambda path: Path(path).resolve())
     parser.add_argument("-k", default="", metavar="TEXT", help="run only the tests whose id contains this text")
     parser.add_argument("--pairs", type=int, default=2, help="the number of pairs that run at once (default: 2)")
-    parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a setting for all servers")
-    parser.add_argument("--keep", action="store_true", help="keep the data and the logs even on success")
     options = parser.parse_args()
     groups, excluded = plan(options.directory, options.k)
     if not groups:
@@ -103,7 +103,4 @@ def main():
 
 
 if __name__ == "__main__":
-    try:
-        main()
-    except Failure as failure:
-        sys.exit(f"FAILED: {failure}")
+    run_script(main)

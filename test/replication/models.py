@@ -10,8 +10,9 @@ import threading
 import time
 from collections import Counter
 
-from servers import CallFailed, Failure, wait_for
-from client import DIMENSION, vector  # In test/cluster, which `servers` puts on the path.
+from harness import CallFailed, Failure
+from harness.client import DIMENSION, vector
+from servers import retry_until
 
 LEDGER, IMPORTED = "ledger", "imported"
 SHARDS = 4
@@ -37,7 +38,7 @@ def create_loaded(server, name):
     client = server.client()
     client.create(name, SHARDS)
     client.index_and_load(name, replicas=1)
-    wait_for(f"{name} to load", lambda: client.is_loaded(name))
+    retry_until(f"{name} to load", lambda: client.is_loaded(name))
 
 
 def read_rows(server, name, first, end):
@@ -295,7 +296,7 @@ class CollectionScript(Script):
             if "index vector" not in facts:
                 server.rest("indexes/create", **it, indexParams=VECTOR_INDEX)
             server.rest("collections/load", **it)
-            wait_for(f"{it} to load", lambda: server.rest("collections/get_load_state", **it)["loadState"] == "LoadStateLoaded")
+            retry_until(f"{it} to load", lambda: server.rest("collections/get_load_state", **it)["loadState"] == "LoadStateLoaded")
             if (count := count_rows(server, **it)) > max_rows:
                 raise Failure(f"{it} on the promoted {server.name} has {count} rows, but at most {max_rows} fit {facts}")
             extra = {"extra": 7} if "field extra" in facts else {}
@@ -380,7 +381,8 @@ class Importer(Worker):
         expected = {key: number for number in range(len(self.jobs)) if number not in self.failed for key in self.keys(number)}
         found = read_rows(server, IMPORTED, 0, len(self.jobs) * self.ROWS)
         if found != expected:
-            raise CallFailed(f"the rows of the imports {sorted({key // self.ROWS for key, _ in found.items() ^ expected.items()})} are wrong")
+            imports = sorted({key // self.ROWS for key, _ in found.items() ^ expected.items()})
+            raise CallFailed(f"the rows of the imports {imports} are wrong")
         self.confirmed = len(self.jobs)
         return found
 
@@ -393,12 +395,13 @@ class Importer(Worker):
             must_match = number < self.confirmed or original in known
             self.jobs[number] = self.submit(server, number, with_file=not must_match)
             if must_match and self.jobs[number] != original:
-                raise Failure(f"the retry of import {number} on the promoted {server.name} returned job {self.jobs[number]}, not {original}")
+                raise Failure(f"the retry of import {number} on the promoted {server.name} "
+                              f"returned job {self.jobs[number]}, not {original}")
             result["import retries with the original job"] += must_match
-            if wait_for(f"import {number} to end", lambda: self.outcome(server, number))["state"] == "Failed":
+            if retry_until(f"import {number} to end", lambda: self.outcome(server, number))["state"] == "Failed":
                 self.failed.add(number)
                 result["imports failed"] += 1
-        wait_for(f"the imported rows on {server.name}", lambda: self.check(server))
+        retry_until(f"the imported rows on {server.name}", lambda: self.check(server))
         return result
 
 
@@ -445,8 +448,8 @@ class Workload:
     def await_progress(self, workers=None):
         """Waits until each worker, by default each writer and script, has had another request acknowledged."""
         before = {worker: worker.steps for worker in workers or self.writers + self.scripts}
-        wait_for("the clients to make progress", lambda: self.raise_failure() or all(worker.steps > steps for worker, steps in before.items()),
-                 PATIENCE_SECONDS + 10)
+        retry_until("the clients to make progress",
+                    lambda: self.raise_failure() or all(worker.steps > steps for worker, steps in before.items()), PATIENCE_SECONDS + 10)
 
     def check(self, primary, secondary):
         """Requires that both clusters match the models, and agree on the outcome of failed writes. Call it while paused."""
@@ -460,7 +463,7 @@ class Workload:
             return found[0] == found[1]
 
         for worker in self.workers:
-            wait_for(f"both clusters to match the model of {worker.name}", lambda: agree(worker), 30)
+            retry_until(f"both clusters to match the model of {worker.name}", lambda: agree(worker), 30)
 
     def adopt(self, promoted):
         self.route.server = promoted

@@ -5,7 +5,7 @@ import struct
 import threading
 import time
 
-from servers import free_port
+from harness.process import free_port
 
 SLOW_CHUNK_BYTES, SLOW_CHUNK_SECONDS = 256, 0.005
 

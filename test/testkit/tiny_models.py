@@ -21,7 +21,8 @@ def int64_input(name):
 
 def save(name, nodes, inputs, output, constants):
     graph = helper.make_graph(
-        nodes, name, [int64_input(input_name) for input_name in inputs], [output], [numpy_helper.from_array(v, k) for k, v in constants.items()]
+        nodes, name, [int64_input(input_name) for input_name in inputs], [output],
+        [numpy_helper.from_array(v, k) for k, v in constants.items()]
     )
     model = helper.make_model(graph, opset_imports=[helper.make_opsetid("", 13)], ir_version=8)
     onnx.checker.check_model(model)

@@ -1,11 +1,12 @@
 """Imports files from the pymilvus bulk writer. $IMPORT_FOLDER must be the server's `elanus.import.folder`."""
 import os
-import time
 import uuid
 
 import numpy as np
 import pytest
 from pymilvus import DataType, MilvusClient
+
+from harness.process import wait_for
 
 bulk = pytest.importorskip("pymilvus.bulk_writer", reason="requires the bulk writer's dependencies")
 
@@ -59,12 +60,12 @@ def test_imports_bulk_writer_files(kind):
             index.add_index(field.name, index_type="AUTOINDEX", metric_type=metric)
     client.create_collection(name, schema=schema(numpy), index_params=index, consistency_level="Strong")
     job = bulk.bulk_import(url=URI, collection_name=name, files=files).json()["data"]["jobId"]
-    state = {"state": "Pending"}
-    deadline = time.monotonic() + 120
-    while state["state"] not in ("Completed", "Failed"):
-        assert time.monotonic() < deadline, state
-        time.sleep(0.1)
+
+    def ended():
         state = bulk.get_import_progress(url=URI, job_id=job).json()["data"]
+        return state["state"] in ("Completed", "Failed") and state
+
+    state = wait_for("the import", ended, 120)
 
     assert state["state"] == "Completed", state
     assert client.query(name, output_fields=["count(*)"])[0]["count(*)"] == ROWS

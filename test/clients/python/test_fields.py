@@ -1,10 +1,11 @@
 """Tests adding and dropping fields against the server at $URI. Requires pymilvus 3."""
 import os
-import time
 import uuid
 
 import pytest
 from pymilvus import DataType, Function, FunctionType, MilvusClient, MilvusException
+
+from harness.process import wait_for
 
 URI = os.environ.get("URI", "http://127.0.0.1:19530")
 
@@ -78,10 +79,7 @@ def test_snapshot_retains_dropped_field(client, name):
     client.create_snapshot("before", collection_name=name)
     client.drop_collection_field(name, "extra")
     job = client.restore_snapshot("before", source_collection_name=name, target_collection_name=name + "_restored")
-    deadline = time.monotonic() + 60
-    while client.get_restore_snapshot_state(job).state != "RestoreSnapshotCompleted":
-        assert time.monotonic() < deadline
-        time.sleep(0.1)
+    wait_for("the restore", lambda: client.get_restore_snapshot_state(job).state == "RestoreSnapshotCompleted", 60)
     client.load_collection(name + "_restored")
     try:
         assert client.query(name + "_restored", "extra == 7", output_fields=["extra"]) == [{"id": 1, "extra": 7}]

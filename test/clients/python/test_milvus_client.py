@@ -3,21 +3,36 @@
 The expected error codes and the wording of the expected messages follow Milvus.
 """
 import asyncio
-import json
 import math
 import os
 import random
-import time
-import urllib.request
 import uuid
 
 import grpc
 import numpy as np
 import pytest
-from pymilvus import (AnnSearchRequest, AsyncMilvusClient, Collection, CollectionSchema, DataType, FieldOp, FieldSchema, Function, FunctionType,
-                      LexicalHighlighter, MilvusClient, MilvusException, RRFRanker, connections, utility)
+from pymilvus import (
+    AnnSearchRequest,
+    AsyncMilvusClient,
+    Collection,
+    CollectionSchema,
+    DataType,
+    FieldOp,
+    FieldSchema,
+    Function,
+    FunctionType,
+    LexicalHighlighter,
+    MilvusClient,
+    MilvusException,
+    RRFRanker,
+    connections,
+    utility,
+)
 from pymilvus.client.embedding_list import EmbeddingList
 from pymilvus.grpc_gen import common_pb2, milvus_pb2, milvus_pb2_grpc
+
+from harness.process import wait_for
+from harness.rest import call, post
 
 URI = os.environ.get("URI", "http://127.0.0.1:19530")
 
@@ -90,8 +105,7 @@ def test_quantized_indexes(client, name, index):
     data = rows(3000)
     client.insert(name, data)
     client.flush(name)
-    while client.describe_index(name, "v")["state"] != "Finished":
-        time.sleep(0.1)
+    wait_for("the index", lambda: client.describe_index(name, "v")["state"] == "Finished")
     client.release_collection(name)
     client.load_collection(name)
     query = [0.5] * 8
@@ -481,8 +495,7 @@ def test_clustering_compaction(client, name):
     client.delete(name, ids=list(range(0, 6000, 10)))
     job = client.compact(name, is_clustering=True)
     assert job > 0
-    while client.get_compaction_state(job, is_clustering=True) != "Completed":
-        time.sleep(0.05)
+    wait_for("the compaction", lambda: client.get_compaction_state(job, is_clustering=True) == "Completed")
     remaining = [i for i in range(6000) if i % 10]
     matching = {i for i in remaining if "customer-0100" <= customers[i] < "customer-0120"}
     range_filter = "customer >= 'customer-0100' and customer < 'customer-0120'"
@@ -603,8 +616,7 @@ def test_near_duplicates_by_minhash(client, name):
         assert search(texts[3], mh_search_with_jaccard=True)[:2] == [(3, 1), (700, round(jaccard, 5))]
         assert search("") == [(1500, 1)]
         client.flush(name)
-        while client.describe_index(name, "signature")["pending_index_rows"]:
-            time.sleep(.05)
+        wait_for("the index", lambda: not client.describe_index(name, "signature")["pending_index_rows"])
     with pytest.raises(MilvusException, match="minhash not support range search"):
         search(texts[3], radius=0.5)
 
@@ -616,10 +628,7 @@ def test_run_analyzer(client):
     assert (result[0].tokens[1]["start_offset"], result[0].tokens[1]["end_offset"]) == (9, 13)
     assert result[0].tokens[1]["position"] == 1
     body = {"text": ["Grüße, Welt"], "analyzerParams": '{"type": "standard"}', "withDetail": True}
-    request = urllib.request.Request(URI + "/v2/vectordb/common/run_analyzer", json.dumps(body).encode(),
-                                     {"Content-Type": "application/json"})
-    with urllib.request.urlopen(request) as response:
-        tokens = json.load(response)["data"]["results"][0]["tokens"]
+    tokens = call(URI, "common/run_analyzer", body)["results"][0]["tokens"]
     assert tokens[1] == {"token": "welt", "startOffset": 9, "endOffset": 13, "position": 1, "positionLength": 1}
     with pytest.raises(MilvusException) as error:
         client.run_analyzer("x", {"tokenizer": "nothing"})
@@ -805,9 +814,7 @@ def test_arrays_of_structs(client, name, metric):
     assert "exceeds max capacity (5)" in str(error.value)
 
     def rest(route, **body):
-        request = urllib.request.Request(f"{URI}/v2/vectordb/entities/{route}", json.dumps({"collectionName": name, **body}).encode(),
-                                     {"Content-Type": "application/json"})
-        return json.load(urllib.request.urlopen(request))
+        return post(URI, f"entities/{route}", {"collectionName": name, **body})
     assert rest("insert", data=[dict(data[5], id=900)])["code"] == 0
     assert rest("query", filter="id == 900", outputFields=["clips"])["data"][0]["clips"] == data[5]["clips"]
 
@@ -827,7 +834,8 @@ def test_element_level_struct_search(client, name, metric):
     index.add_index("v", index_type="FLAT", metric_type=metric)
     index.add_index("parts[emb]", index_type="HNSW", metric_type=metric, params={"M": 8, "efConstruction": 50})
     client.create_collection(name, schema=schema, index_params=index, consistency_level="Strong", num_shards=2)
-    data = [{"id": i, "v": random_vector(), "parts": [{"price": rnd.randrange(100), "emb": random_vector()} for _ in range(i % 6)]} for i in range(400)]
+    data = [{"id": i, "v": random_vector(), "parts": [{"price": rnd.randrange(100), "emb": random_vector()} for _ in range(i % 6)]}
+            for i in range(400)]
     client.insert(name, data[:250])
     client.flush(name)
     client.insert(name, data[250:])
@@ -841,7 +849,8 @@ def test_element_level_struct_search(client, name, metric):
             client.release_collection(name)
             client.load_collection(name)
         queries = [random_vector(), random_vector()]
-        for expr, keep in (("", lambda r, p: True), ("id > 9 and element_filter(parts, $[price] < 50)", lambda r, p: r["id"] > 9 and p["price"] < 50),
+        for expr, keep in (("", lambda r, p: True),
+                           ("id > 9 and element_filter(parts, $[price] < 50)", lambda r, p: r["id"] > 9 and p["price"] < 50),
                            ("match_all(parts, $[price] > 20)", lambda r, p: all(q["price"] > 20 for q in r["parts"]))):
             for query, hits in zip(queries, search(data=queries, filter=expr)):
                 expected = best(score(query, p["emb"]) for r in data for p in r["parts"] if keep(r, p))[:30]
@@ -860,17 +869,17 @@ def test_element_level_struct_search(client, name, metric):
         inside = [s for s in scores if (s < bound if metric == "L2" else s > bound)]
         assert abs(len(near) - len(inside)) <= scores.count(bound) + 1
     body = {"collectionName": name, "data": queries[:1], "annsField": "parts[emb]", "limit": 20}
-    request = urllib.request.Request(URI + "/v2/vectordb/entities/search", json.dumps(body).encode(), {"Content-Type": "application/json"})
-    with urllib.request.urlopen(request) as response:
-        assert [int(h["id"]) for h in json.load(response)["data"]] == [h["id"] for h in search(data=queries[:1], limit=20)[0]]
+    assert [int(h["id"]) for h in call(URI, "entities/search", body)] == [h["id"] for h in search(data=queries[:1], limit=20)[0]]
     both = [AnnSearchRequest([queries[0]], "parts[emb]", {"metric_type": metric}, 20) for _ in range(2)]
     fused = client.hybrid_search(name, both, RRFRanker(), limit=20)[0]
     assert [(h["id"], h["offset"]) for h in fused] == [(h["id"], h["offset"]) for h in search(data=queries[:1], limit=20)[0]]
     both[1] = AnnSearchRequest([queries[0]], "v", {"metric_type": metric}, 20)
     rows_found = client.hybrid_search(name, both, RRFRanker(), limit=20)[0]
     assert len({h["id"] for h in rows_found}) == 20 and "offset" not in rows_found[0]
-    for kwargs, text in (({"group_by_field": "v"}, "unsupported data type"), ({"anns_field": "v", "filter": "element_filter(parts, $[price] < 5)"},
-                       "only supported for element-level search"), ({"search_params": {"metric_type": "MAX_SIM_L2"}}, "metric type not match")):
+    for kwargs, text in (({"group_by_field": "v"}, "unsupported data type"),
+                         ({"anns_field": "v", "filter": "element_filter(parts, $[price] < 5)"},
+                          "only supported for element-level search"),
+                         ({"search_params": {"metric_type": "MAX_SIM_L2"}}, "metric type not match")):
         with pytest.raises(MilvusException, match=text):
             search(data=queries, **kwargs)
 
@@ -879,11 +888,7 @@ def test_element_level_struct_search(client, name, metric):
                                          ("BinaryVector", "HAMMING")])
 def test_vector_types_in_structs(client, name, kind, metric):
     def rest(route, **body):
-        request = urllib.request.Request(f"{URI}/v2/vectordb/{route}", json.dumps({"collectionName": name, **body}).encode(),
-                                     {"Content-Type": "application/json"})
-        response = json.load(urllib.request.urlopen(request))
-        assert response["code"] == 0, response
-        return response["data"]
+        return call(URI, route, {"collectionName": name, **body})
     rnd = random.Random(3)
     random_vector = lambda: [rnd.randrange(1, 100) for _ in range(4)]  # Exact in every type.
     member = lambda n: {"fieldName": n, "dataType": "ArrayOfVector", "elementDataType": kind,
@@ -964,11 +969,7 @@ def test_embedding_list_index(client, name, kind):
 
 def test_filters_on_structs(client, name):
     def rest(route, **body):
-        request = urllib.request.Request(f"{URI}/v2/vectordb/{route}", json.dumps({"collectionName": name, **body}).encode(),
-                                     {"Content-Type": "application/json"})
-        response = json.load(urllib.request.urlopen(request))
-        assert response["code"] == 0, response
-        return response["data"]
+        return call(URI, route, {"collectionName": name, **body})
     fields = [{"fieldName": "id", "dataType": "Int64", "isPrimary": True},
               {"fieldName": "v", "dataType": "FloatVector", "elementTypeParams": {"dim": 2}}]
     members = [{"fieldName": "color", "dataType": "Array", "elementDataType": "VarChar", "elementTypeParams": {"max_length": 9}},
@@ -977,7 +978,8 @@ def test_filters_on_structs(client, name):
     rest("collections/create", schema={"fields": fields, "structFields": [
         {"fieldName": "parts", "typeParams": {"max_capacity": 4}, "fields": members}]},
         indexParams=[{"fieldName": "v", "metricType": "L2", "indexType": "FLAT"},
-                     {"fieldName": "parts[emb]", "metricType": "MAX_SIM_L2", "indexType": "HNSW", "params": {"M": 8, "efConstruction": 50}}])
+                     {"fieldName": "parts[emb]", "metricType": "MAX_SIM_L2", "indexType": "HNSW",
+                      "params": {"M": 8, "efConstruction": 50}}])
     description = rest("collections/describe")
     assert [f["name"] for f in description["fields"]] == ["id", "v"]
     assert [f["name"] for f in description["structFields"][0]["fields"]] == ["color", "price", "emb"]
@@ -990,7 +992,8 @@ def test_filters_on_structs(client, name):
             ('match_any(parts, $[color] == "red" && $[price] > 40)', lambda r: count(r, is_match) > 0),
             ('element_filter(parts, $[color] == "red" && $[price] > 40)', lambda r: count(r, is_match) > 0),
             ("match_all(parts, $[price] <= 20)", lambda r: all(p["price"] <= 20 for p in r["parts"])),
-            ("id > 9 and match_exact(parts, $[price] > 30, threshold=2)", lambda r: r["id"] > 9 and count(r, lambda p: p["price"] > 30) == 2),
+            ("id > 9 and match_exact(parts, $[price] > 30, threshold=2)",
+             lambda r: r["id"] > 9 and count(r, lambda p: p["price"] > 30) == 2),
             ('parts[1][color] == "red"', lambda r: len(r["parts"]) > 1 and r["parts"][1]["color"] == "red"),
             ("array_contains(parts[price], 12)", lambda r: any(p["price"] == 12 for p in r["parts"])),
             ("array_length(parts) == 3", lambda r: len(r["parts"]) == 3)):

@@ -6,12 +6,13 @@ The server needs the setting elanus.model.allowedEndpoints=http://127.0.0.1:*.
 import json
 import os
 import threading
-import time
-import urllib.request
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
 from pymilvus import AnnSearchRequest, DataType, Function, FunctionType, MilvusClient
+
+from harness.process import wait_for
+from harness.rest import post
 
 TEXTS = ["aaa", "bbb", "aab", "abb"]
 
@@ -90,10 +91,7 @@ def test_remote_embedding_and_reranking(endpoint):
 
 
 def rest(route, **body):
-    url = f"{os.environ['URI']}/v2/vectordb/{route}"
-    request = urllib.request.Request(url, json.dumps(body).encode(), {"Content-Type": "application/json"})
-    with urllib.request.urlopen(request) as response:
-        return json.load(response)
+    return post(os.environ["URI"], route, body)
 
 
 @pytest.mark.skipif("IMPORT_FOLDER" not in os.environ, reason="needs IMPORT_FOLDER")
@@ -108,10 +106,8 @@ def test_imported_texts_are_embedded(endpoint):
         out.writelines(json.dumps({"id": i, "text": "a" * (i % 50) + "b"}) + "\n" for i in range(2000))
 
     job = rest("jobs/import/create", collectionName="imported_texts", files=[["texts.jsonl"]])["data"]
-    deadline = time.monotonic() + 120
-    while (state := rest("jobs/import/describe", **job)["data"])["state"] not in ("Completed", "Failed"):
-        assert time.monotonic() < deadline, state
-        time.sleep(0.1)
+    wait_for("the import", lambda: rest("jobs/import/describe", **job)["data"]["state"] in ("Completed", "Failed"), 120)
+    state = rest("jobs/import/describe", **job)["data"]
     assert state["state"] == "Completed", state
 
     found = client.search("imported_texts", data=["aaaaab"], anns_field="v", limit=3, consistency_level="Strong")[0]

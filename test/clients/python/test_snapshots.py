@@ -1,10 +1,11 @@
 """Tests collection snapshots against the server at $URI. Requires pymilvus 3."""
 import os
-import time
 import uuid
 
 import pytest
 from pymilvus import DataType, MilvusClient, MilvusException
+
+from harness.process import wait_for
 
 URI = os.environ.get("URI", "http://127.0.0.1:19530")
 
@@ -48,14 +49,15 @@ def create_collection(client, name):
 def await_restore(client, job):
     """Waits for a restore job to finish and checks that its progress never decreases."""
     last = 0
-    for _ in range(3000):
+
+    def ended():
+        nonlocal last
         state = client.get_restore_snapshot_state(job)
         assert state.progress >= last or state.state == "RestoreSnapshotFailed"
         last = state.progress
-        if state.state in ("RestoreSnapshotCompleted", "RestoreSnapshotFailed"):
-            return state
-        time.sleep(0.1)
-    raise AssertionError(f"job {job} did not finish: {state}")
+        return state.state in ("RestoreSnapshotCompleted", "RestoreSnapshotFailed") and state
+
+    return wait_for(f"job {job} to finish", ended, 300)
 
 
 def test_restores_state_at_snapshot_time(client, name):

@@ -1,8 +1,8 @@
 """The collection of the end-to-end benchmark: its schema, index, rows and searches."""
-import time
-
 import numpy as np
 from pymilvus import DataType
+
+from harness.process import wait_for
 
 NAME = "bench_e2e"
 TOP_K = 10
@@ -41,22 +41,14 @@ def await_indexed(client, name):
         index = client.describe_index(name, client.list_indexes(name)[0])
         return int(index["pending_index_rows"]) == 0 and int(index["indexed_rows"]) >= int(index["total_rows"])
 
-    _poll(is_indexed, 0.05, f"{name} was not indexed")
+    wait_for(f"{name} to be indexed", is_indexed, TIMEOUT_S)
 
 
 def load(client, name):
     client.load_collection(name, timeout=TIMEOUT_S)
-    _poll(lambda: client.get_load_state(name)["state"].name == "Loaded", 0.02, f"{name} was not loaded")
+    wait_for(f"{name} to load", lambda: client.get_load_state(name)["state"].name == "Loaded", TIMEOUT_S, interval=0.02)
 
 
 def search(client, vectors, ef=DEFAULT_EF, level="Bounded", expression=""):
     return client.search(NAME, vectors, filter=expression, anns_field="vec", limit=TOP_K, consistency_level=level,
                          search_params={"metric_type": "COSINE", "params": {"ef": ef}}, timeout=TIMEOUT_S)
-
-
-def _poll(condition, interval_s, failure):
-    deadline = time.monotonic() + TIMEOUT_S
-    while not condition():
-        if time.monotonic() > deadline:
-            raise TimeoutError(f"{failure} within {TIMEOUT_S} s")
-        time.sleep(interval_s)

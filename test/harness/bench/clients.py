@@ -6,8 +6,8 @@ import time
 
 from pymilvus import MilvusClient
 
-from .collection import TIMEOUT_S
-from .dataset import Dataset
+from harness.bench.collection import TIMEOUT_S
+from harness.bench.dataset import Dataset
 
 
 def _serve(pipe, uri, data):

@@ -4,8 +4,8 @@ from dataclasses import dataclass, field
 
 import numpy as np
 
-from . import collection
-from .stats import Latencies, hit_ids
+from harness.bench import collection
+from harness.bench.stats import Latencies, hit_ids
 
 MAX_CALLS = 20_000
 

@@ -10,12 +10,10 @@ from pymilvus.grpc_gen import milvus_pb2 as milvus
 from pymilvus.grpc_gen import milvus_pb2_grpc
 from pymilvus.grpc_gen import schema_pb2 as schema
 
+from harness import CallFailed
+
 DIMENSION = 8
 STRONG = {"consistency_level": common.Strong, "use_default_consistency": False}
-
-
-class CallFailed(Exception):
-    """The call returned an error or timed out. If it was a write, its outcome is unknown."""
 
 
 def vector(key, version):

@@ -1,6 +1,6 @@
 """Runs MinIO behind a proxy that delays and counts its requests.
 
-    python -m harness.slow_store COUNTERS DELAY_MS MINIO server DIRECTORY --address HOST:PORT
+    python -m harness.bench.slow_store COUNTERS DELAY_MS MINIO server DIRECTORY --address HOST:PORT
 
 COUNTERS is a file of three int64 values: the number of requests, the bytes of their responses, and the number of
 requests that read a segment, an index or a delta log. Each request is logged to COUNTERS.log with its time, method,
@@ -10,11 +10,12 @@ import asyncio
 import contextlib
 import mmap
 import re
-import socket
 import subprocess
 import sys
 import time
-import urllib.request
+
+from harness import rest
+from harness.process import BOUND_TO_PARENT, free_port, wait_for
 
 REQUEST_LINE = re.compile(rb"(?:GET|HEAD|PUT|POST|DELETE) /\S*")
 DATA_READ = re.compile(rb"GET \S*/(?:segments|indexes|deltas)/")
@@ -46,10 +47,6 @@ async def serve(host, port, store_port, delay_s, counters, log):
             store_reader, store_writer = await asyncio.open_connection(host, store_port, limit=CHUNK_BYTES)
             await asyncio.gather(relay(reader, store_writer, True), relay(store_reader, writer, False))
 
-    while True:  # The cluster takes an open port to mean that the store is ready.
-        with contextlib.suppress(OSError), urllib.request.urlopen(f"http://{host}:{store_port}/minio/health/cluster"):
-            break
-        await asyncio.sleep(0.1)
     server = await asyncio.start_server(connect, host, port, limit=CHUNK_BYTES, backlog=1024)
     await server.serve_forever()
 
@@ -57,11 +54,12 @@ async def serve(host, port, store_port, delay_s, counters, log):
 def main():
     counters, delay_ms, *command, address = sys.argv[1:]
     host, port = address.split(":")
-    with socket.create_server((host, 0)) as reserved:
-        store_port = reserved.getsockname()[1]
+    store_port = free_port()
     with (open(f"{counters}.log", "wb", buffering=0) as log,
-          subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *command, f"{host}:{store_port}"]) as store):
+          subprocess.Popen([*BOUND_TO_PARENT, *command, f"{host}:{store_port}"]) as store):
         try:
+            # The cluster takes an open port to mean that the store is ready.
+            wait_for("MinIO to start", lambda: rest.get(f"http://{host}:{store_port}/minio/health/cluster") is not None)
             asyncio.run(serve(host, int(port), store_port, int(delay_ms) / 1000, open_counters(counters), log))
         finally:
             store.kill()

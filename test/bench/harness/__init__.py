@@ -1,1 +1,0 @@
-"""Code shared by the Python benchmark drivers. See docs/benchmarks/reproducing.md."""

@@ -1,0 +1,1 @@
+"""Code shared by the benchmark drivers in test/bench. See docs/benchmarks/reproducing.md."""

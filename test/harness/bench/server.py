@@ -1,0 +1,57 @@
+"""A standalone server that a driver starts and kills itself."""
+import contextlib
+import os
+import shlex
+import signal
+from urllib.parse import urlparse
+
+import grpc
+from pymilvus import MilvusClient
+from pymilvus.grpc_gen import milvus_pb2, milvus_pb2_grpc
+
+from harness.process import Process, is_listening, is_running, wait_for
+from harness.server import Server
+from harness.usage import process_tree
+
+POLL_INTERVAL_S = 0.005  # Drivers measure the time until the server is ready.
+TIMEOUT_S = 900  # The launcher may have to build the server first.
+
+
+class TimedServer(Server):
+    """A server that counts as ready from its first successful call. Its log may be os.devnull."""
+
+    def await_ready(self):
+        _await_serving(self, self.port)
+
+
+@contextlib.contextmanager
+def running_server(launcher, data, log, settings):
+    """Yields a Server with a MilvusClient as its attribute `client`. The server gets SIGKILL afterwards."""
+    with TimedServer(data, log, settings, launcher=launcher) as server, contextlib.closing(MilvusClient(server.uri)) as server.client:
+        yield server
+
+
+@contextlib.contextmanager
+def restarted_server(pid, command, uri):
+    """Kills the local server `pid` and runs `command`. Yields the new process ID and a client, and then kills it too."""
+    for member in process_tree(pid):
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(member, signal.SIGKILL)
+    wait_for("the server to exit", lambda: not is_running(pid), interval=POLL_INTERVAL_S)
+    with Process(shlex.split(command), os.devnull) as server:
+        _await_serving(server, urlparse(uri).port)
+        with contextlib.closing(MilvusClient(uri, dedicated=True)) as client:
+            yield server.pid, client
+
+
+def _await_serving(process, port):
+    def is_serving():
+        process.require_alive()
+        if not is_listening(port):
+            return False
+        # A new channel for each attempt avoids gRPC's reconnect backoff.
+        with grpc.insecure_channel(f"127.0.0.1:{port}") as channel:
+            status = milvus_pb2_grpc.MilvusServiceStub(channel).ShowCollections(milvus_pb2.ShowCollectionsRequest(), timeout=10).status
+            return status.code == 0 and status.error_code == 0
+
+    wait_for("the server to start", is_serving, TIMEOUT_S, interval=POLL_INTERVAL_S, tolerate=grpc.RpcError)

@@ -1,0 +1,37 @@
+"""HTTP requests that are sent exactly once, and never through a proxy."""
+import http.client
+import json
+import urllib.request
+
+from harness import CallFailed
+
+HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+TIMEOUT_SECONDS = 600
+
+
+def get(url, timeout=3):
+    """Returns the body of a successful response, or None."""
+    try:
+        with HTTP.open(url, timeout=timeout) as response:
+            return response.read()
+    except OSError:
+        return None
+
+
+def post(uri, route, body, headers=None, timeout=TIMEOUT_SECONDS):
+    """Calls the REST API and returns the whole response, whatever its code. Raises CallFailed if there is none."""
+    request = urllib.request.Request(f"{uri}/v2/vectordb/{route}", json.dumps(body).encode(),
+                                     {"Content-Type": "application/json"} | (headers or {}))
+    try:
+        with HTTP.open(request, timeout=timeout) as response:
+            return json.load(response)
+    except (OSError, http.client.HTTPException) as error:
+        raise CallFailed(f"{route}: {error!r}") from None
+
+
+def call(uri, route, body, headers=None, timeout=TIMEOUT_SECONDS):
+    """Calls the REST API and returns the data of the response. Raises CallFailed unless the call succeeds."""
+    response = post(uri, route, body, headers, timeout)
+    if response["code"] != 0:
+        raise CallFailed(f"{route}: error {response['code']}: {response['message']}")
+    return response["data"]

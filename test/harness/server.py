@@ -1,0 +1,108 @@
+"""Runs Elanus and its client commands."""
+import contextlib
+import json
+import os
+import re
+import signal
+import subprocess
+from pathlib import Path
+
+from harness import ELANUS, Failure, rest
+from harness.process import Process, free_port, is_running, wait_for
+
+READY = "elanus ready"
+COMMAND_TIMEOUT_SECONDS = 600
+
+
+class Server(Process):
+    """`elanus standalone` or `elanus cluster`, by default on free ports, which it keeps when it is restarted.
+
+    `settings` are `KEY=VALUE`. With a `token`, the server requires a login, and calls and commands use that token.
+    `environment` replaces that of this process, for the server and for commands.
+    """
+
+    call_timeout = rest.TIMEOUT_SECONDS
+
+    def __init__(self, data, log, settings=(), *, mode="standalone", token="", launcher=ELANUS, environment=None, ports=None, **options):
+        self.data, self.mode, self.token, self.launcher = Path(data), mode, token, launcher
+        self.environment = dict(environment or os.environ)
+        self.port, self.management_port = ports or (free_port(), free_port())
+        self.uri, self.management_uri = f"http://127.0.0.1:{self.port}", f"http://127.0.0.1:{self.management_port}"
+        settings = [*settings, "common.security.authorizationEnabled=true"] if token else settings
+        command = [launcher, mode, "--data", self.data, "--port", str(self.port), "--management-port", str(self.management_port),
+                   *(f"--set={setting}" for setting in settings)]
+        super().__init__(command, log, env=self.environment, **options)
+
+    def is_ready(self):
+        return READY in self.output()
+
+    def processes(self):
+        """Returns the roles and stores of a cluster by name."""
+        file = self.data / "processes.json"
+        return {entry["name"]: entry for entry in json.loads(file.read_text())} if file.exists() else {}
+
+    def pids(self):
+        return [entry["pid"] for entry in self.processes().values()]
+
+    def kill(self):
+        """Also kills and awaits every process of a cluster."""
+        pids = self.pids() if self.is_alive() else []
+        super().kill()
+        for pid in pids:
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, signal.SIGKILL)
+        wait_for(f"the processes of {self.name} to exit", lambda: not any(map(is_running, pids)))
+
+    def metric(self, name, label=""):
+        """Returns the values of those series of a metric whose labels contain the text `label`."""
+        with rest.HTTP.open(f"{self.management_uri}/metrics", timeout=self.call_timeout) as response:
+            series = re.findall(rf"^{name}(\{{.*\}})? (\S+)", response.read().decode(), re.MULTILINE)
+        return [float(value) for labels, value in series if label in labels]
+
+    def rest(self, route, idempotency_key=None, /, **body):
+        """Calls the REST API once and returns the data of the response. Raises CallFailed unless the call succeeds."""
+        headers = {"Authorization": self.token and f"Bearer {self.token}", "Idempotency-Key": idempotency_key}
+        return rest.call(self.uri, route, body, {name: value for name, value in headers.items() if value}, self.call_timeout)
+
+    def rows(self, collection, fields=("*",)):
+        return self.rest("entities/query", collectionName=collection, outputFields=fields, consistencyLevel="Strong")
+
+    def await_import(self, job, **polling):
+        """Returns the final description of an import job, given the data of `jobs/import/create`."""
+        def ended():
+            description = self.rest("jobs/import/describe", **job)
+            return description["state"] in ("Completed", "Failed") and description
+
+        return wait_for("the import", ended, COMMAND_TIMEOUT_SECONDS, **polling)
+
+    def put_object(self, name, content):
+        file = self.data / "objects" / name
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_bytes(content)
+
+    def import_job(self, collection, name, content):
+        """Runs an import job on a file with `content`, and returns its final description."""
+        self.put_object(name, content)
+        return self.await_import(self.rest("jobs/import/create", collectionName=collection, files=[[name]]))
+
+    def client_command(self, *arguments):
+        return [self.launcher, *map(str, arguments), "--uri", self.uri]
+
+    def run(self, *arguments, status=0, **variables):
+        """Runs a client command and returns the completed process. Fails on another exit status and on a stack trace."""
+        environment = self.environment | {"ELANUS_TOKEN": self.token} | variables
+        result = subprocess.run(self.client_command(*arguments), capture_output=True, text=True, env=environment,
+                                timeout=COMMAND_TIMEOUT_SECONDS)
+        if result.returncode != status or "\tat " in result.stderr:
+            raise Failure(f"`{' '.join(map(str, arguments))}` on {self.name} must exit with {status} and without a stack trace, "
+                          f"but exited with {result.returncode}:\n{result.stdout}{result.stderr}")
+        return result
+
+    def json(self, *arguments, **options):
+        return json.loads(self.run(*arguments, "--json", **options).stdout)
+
+
+def standalone(directory, *settings, **options):
+    """Returns a Server for a test, with its data and log in `directory` and without a limit on flushes."""
+    directory.mkdir(exist_ok=True)
+    return Server(directory / "data", directory / "server.log", ["quotaAndLimits.flushRate.enabled=false", *settings], **options)
