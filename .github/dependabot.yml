@@ -16,6 +16,18 @@ updates:
     directory: /test/clients/node
     schedule:
       interval: monthly
+  - package-ecosystem: pip
+    directory: /test/requirements
+    schedule:
+      interval: monthly
+    groups:
+      python:
+        patterns: ["*"]
+    ignore:
+      # The documentation names the tested clients and the source of the migration test, so these are updated by hand.
+      - dependency-name: pymilvus
+      - dependency-name: milvus-cli
+      - dependency-name: milvus
   - package-ecosystem: docker
     directory: /deploy
     schedule:
