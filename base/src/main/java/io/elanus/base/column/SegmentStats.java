@@ -38,11 +38,6 @@ public record SegmentStats(
       fifths = List.copyOf(fifths);
     }
 
-    /// Creates a distribution whose smallest value is unknown.
-    public Quintiles(FieldId field, List<Long> fifths) {
-      this(field, fifths, /* min= */ null);
-    }
-
     /// Computes the quintiles of a field.
     ///
     /// @param values the non-null values, which are sorted in place

@@ -12,6 +12,7 @@ import io.elanus.engine.storage.meta.RangeResult;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.wire.message.MessageHeader;
 import io.elanus.wire.message.WalMessage;
+import io.elanus.wire.meta.LoadModes;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
 import io.elanus.wire.service.DelegatorService.QueryView;
 import io.elanus.wire.service.DelegatorService.UpdateView;
@@ -169,7 +170,7 @@ enum Mutation {
               : request;
       case SEGMENTS_LACK_DELTAS ->
           request instanceof LoadSegment load
-              ? new LoadSegment(load.segment(), List.of())
+              ? new LoadSegment(load.segment(), List.of(), LoadModes.UNSPECIFIED)
               : request;
       case GROWING_IS_RELEASED_EARLY ->
           request instanceof UpdateView update

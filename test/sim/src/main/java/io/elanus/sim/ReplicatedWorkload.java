@@ -191,7 +191,7 @@ final class ReplicatedWorkload {
                     "",
                     columns(List.of(key), value),
                     1,
-                    new WriteRequest.Upsert.Options(0, /* partial= */ false))));
+                    new WriteRequest.Upsert.Options(0, /* partial= */ false, Map.of()))));
   }
 
   private CompletableFuture<?> delete(long key) {

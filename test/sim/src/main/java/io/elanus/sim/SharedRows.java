@@ -74,7 +74,7 @@ final class SharedRows {
           client,
           keys,
           columns(keys),
-          new WriteRequest.Upsert.Options(/* schemaTimestamp= */ 0, /* partial= */ true));
+          new WriteRequest.Upsert.Options(/* schemaTimestamp= */ 0, /* partial= */ true, Map.of()));
     }
     ArrayHistory.Kind kind =
         draw < 8
@@ -100,7 +100,8 @@ final class SharedRows {
                   client,
                   keys,
                   columns,
-                  new WriteRequest.Upsert.Options(/* schemaTimestamp= */ 0, /* partial= */ false));
+                  new WriteRequest.Upsert.Options(
+                      /* schemaTimestamp= */ 0, /* partial= */ false, Map.of()));
           case DELETE -> {
             String filter = "id in " + keys + (rng.nextInt(2) == 0 ? "" : " and value > 0");
             yield client

@@ -286,7 +286,8 @@ final class SimClient {
                 "",
                 columns,
                 1,
-                new WriteRequest.Upsert.Options(/* schemaTimestamp= */ 0, /* partial= */ false)));
+                new WriteRequest.Upsert.Options(
+                    /* schemaTimestamp= */ 0, /* partial= */ false, Map.of())));
   }
 
   private CompletableFuture<WriteResponse> delete(long key) {

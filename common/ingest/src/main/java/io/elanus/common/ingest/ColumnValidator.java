@@ -71,15 +71,6 @@ public final class ColumnValidator {
     }
   }
 
-  /// Rejects NaN and infinite values, for example in a query vector.
-  public static void checkFinite(float[] values) {
-    for (float value : values) {
-      if ((Float.floatToRawIntBits(value) & FLOAT_EXPONENT) == FLOAT_EXPONENT) {
-        throw notFinite(value);
-      }
-    }
-  }
-
   private static DbException notFinite(double value) {
     String text = Double.isNaN(value) ? "NaN" : value > 0 ? "+Inf" : "-Inf";
     return DbException.invalid("value '" + text + "' is not a number or infinity");

@@ -84,11 +84,6 @@ public final class Coordinator implements AutoCloseable {
   private final Replicator replicator;
   private final AtomicBoolean closed = new AtomicBoolean();
 
-  /// Creates a coordinator with the default [Options].
-  public Coordinator(CoordinatorDeps deps) {
-    this(deps, Options.DEFAULT);
-  }
-
   /// Settings of the sub-coordinators.
   ///
   /// @param maxMetadataBytes limit on the estimated heap usage of the stored metadata

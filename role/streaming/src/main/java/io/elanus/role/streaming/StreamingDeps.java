@@ -24,12 +24,7 @@ public record StreamingDeps(
       TsoService tso,
       DataCoordService dataCoord,
       BroadcastService broadcasts,
-      WalRetention retention) {
-    /// Creates the services of a coordinator that has no secondaries.
-    public Coordinator(TsoService tso, DataCoordService dataCoord, BroadcastService broadcasts) {
-      this(tso, dataCoord, broadcasts, WalRetention.NONE);
-    }
-  }
+      WalRetention retention) {}
 
   /// The runtime facilities of the hosting process. The node shares `rows` with the delegators, and
   /// reserves all its memory from that store's budget.

@@ -31,6 +31,7 @@ import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.message.WriteHeader;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.StreamingService.AppendResult;
+import io.elanus.wire.service.WalRetention;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -263,7 +264,8 @@ final class ChannelRecoveryTest {
         new StreamingNode(
             new StreamingDeps(
                 new StreamingDeps.Storage(prefix(records, 1), harness.meta, harness.objects),
-                new StreamingDeps.Coordinator(harness.tso, harness.coord, harness.coord),
+                new StreamingDeps.Coordinator(
+                    harness.tso, harness.coord, harness.coord, WalRetention.NONE),
                 new StreamingDeps.Process(
                     harness.threads,
                     new Rng(1),

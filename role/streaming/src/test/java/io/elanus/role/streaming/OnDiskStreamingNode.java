@@ -17,6 +17,7 @@ import io.elanus.wire.service.StreamingService.AppendRequest;
 import io.elanus.wire.service.StreamingService.AppendResponse;
 import io.elanus.wire.service.StreamingService.ChannelOpened;
 import io.elanus.wire.service.StreamingService.OpenChannel;
+import io.elanus.wire.service.WalRetention;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.file.Path;
 import java.util.List;
@@ -51,7 +52,7 @@ final class OnDiskStreamingNode implements AutoCloseable {
         new StreamingNode(
             new StreamingDeps(
                 new StreamingDeps.Storage(wal, meta, objects),
-                new StreamingDeps.Coordinator(tso, coord, coord),
+                new StreamingDeps.Coordinator(tso, coord, coord, WalRetention.NONE),
                 new StreamingDeps.Process(
                     threads,
                     new Rng(1),

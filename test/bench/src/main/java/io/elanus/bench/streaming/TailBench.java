@@ -23,6 +23,7 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.service.CatalogService.FindCollection;
 import io.elanus.wire.service.StreamingService.AppendRequest;
 import io.elanus.wire.service.StreamingService.OpenChannel;
+import io.elanus.wire.service.WalRetention;
 import io.elanus.wire.service.WalTail;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.file.Files;
@@ -93,7 +94,8 @@ public final class TailBench {
             new StreamingDeps.Coordinator(
                 cluster.coordinator().tso(),
                 cluster.coordinator().dataCoord(),
-                cluster.coordinator().acks()),
+                cluster.coordinator().acks(),
+                WalRetention.NONE),
             new StreamingDeps.Process(
                 threads,
                 new Rng(1),

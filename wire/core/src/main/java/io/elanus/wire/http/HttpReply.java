@@ -43,10 +43,4 @@ public record HttpReply(
     return new HttpReply(
         status, "text/plain; charset=utf-8", Map.of(), body.getBytes(StandardCharsets.UTF_8));
   }
-
-  /// Creates an HTML response with status 200.
-  public static HttpReply html(String body) {
-    return new HttpReply(
-        200, "text/html; charset=utf-8", Map.of(), body.getBytes(StandardCharsets.UTF_8));
-  }
 }

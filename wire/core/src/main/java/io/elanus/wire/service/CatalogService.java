@@ -182,11 +182,6 @@ public interface CatalogService {
       aliases = List.copyOf(aliases);
     }
 
-    /// Describes a collection whose database has no quotas.
-    public CollectionView(CollectionMeta meta, List<String> aliases) {
-      this(meta, aliases, Map.of(), /* writeDenial= */ null);
-    }
-
     @Override
     public Map<String, String> databaseQuotas() {
       return Objects.requireNonNull(databaseQuotas);

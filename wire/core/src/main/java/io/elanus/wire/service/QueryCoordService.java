@@ -132,14 +132,7 @@ public interface QueryCoordService {
       List<Shard> shards,
       List<PartitionId> loadedPartitions,
       List<Replica> replicas,
-      List<PartitionId> loadingPartitions) {
-
-    /// Describes a collection of which no partition is loading.
-    public ShardList(
-        List<Shard> shards, List<PartitionId> loadedPartitions, List<Replica> replicas) {
-      this(shards, loadedPartitions, replicas, List.of());
-    }
-  }
+      List<PartitionId> loadingPartitions) {}
 
   /// A complete copy of a collection, with its own delegators and QueryNodes.
   ///

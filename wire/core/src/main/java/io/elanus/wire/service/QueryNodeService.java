@@ -61,12 +61,7 @@ public interface QueryNodeService {
   /// @param segment the segment and the indexes to load
   /// @param deltas the delta logs to apply
   /// @param modes the mmap and warm-up preferences
-  record LoadSegment(SegmentMeta segment, List<DeltaLogMeta> deltas, LoadModes modes) {
-
-    public LoadSegment(SegmentMeta segment, List<DeltaLogMeta> deltas) {
-      this(segment, deltas, LoadModes.UNSPECIFIED);
-    }
-  }
+  record LoadSegment(SegmentMeta segment, List<DeltaLogMeta> deltas, LoadModes modes) {}
 
   /// The number of `rows` and the `memoryBytes` of the newly loaded `segment`.
   record SegmentLoaded(SegmentId segment, long rows, long memoryBytes) {}

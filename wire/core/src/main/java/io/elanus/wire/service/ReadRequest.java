@@ -118,12 +118,6 @@ public sealed interface ReadRequest {
       @Nullable Boosting boosting,
       OutputLimit outputLimit)
       implements ReadRequest {
-    /// Creates a search without grouping or boosting.
-    public Search(
-        Scope scope, Guarantee guarantee, String filter, Target target, List<FieldId> outputs) {
-      this(scope, guarantee, filter, target, outputs, null, null, OutputLimit.LARGEST);
-    }
-
     /// The nearest-neighbor part of a search.
     ///
     /// @param field the vector field to search

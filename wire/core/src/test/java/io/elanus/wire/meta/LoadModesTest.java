@@ -169,7 +169,7 @@ class LoadModesTest {
         .isEqualTo(load);
     String old = json.replaceFirst("\"modes\":", "\"unknown\":");
     assertThat(WireJson.read(old.getBytes(StandardCharsets.UTF_8), LoadSegment.class))
-        .isEqualTo(new LoadSegment(segment, List.of()));
+        .isEqualTo(new LoadSegment(segment, List.of(), LoadModes.UNSPECIFIED));
   }
 
   @Test

@@ -32,12 +32,6 @@ public final class FilterExpressions {
     return parse(text, schema, templates, QUERY_PREFIX);
   }
 
-  /// Parses the filter of a delete in UTC. Empty and always-true filters are rejected.
-  public static Expr parseForDelete(
-      String text, CollectionSchema schema, Map<String, Value> templates) {
-    return parseForDelete(text, schema, templates, ZoneOffset.UTC);
-  }
-
   /// Parses the filter of a delete, with `zone` for timestamps without an offset. Empty and
   /// always-true filters are rejected.
   public static Expr parseForDelete(

@@ -9,6 +9,7 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.engine.expr.TestTable;
 import io.elanus.engine.expr.tree.Value;
+import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -283,12 +284,15 @@ final class FilterErrorsTest {
 
   @Test
   void rejectsAlwaysTrueDeleteFilter() {
-    assertThatThrownBy(() -> FilterExpressions.parseForDelete(" ", schema, Map.of()))
+    assertThatThrownBy(
+            () -> FilterExpressions.parseForDelete(" ", schema, Map.of(), ZoneOffset.UTC))
         .hasMessage("delete plan can't be empty or always true :  : invalid parameter");
-    assertThatThrownBy(() -> FilterExpressions.parseForDelete("a ==", schema, Map.of()))
+    assertThatThrownBy(
+            () -> FilterExpressions.parseForDelete("a ==", schema, Map.of(), ZoneOffset.UTC))
         .hasMessageStartingWith(
             "failed to create delete plan: cannot parse expression: a ==: line 1:4");
-    assertThat(FilterExpressions.parseForDelete("id in [1]", schema, Map.of())).isNotNull();
+    assertThat(FilterExpressions.parseForDelete("id in [1]", schema, Map.of(), ZoneOffset.UTC))
+        .isNotNull();
   }
 
   @Test

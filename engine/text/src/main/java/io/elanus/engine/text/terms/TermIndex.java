@@ -27,11 +27,6 @@ public final class TermIndex {
   private final AtomicReferenceArray<@Nullable LazyBlock> blocks;
   private final @Nullable IntFunction<PackedTerms> stored;
 
-  /// Creates an on-heap index for a column of up to `capacity` rows.
-  public TermIndex(int capacity) {
-    this(capacity, null);
-  }
-
   /// Creates an index for a sealed column of `capacity` rows.
   ///
   /// @param stored returns the stored postings by block number; null to build them lazily

@@ -92,7 +92,7 @@ class TermIndexTest {
       texts.add(text(12));
     }
     Column column = column(texts);
-    TermIndex index = new TermIndex(ROWS);
+    TermIndex index = new TermIndex(ROWS, /* stored= */ null);
 
     for (int round = 0; round < 60; round++) {
       String query = String.valueOf(text(4)).replace("null", "");
@@ -130,7 +130,7 @@ class TermIndexTest {
   @Test
   void indexesAppendedRows() {
     List<@Nullable String> texts = new ArrayList<>();
-    TermIndex index = new TermIndex(200);
+    TermIndex index = new TermIndex(200, /* stored= */ null);
     TermQuery query = TermQuery.atLeast(ANALYZER, "b", 1);
     for (int rows = 0; rows <= 200; rows += 20) {
       while (texts.size() < rows) {

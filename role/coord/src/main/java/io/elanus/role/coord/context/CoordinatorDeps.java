@@ -27,28 +27,12 @@ public record CoordinatorDeps(
     Leadership leadership,
     CoordConfig config,
     ReplicationConnector peers) {
-  /// Creates the dependencies of a coordinator without standbys and without a network.
-  public CoordinatorDeps(
-      Environment runtime, Stores stores, Nodes nodes, StreamingService wal, CoordConfig config) {
-    this(runtime, stores, nodes, wal, Leadership.SOLE, config, ReplicationConnector.NONE);
-  }
-
   /// Injected threads, time, randomness and telemetry.
   public record Environment(
-      Threads threads, Clock clock, Rng rng, MeterRegistry metrics, Tracer tracer) {
-    /// Creates an environment without tracing.
-    public Environment(Threads threads, Clock clock, Rng rng, MeterRegistry metrics) {
-      this(threads, clock, rng, metrics, Tracer.NONE);
-    }
-  }
+      Threads threads, Clock clock, Rng rng, MeterRegistry metrics, Tracer tracer) {}
 
   /// The metadata store and the object store. The coordinator starts and closes `guard`.
-  public record Stores(MetaStore meta, ObjectStore objects, MetadataGuard guard) {
-    /// Creates stores whose metadata is trusted.
-    public Stores(MetaStore meta, ObjectStore objects) {
-      this(meta, objects, MetadataGuard.NONE);
-    }
-  }
+  public record Stores(MetaStore meta, ObjectStore objects, MetadataGuard guard) {}
 
   /// Clients for the nodes of the other roles.
   public record Nodes(

@@ -9,18 +9,22 @@ import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.random.Rng;
 import io.elanus.base.time.HybridTs;
+import io.elanus.base.trace.Tracer;
 import io.elanus.engine.storage.meta.FaultyMetaStore;
 import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.role.coord.context.CoordinatorDeps;
 import io.elanus.role.coord.context.FencedStore;
+import io.elanus.role.coord.context.Leadership;
+import io.elanus.role.coord.context.MetadataGuard;
 import io.elanus.role.coord.fixture.FakeServiceRegistry;
 import io.elanus.role.coord.fixture.FakeStreamingNodes;
 import io.elanus.role.coord.tso.ChannelTerms;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.Done;
+import io.elanus.wire.service.ReplicationConnector;
 import io.elanus.wire.service.ServiceRegistry;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.StreamingService.AppendRequest;
@@ -203,8 +207,8 @@ class ChannelAssignerTest {
         new ChannelAssigner(
             new CoordinatorDeps(
                 new CoordinatorDeps.Environment(
-                    threads, threads.clock(), new Rng(1), new SimpleMeterRegistry()),
-                new CoordinatorDeps.Stores(meta, new MemoryObjectStore()),
+                    threads, threads.clock(), new Rng(1), new SimpleMeterRegistry(), Tracer.NONE),
+                new CoordinatorDeps.Stores(meta, new MemoryObjectStore(), MetadataGuard.NONE),
                 new CoordinatorDeps.Nodes(
                     members,
                     new FakeServiceRegistry<>(),
@@ -212,7 +216,9 @@ class ChannelAssignerTest {
                     new FakeServiceRegistry<>(),
                     new FakeServiceRegistry<>()),
                 new FakeStreamingNodes(),
-                CoordConfig.bind(Settings.of(settings))),
+                Leadership.SOLE,
+                CoordConfig.bind(Settings.of(settings)),
+                ReplicationConnector.NONE),
             store,
             new ChannelTerms());
     threads.await(assigner.load().thenCompose(_ -> assigner.start()));

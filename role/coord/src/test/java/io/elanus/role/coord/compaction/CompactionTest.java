@@ -546,7 +546,9 @@ class CompactionTest {
         1,
         location,
         DataCoordFixture.stats(
-            1, /* rows= */ 5000, new SegmentStats.Quintiles(NUMBER_FIELD, expiryTimes)));
+            1,
+            /* rows= */ 5000,
+            new SegmentStats.Quintiles(NUMBER_FIELD, expiryTimes, /* min= */ null)));
     fixture.flush(2, location, DataCoordFixture.stats(2, /* rows= */ 5000));
     fixture.checkpoint(SHARD_0, HybridTs.of(start + 3 * day, 0).value());
     fixture.dataNode.compactedRows = 4000;

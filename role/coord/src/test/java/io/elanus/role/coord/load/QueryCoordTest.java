@@ -95,7 +95,8 @@ class QueryCoordTest {
                         List.of(QUERY_NODE),
                         List.of(
                             new ReplicaShard(new Shard(SHARD_0, STREAMING_NODE), List.of()),
-                            new ReplicaShard(new Shard(SHARD_1, STREAMING_NODE), List.of()))))));
+                            new ReplicaShard(new Shard(SHARD_1, STREAMING_NODE), List.of())))),
+                List.of()));
   }
 
   /// The delegator could otherwise start after an alter message that the catalog does not reflect.

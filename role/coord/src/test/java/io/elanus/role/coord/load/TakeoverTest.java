@@ -9,6 +9,7 @@ import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.role.coord.fixture.DataCoordFixture;
 import io.elanus.role.coord.fixture.FakeQueryNode;
+import io.elanus.wire.meta.LoadModes;
 import io.elanus.wire.service.QueryCoordService.LoadState;
 import io.elanus.wire.service.QueryNodeService.LoadSegment;
 import java.time.Duration;
@@ -84,7 +85,9 @@ class TakeoverTest {
   void loadsCopyThatLacksAnIndex() {
     node.loaded.computeIfPresent(
         new SegmentId(1),
-        (_, load) -> new LoadSegment(load.segment().withIndexes(List.of()), load.deltas()));
+        (_, load) ->
+            new LoadSegment(
+                load.segment().withIndexes(List.of()), load.deltas(), LoadModes.UNSPECIFIED));
     fixture.restart();
 
     assertReconciledWithLoads(1);

@@ -33,15 +33,6 @@ public record HybridSearchRequest(
         "maximum of ann search requests is " + MAX_SEARCHES + ", but got " + count);
   }
 
-  /// Creates a request that is ranked by the `strategy` in `rankParams`.
-  public HybridSearchRequest(
-      ReadTarget target,
-      List<SearchRequest> searches,
-      Map<String, String> rankParams,
-      Consistency consistency) {
-    this(target, searches, rankParams, consistency, FunctionScore.NONE);
-  }
-
   /// Returns a copy with different sub-searches.
   public HybridSearchRequest withSearches(List<SearchRequest> newSearches) {
     return new HybridSearchRequest(target, newSearches, rankParams, consistency, functionScore);

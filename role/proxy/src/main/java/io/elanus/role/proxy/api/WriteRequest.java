@@ -46,12 +46,7 @@ public sealed interface WriteRequest {
     /// @param schemaTimestamp as in [Insert]
     /// @param partial whether omitted fields keep their stored values
     /// @param arrayOps the operations that a partial upsert applies to stored arrays, by field name
-    public record Options(long schemaTimestamp, boolean partial, Map<String, ArrayOp> arrayOps) {
-      /// Creates options without array operations.
-      public Options(long schemaTimestamp, boolean partial) {
-        this(schemaTimestamp, partial, Map.of());
-      }
-    }
+    public record Options(long schemaTimestamp, boolean partial, Map<String, ArrayOp> arrayOps) {}
   }
 
   /// Deletes the rows that match `expression`, whose `{name}` placeholders are bound by

@@ -1,7 +1,6 @@
 package io.elanus.role.proxy.plan;
 
 import io.elanus.engine.expr.tree.Expr;
-import io.elanus.engine.expr.tree.ExprAnalysis;
 
 /// A parsed and type-checked filter.
 ///
@@ -9,8 +8,4 @@ import io.elanus.engine.expr.tree.ExprAnalysis;
 ///   row
 public record FilterPlan(Expr expr, String text) {
   static final FilterPlan ALL = new FilterPlan(Expr.TRUE, "");
-
-  public boolean isAlwaysTrue() {
-    return ExprAnalysis.isAlwaysTrue(expr);
-  }
 }

@@ -77,10 +77,6 @@ public final class Fusion {
   ///
   /// @param elements the index of each hit within its struct array, or null if the hits are rows
   public record Input(RankedRows hits, MetricType metric, @Nullable Column elements) {
-    public Input(RankedRows hits, MetricType metric) {
-      this(hits, metric, /* elements= */ null);
-    }
-
     /// Returns an input whose hits are identified by primary key and, if `elementLevel` is set, by
     /// element index.
     public static Input of(RankedRows hits, MetricType metric, boolean elementLevel) {

@@ -12,6 +12,7 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -39,7 +40,10 @@ class CollectionCacheTest {
 
   private static CatalogService.CollectionView version(int version) {
     return new CatalogService.CollectionView(
-        FakeCluster.collection(version, /* shards= */ 1), List.of("alias"));
+        FakeCluster.collection(version, /* shards= */ 1),
+        List.of("alias"),
+        Map.of(),
+        /* writeDenial= */ null);
   }
 
   @Test

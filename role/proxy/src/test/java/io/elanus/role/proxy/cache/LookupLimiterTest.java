@@ -58,7 +58,7 @@ class LookupLimiterTest {
   private Object shards() {
     VChannel vchannel = VChannel.of(PChannel.of("dml", 0), ID, 0);
     return new QueryCoordService.ShardList(
-        List.of(new QueryCoordService.Shard(vchannel, leader)), List.of(), List.of());
+        List.of(new QueryCoordService.Shard(vchannel, leader)), List.of(), List.of(), List.of());
   }
 
   private <S> S client(Class<S> service, Supplier<Object> response) {

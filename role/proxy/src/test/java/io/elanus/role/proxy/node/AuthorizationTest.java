@@ -147,7 +147,8 @@ final class AuthorizationTest {
       Optional.ofNullable(afterLookup.poll()).ifPresent(Runnable::run);
       return found == null
           ? CompletableFuture.failedFuture(DbException.of(ErrorCode.COLLECTION_NOT_FOUND))
-          : CompletableFuture.completedFuture(new CollectionView(found, List.of()));
+          : CompletableFuture.completedFuture(
+              new CollectionView(found, List.of(), Map.of(), /* writeDenial= */ null));
     }
 
     @Override

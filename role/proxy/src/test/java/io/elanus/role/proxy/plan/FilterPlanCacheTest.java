@@ -7,6 +7,7 @@ import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.engine.expr.tree.ExprAnalysis;
 import io.elanus.role.proxy.api.TemplateArgument;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
@@ -94,7 +95,8 @@ class FilterPlanCacheTest {
         .isEqualTo("id in [-1,7]");
     assertThat(KeyFilter.expression(text, PrimaryKeys.of("a\"", "b")))
         .isEqualTo("k in [\"a\\\"\",\"b\"]");
-    assertThat(plans.forQuery("id in [-1,7]", Map.of()).isAlwaysTrue()).isFalse();
+    assertThat(ExprAnalysis.isAlwaysTrue(plans.forQuery("id in [-1,7]", Map.of()).expr()))
+        .isFalse();
   }
 
   @Test

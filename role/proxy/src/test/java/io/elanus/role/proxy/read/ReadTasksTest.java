@@ -588,7 +588,8 @@ class ReadTasksTest {
             target("", "n"),
             List.of(one, two),
             Map.of("limit", "2", "strategy", "rrf", "params", "{\"k\":60}"),
-            STRONG);
+            STRONG,
+            FunctionScore.NONE);
 
     SearchResponse response = proxy.hybridSearch(CONTEXT, request).join();
 
@@ -604,7 +605,9 @@ class ReadTasksTest {
     SearchRequest sub = new SearchRequest(target(""), queries(1), params(), STRONG);
     assertRejected(
         proxy.hybridSearch(
-            CONTEXT, new HybridSearchRequest(target(""), List.of(sub), Map.of(), STRONG)),
+            CONTEXT,
+            new HybridSearchRequest(
+                target(""), List.of(sub), Map.of(), STRONG, FunctionScore.NONE)),
         ErrorCode.PARAMETER_MISSING,
         "limit not found in rank_params");
     assertRejected(
@@ -614,14 +617,19 @@ class ReadTasksTest {
                 target(""),
                 List.of(sub),
                 Map.of("limit", "1", "strategy", "weighted", "params", "{\"weights\":[2]}"),
-                STRONG)),
+                STRONG,
+                FunctionScore.NONE)),
         ErrorCode.PARAMETER_INVALID,
         "rank param weight should be in range [0, 1]");
     assertRejected(
         proxy.hybridSearch(
             CONTEXT,
             new HybridSearchRequest(
-                target(""), List.of(sub), Map.of("limit", "1", "strategy", "magic"), STRONG)),
+                target(""),
+                List.of(sub),
+                Map.of("limit", "1", "strategy", "magic"),
+                STRONG,
+                FunctionScore.NONE)),
         ErrorCode.PARAMETER_INVALID,
         "unsupported rank type magic");
   }

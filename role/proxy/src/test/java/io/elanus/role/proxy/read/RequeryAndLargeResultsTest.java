@@ -17,6 +17,7 @@ import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.schema.DataType;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.role.proxy.api.Consistency;
+import io.elanus.role.proxy.api.FunctionScore;
 import io.elanus.role.proxy.api.HybridSearchRequest;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.api.QueryRequest;
@@ -139,7 +140,8 @@ class RequeryAndLargeResultsTest {
             TARGET,
             List.of(part, part),
             Map.of("limit", "5", "strategy", "rrf", "params", "{\"k\":60}"),
-            EVENTUALLY);
+            EVENTUALLY,
+            FunctionScore.NONE);
 
     SearchResponse response = cluster.threads.await(proxy.hybridSearch(CONTEXT, request));
 

@@ -51,7 +51,8 @@ class FusionTest {
             COST);
     return new Fusion.Input(
         SearchReduce.merge(List.of(hits), metric, /* nq= */ 1, /* offset= */ 0, keys.length),
-        metric);
+        metric,
+        /* elements= */ null);
   }
 
   private static long[] keys(long... keys) {
@@ -201,7 +202,8 @@ class FusionTest {
                 new Fusion.Input(
                     SearchReduce.merge(
                         List.of(hits), MetricType.IP, /* nq= */ 1, /* offset= */ 0, keys.length),
-                    MetricType.IP)),
+                    MetricType.IP,
+                    /* elements= */ null)),
             new Fusion.Scorer.Weighted(List.of(1.0), /* normalized= */ false),
             /* nq= */ 1,
             new Fusion.Page(offset, limit, new Fusion.Grouping(key, size, score)))

@@ -90,7 +90,7 @@ class WriteTasksTest {
         "",
         List.of(columns),
         rows,
-        new WriteRequest.Upsert.Options(/* schemaTimestamp= */ 0, partial));
+        new WriteRequest.Upsert.Options(/* schemaTimestamp= */ 0, partial, Map.of()));
   }
 
   private static WriteRequest.Delete delete(String expression) {
@@ -619,7 +619,8 @@ class WriteTasksTest {
                 "unknown",
                 List.of(),
                 0,
-                new WriteRequest.Upsert.Options(/* schemaTimestamp= */ 0, /* partial= */ false))),
+                new WriteRequest.Upsert.Options(
+                    /* schemaTimestamp= */ 0, /* partial= */ false, Map.of()))),
         ErrorCode.PARAMETER_INVALID,
         "num_rows should be greater than 0");
     assertRejected(

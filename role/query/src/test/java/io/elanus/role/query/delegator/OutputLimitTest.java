@@ -15,6 +15,7 @@ import io.elanus.testkit.TestThreads;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DelegatorService.ViewSegment;
+import io.elanus.wire.service.OutputLimit;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
 import java.util.Arrays;
@@ -72,7 +73,10 @@ class OutputLimitTest {
         "",
         new ReadRequest.Search.Target(
             TestShard.VECTOR, MetricType.L2, vectors.build(), k, Map.of()),
-        List.of());
+        List.of(),
+        /* grouping= */ null,
+        /* boosting= */ null,
+        OutputLimit.LARGEST);
   }
 
   @Test

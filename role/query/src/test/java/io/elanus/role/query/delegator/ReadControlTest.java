@@ -19,6 +19,7 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DelegatorService;
+import io.elanus.wire.service.OutputLimit;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
 import java.util.List;
@@ -167,7 +168,10 @@ class ReadControlTest {
                 new ReadRequest.Guarantee(shard.tail.lastTick(), /* readTs= */ null),
                 "",
                 target,
-                List.of()));
+                List.of(),
+                /* grouping= */ null,
+                /* boosting= */ null,
+                OutputLimit.LARGEST));
 
     assertFails(response, ErrorCode.MEMORY_LIMIT_EXCEEDED);
     assertThatThrownBy(response::join).hasMessageContaining(MemoryBudget.SETTING);

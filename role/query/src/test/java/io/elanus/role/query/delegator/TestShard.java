@@ -44,6 +44,7 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.LoadMeta;
+import io.elanus.wire.meta.LoadModes;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.meta.SegmentIndexMeta;
 import io.elanus.wire.meta.SegmentMeta;
@@ -55,6 +56,7 @@ import io.elanus.wire.service.DelegatorService.UpdateView;
 import io.elanus.wire.service.DelegatorService.ViewSegment;
 import io.elanus.wire.service.DelegatorService.WatchShard;
 import io.elanus.wire.service.Done;
+import io.elanus.wire.service.OutputLimit;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.QueryNodeService.LoadSegment;
 import io.elanus.wire.service.QueryNodeService.SegmentLoaded;
@@ -369,7 +371,10 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
   }
 
   CompletableFuture<SegmentLoaded> load(NodeId nodeId, SegmentMeta segment) {
-    return node(nodeId).load(CallContext.background("load"), new LoadSegment(segment, deltas));
+    return node(nodeId)
+        .load(
+            CallContext.background("load"),
+            new LoadSegment(segment, deltas, LoadModes.UNSPECIFIED));
   }
 
   SegmentMeta withIndex(SegmentMeta segment, SegmentIndexMeta index) {
@@ -478,7 +483,10 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
             new ReadRequest.Guarantee(guarantee, /* readTs= */ null),
             "",
             new ReadRequest.Search.Target(VECTOR, MetricType.L2, vectors.build(), k, params),
-            List.of(TAG)));
+            List.of(TAG),
+            /* grouping= */ null,
+            /* boosting= */ null,
+            OutputLimit.LARGEST));
   }
 
   /// Formats the rows of a query response as `key:tag`.

@@ -28,6 +28,7 @@ import io.elanus.role.query.QueryMetrics;
 import io.elanus.role.query.search.RowSlice;
 import io.elanus.role.query.search.SegmentPins;
 import io.elanus.role.query.search.SegmentTarget;
+import io.elanus.wire.meta.LoadModes;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.QueryNodeService.LoadSegment;
 import io.elanus.wire.service.ReadRequest;
@@ -108,7 +109,7 @@ class CachedSegmentsTest {
   private LoadSegment write(BuildParams params) {
     fixture.params = params;
     SegmentMeta meta = fixture.writeSegment();
-    return new LoadSegment(meta.withIndexes(List.of(INDEX_A)), List.of());
+    return new LoadSegment(meta.withIndexes(List.of(INDEX_A)), List.of(), LoadModes.UNSPECIFIED);
   }
 
   private static int nearest(LoadedSegment loaded, float x) {

@@ -38,9 +38,11 @@ import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.role.query.QueryMetrics;
 import io.elanus.role.query.search.FilterCache;
 import io.elanus.testkit.TestThreads;
+import io.elanus.wire.meta.LoadModes;
 import io.elanus.wire.meta.SegmentIndexMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.OutputLimit;
 import io.elanus.wire.service.QueryNodeService.LoadSegment;
 import io.elanus.wire.service.QueryNodeService.ReadSnapshot;
 import io.elanus.wire.service.QueryNodeService.SearchSegments;
@@ -169,7 +171,10 @@ final class QueryNodeFixture {
 
   void load(SegmentMeta segment, SegmentIndexMeta... indexes) {
     threads.await(
-        node.load(CONTEXT, new LoadSegment(segment.withIndexes(List.of(indexes)), List.of())));
+        node.load(
+            CONTEXT,
+            new LoadSegment(
+                segment.withIndexes(List.of(indexes)), List.of(), LoadModes.UNSPECIFIED)));
   }
 
   @Nullable VectorIndex indexOf(FieldId field) {
@@ -207,7 +212,10 @@ final class QueryNodeFixture {
         new ReadRequest.Guarantee(HybridTs.ZERO, /* readTs= */ null),
         "",
         new ReadRequest.Search.Target(field, MetricType.L2, query.build(), 1, params),
-        List.of());
+        List.of(),
+        /* grouping= */ null,
+        /* boosting= */ null,
+        OutputLimit.LARGEST);
   }
 
   void assertBothFieldsSearchable() {

@@ -11,6 +11,7 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.role.query.QueryMetrics;
+import io.elanus.wire.meta.LoadModes;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.Done;
 import io.elanus.wire.service.QueryNodeService.ListHeldSegments;
@@ -46,7 +47,7 @@ class SealedSegmentManagerTest {
 
   @BeforeEach
   void load() {
-    fixture.threads.await(manager.load(new LoadSegment(segment, List.of())));
+    fixture.threads.await(manager.load(new LoadSegment(segment, List.of(), LoadModes.UNSPECIFIED)));
   }
 
   private CompletableFuture<Done> release(long epoch) {
@@ -87,7 +88,9 @@ class SealedSegmentManagerTest {
   @Test
   void listsTheStateOnlyWhileNoLoadOrReleaseIsPending() {
     CompletableFuture<SegmentLoaded> load =
-        manager.load(new LoadSegment(segment.withIndexes(List.of(INDEX_A)), List.of()));
+        manager.load(
+            new LoadSegment(
+                segment.withIndexes(List.of(INDEX_A)), List.of(), LoadModes.UNSPECIFIED));
     assertThat(listState(/* epoch= */ 1)).isNull();
 
     SegmentLoaded loaded = fixture.threads.await(load);

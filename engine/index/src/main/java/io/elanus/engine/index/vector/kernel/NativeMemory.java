@@ -123,12 +123,6 @@ public final class NativeMemory {
     MemorySegment.copy(from, fromIndex, ALL, FLOAT, toAddress, count);
   }
 
-  /// Copies an int array to native memory.
-  public static void copy(int[] from, long toAddress) {
-    check(toAddress, 4L * from.length);
-    MemorySegment.copy(from, 0, ALL, INT, toAddress, from.length);
-  }
-
   /// Copies `bytes` bytes of a segment, starting at `fromOffset`, to native memory.
   public static void copy(MemorySegment from, long fromOffset, long toAddress, long bytes) {
     check(toAddress, bytes);

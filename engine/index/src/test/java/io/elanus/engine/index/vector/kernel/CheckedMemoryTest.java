@@ -24,7 +24,6 @@ class CheckedMemoryTest {
           at -> NativeMemory.floatAt(at + BYTES - 4),
           at -> NativeMemory.putLong(at + BYTES - 8, 0),
           at -> NativeMemory.copyOut(at, new float[BYTES / 4], BYTES / 4),
-          at -> NativeMemory.copy(new int[BYTES / 4], at),
           at -> BitKernels.hamming(at, at, BYTES),
           at -> VectorKernels.BEST.dot(at, at, BYTES / 4),
           at ->
