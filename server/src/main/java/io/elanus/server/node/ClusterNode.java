@@ -6,7 +6,6 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.loop.Threads;
-import io.elanus.base.time.SystemClock;
 import io.elanus.base.trace.Tracer;
 import io.elanus.engine.log.WalBackend;
 import io.elanus.role.proxy.node.ProxyNode;
@@ -18,7 +17,6 @@ import io.elanus.server.config.StartupException;
 import io.elanus.server.identity.StoreCheck;
 import io.elanus.server.identity.StoreCheck.Witness;
 import io.elanus.server.identity.StoreGuard;
-import io.elanus.server.management.LogLevel;
 import io.elanus.server.rpc.GrpcConnector;
 import io.elanus.server.rpc.InternalAuth;
 import io.elanus.server.rpc.InternalServer;
@@ -48,7 +46,7 @@ import org.slf4j.LoggerFactory;
 /// [ClusterProcess].
 ///
 /// Thread-safe.
-public final class ClusterNode implements AutoCloseable {
+public final class ClusterNode extends ServerNode {
   private static final Logger log = LoggerFactory.getLogger(ClusterNode.class);
   private static final long STARTUP_TIMEOUT_SECONDS = 60;
   private static final long LEAVE_TIMEOUT_SECONDS = 1;
@@ -64,17 +62,14 @@ public final class ClusterNode implements AutoCloseable {
   }
 
   private final List<Role> roles;
-  private final NodeSettings settings;
-  private final ServerRuntime runtime;
+
   private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
   private @Nullable ClusterProcess process;
   private volatile String internalAddress = "";
-  private long startupMs;
 
   private ClusterNode(List<Role> roles, NodeSettings settings, Tracer tracer) {
+    super(settings, tracer);
     this.roles = List.copyOf(roles);
-    this.settings = settings;
-    this.runtime = new ServerRuntime(settings, tracer);
   }
 
   /// Starts a node and blocks until its session is registered. A coordinator may still be on
@@ -87,15 +82,7 @@ public final class ClusterNode implements AutoCloseable {
       List<Role> roles, Settings settings, Tracer tracer, String stores, StorageOpener storage)
       throws StartupException {
     ClusterNode node = new ClusterNode(roles, NodeSettings.bind(settings), tracer);
-    long startNanos = SystemClock.INSTANCE.nanoTime();
-    try {
-      node.start(stores, storage);
-    } catch (StartupException | RuntimeException e) {
-      node.runtime.close();
-      throw e;
-    }
-    node.startupMs = (SystemClock.INSTANCE.nanoTime() - startNanos) / 1_000_000;
-    node.runtime.logStarted(stores, node.startupMs);
+    node.startOrClose(stores, () -> node.start(stores, storage));
     return node;
   }
 
@@ -116,14 +103,7 @@ public final class ClusterNode implements AutoCloseable {
     ClusterProcess process =
         runtime.register(
             new ClusterProcess(
-                new ClusterProcess.Host(
-                    threads,
-                    runtime.rng(),
-                    this::onFault,
-                    runtime.metrics(),
-                    runtime.tracer(),
-                    runtime.memory(),
-                    runtime.peers()),
+                runtime.host(this::onFault),
                 storage,
                 settings,
                 id,
@@ -344,53 +324,8 @@ public final class ClusterNode implements AutoCloseable {
     return Objects.requireNonNull(process, "not started");
   }
 
-  /// Returns the URI for clients, such as `http://127.0.0.1:19530`.
-  public String uri() {
-    return runtime.uri();
-  }
-
-  /// Returns the address that the client port listens on.
-  public String address() {
-    return runtime.address();
-  }
-
-  /// Returns the client port, or -1 without the proxy role.
-  public int port() {
-    return runtime.port();
-  }
-
-  /// Returns the address that the management port listens on.
-  public String managementAddress() {
-    return settings.frontend().server().managementBind();
-  }
-
-  /// Returns the management port, or -1 if it is disabled.
-  public int managementPort() {
-    return runtime.managementPort();
-  }
-
   /// Returns the advertised `host:port` for internal RPC.
   public String internalAddress() {
     return internalAddress;
-  }
-
-  /// Returns the duration of startup in milliseconds.
-  public long startupMs() {
-    return startupMs;
-  }
-
-  /// Stops accepting requests, leaves the cluster and stops the roles. Idempotent.
-  @Override
-  public void close() {
-    runtime.close();
-  }
-
-  public NodeActivity activity() {
-    return NodeActivity.of(runtime.metrics());
-  }
-
-  /// Lets the management port read and change the log level.
-  public void serveLogLevel(LogLevel level) {
-    runtime.logLevel = level;
   }
 }

@@ -1,14 +1,10 @@
 package io.elanus.server.node;
 
-import io.elanus.base.error.FaultHandler;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
-import io.elanus.base.memory.MemoryBudget;
-import io.elanus.base.random.Rng;
 import io.elanus.base.time.ExponentialBackoff;
-import io.elanus.base.trace.Tracer;
 import io.elanus.base.work.FairPool;
 import io.elanus.common.inference.InferenceRuntime;
 import io.elanus.engine.segment.growing.GrowingRowStore;
@@ -18,7 +14,6 @@ import io.elanus.engine.storage.cache.CachedObjectStore;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.text.file.FileResourceCache;
 import io.elanus.role.coord.Coordinator;
-import io.elanus.role.data.DataNode;
 import io.elanus.role.proxy.access.PollingAuthenticator;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.context.ProxyServices;
@@ -52,12 +47,10 @@ import io.elanus.wire.service.ProxyCacheService.InvalidateCache;
 import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.QuotaService;
-import io.elanus.wire.service.ReplicationConnector;
 import io.elanus.wire.service.ReplicationService;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.TsoService;
 import io.elanus.wire.service.WalRetention;
-import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -100,32 +93,6 @@ public final class ClusterProcess implements AutoCloseable {
   /// outgrow the three seconds by which each attempt advances the TSO, or rows would expire early.
   private static final ExponentialBackoff RECOVERY_BACKOFF =
       new ExponentialBackoff(Duration.ofSeconds(1), Duration.ofSeconds(10));
-
-  /// The process-wide services that are injected into the roles.
-  public record Host(
-      Threads threads,
-      Rng rng,
-      FaultHandler faults,
-      MeterRegistry metrics,
-      Tracer tracer,
-      MemoryBudget memory,
-      ReplicationConnector peers) {
-    /// Creates the services of a process that cannot reach other clusters.
-    public Host(
-        Threads threads,
-        Rng rng,
-        FaultHandler faults,
-        MeterRegistry metrics,
-        Tracer tracer,
-        MemoryBudget memory) {
-      this(threads, rng, faults, metrics, tracer, memory, ReplicationConnector.NONE);
-    }
-
-    /// Creates a host without tracing or a memory limit.
-    public Host(Threads threads, Rng rng, FaultHandler faults, MeterRegistry metrics) {
-      this(threads, rng, faults, metrics, Tracer.NONE, MemoryBudget.unlimited());
-    }
-  }
 
   private final Host host;
   private final StorageBackends storage;
@@ -193,11 +160,7 @@ public final class ClusterProcess implements AutoCloseable {
         register(
             InferenceRuntime.create(settings.frontend().proxy().models(), host.memory(), threads));
     if (roles.contains(Role.DATA_NODE)) {
-      DataNode node =
-          register(
-              StandaloneRoles.dataNode(
-                  threads, cachedObjects(), settings, models, host.memory(), host.metrics()));
-      serve(DataNodeService.class, node);
+      serve(DataNodeService.class, register(host.newDataNode(cachedObjects(), settings, models)));
     }
     if ((roles.contains(Role.QUERY_NODE) || roles.contains(Role.DATA_NODE))
         && cachedObjects() instanceof CachedObjectStore cached) {
@@ -267,19 +230,14 @@ public final class ClusterProcess implements AutoCloseable {
       return;
     }
     GrowingRowStore growingRows = new GrowingRowStore(host.memory());
+    StreamingDeps.Coordinator coordinator =
+        new StreamingDeps.Coordinator(
+            leader.client(TsoService.class),
+            leader.client(DataCoordService.class),
+            leader.client(BroadcastService.class),
+            leader.client(WalRetention.class));
     StreamingNode streaming =
-        register(
-            new StreamingNode(
-                new StreamingDeps(
-                    new StreamingDeps.Storage(storage.wal(), storage.meta(), storage.objects()),
-                    new StreamingDeps.Coordinator(
-                        leader.client(TsoService.class),
-                        leader.client(DataCoordService.class),
-                        leader.client(BroadcastService.class),
-                        leader.client(WalRetention.class)),
-                    new StreamingDeps.Process(
-                        threads, host.rng(), host.faults(), host.metrics(), growingRows),
-                    settings.workers().streaming())));
+        register(host.newStreamingNode(storage, coordinator, growingRows, settings));
     serve(StreamingService.class, streaming);
     Delegators delegators =
         register(

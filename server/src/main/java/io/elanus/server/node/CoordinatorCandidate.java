@@ -14,7 +14,6 @@ import io.elanus.server.cluster.Membership;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.cluster.SessionGuard;
 import io.elanus.server.config.NodeSettings;
-import io.elanus.server.identity.StoreGuard;
 import io.elanus.wire.service.BroadcastService;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataCoordService;
@@ -64,7 +63,7 @@ final class CoordinatorCandidate implements AutoCloseable {
     SERVICES.put(WalRetention.class, Coordinator::retention);
   }
 
-  private final ClusterProcess.Host host;
+  private final Host host;
   private final StorageBackends storage;
   private final Loop loop;
   private final Membership members;
@@ -86,7 +85,7 @@ final class CoordinatorCandidate implements AutoCloseable {
   /// Creates a candidate that does nothing until [#campaign]. It has a [Membership] of its own, so
   /// that the coordinator's listeners end with it.
   CoordinatorCandidate(
-      ClusterProcess.Host host,
+      Host host,
       StorageBackends storage,
       NodeSettings settings,
       Connector connector,
@@ -97,16 +96,12 @@ final class CoordinatorCandidate implements AutoCloseable {
     this.loop = loop;
     this.members = new Membership(storage.meta(), host.threads(), loop, connector);
     metrics.add(host.metrics());
-    StoreGuard.Stores stores =
-        new StoreGuard.Stores(
-            storage.meta(), storage.wal(), storage.objects(), /* standalone= */ false);
-    StoreGuard guard = new StoreGuard(stores, settings, host.threads(), host.rng(), host.faults());
     this.coordinator =
         new Coordinator(
             new CoordinatorDeps(
                 new CoordinatorDeps.Environment(
                     host.threads(), host.threads().clock(), host.rng(), metrics, host.tracer()),
-                new CoordinatorDeps.Stores(storage.meta(), storage.objects(), guard),
+                host.guardedStores(storage, settings, /* standalone= */ false),
                 new CoordinatorDeps.Nodes(
                     nodes(Role.STREAMING_NODE, StreamingService.class),
                     nodes(Role.STREAMING_NODE, DelegatorService.class),

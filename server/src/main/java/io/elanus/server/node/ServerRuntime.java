@@ -2,6 +2,7 @@ package io.elanus.server.node;
 
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.FaultHandler;
 import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
@@ -90,8 +91,11 @@ final class ServerRuntime implements AutoCloseable {
   volatile @Nullable LogLevel logLevel;
   private final AtomicBoolean closed = new AtomicBoolean();
   private final List<AutoCloseable> resources = new ArrayList<>();
+
+  /// The seed mixes both clocks, so that processes are unlikely to share it.
   private final Rng rng =
       new Rng(SystemClock.INSTANCE.nanoTime() ^ SystemClock.INSTANCE.wallMs() << 20);
+
   private final MetricsExporter metrics = new MetricsExporter();
   private @Nullable SystemThreads threads;
   private @Nullable EventLoops loops;
@@ -197,20 +201,16 @@ final class ServerRuntime implements AutoCloseable {
     return memory;
   }
 
-  /// Returns the connector to other clusters.
-  ReplicationConnector peers() {
-    return new GrpcReplicationConnector(
-        loops(), threads().clock(), settings.frontend().security().replication());
+  /// Returns the services for the roles, which report their failures to `faults`.
+  Host host(FaultHandler faults) {
+    ReplicationConnector peers =
+        new GrpcReplicationConnector(
+            loops(), threads().clock(), settings.frontend().security().replication());
+    return new Host(threads(), rng, faults, metrics(), tracer, memory, peers);
   }
 
   Admission admission(Function<Object, Executor> largeRequestExecutors) {
     return new Admission(threads().clock(), rng, memory, largeRequestExecutors);
-  }
-
-  /// Returns the process's random generator. Its seed mixes both clocks, so that processes are
-  /// unlikely to share it.
-  Rng rng() {
-    return rng;
   }
 
   Tracer tracer() {

@@ -4,13 +4,11 @@ import io.elanus.base.config.Settings;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.memory.MemoryBudget;
-import io.elanus.base.time.SystemClock;
 import io.elanus.base.trace.Tracer;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.server.config.StartupException;
-import io.elanus.server.management.LogLevel;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.NodeService.DescribeNode;
 import io.elanus.wire.service.NodeService.NodeReport;
@@ -28,21 +26,16 @@ import org.jspecify.annotations.Nullable;
 /// A complete server in one process: the storage backends, all roles and the ports.
 ///
 /// Thread-safe.
-public final class StandaloneNode implements AutoCloseable {
+public final class StandaloneNode extends ServerNode {
   private static final long STARTUP_TIMEOUT_SECONDS = 600;
   private static final String MODEL_FOLDER = "elanus.model.folder";
 
   /// The path of the data directory, or `memory`.
   private final String data;
 
-  private final NodeSettings settings;
-  private final ServerRuntime runtime;
-  private long startupMs;
-
   private StandaloneNode(String data, NodeSettings settings, Tracer tracer) {
+    super(settings, tracer);
     this.data = data;
-    this.settings = settings;
-    this.runtime = new ServerRuntime(settings, tracer);
   }
 
   /// Starts a server on a data directory and blocks until it accepts requests.
@@ -67,7 +60,7 @@ public final class StandaloneNode implements AutoCloseable {
             : settings;
     StandaloneNode node =
         new StandaloneNode(directory.toString(), NodeSettings.bind(complete), tracer);
-    node.startOrClose(directory, onLocked);
+    node.startOrClose(node.data, () -> node.start(directory, onLocked));
     return node;
   }
 
@@ -80,30 +73,22 @@ public final class StandaloneNode implements AutoCloseable {
   public static StandaloneNode startInMemory(Settings settings, Tracer tracer)
       throws StartupException {
     StandaloneNode node = new StandaloneNode("memory", NodeSettings.bind(settings), tracer);
-    node.startOrClose(null, () -> {});
+    node.startOrClose(node.data, () -> node.start(null, () -> {}));
     return node;
   }
 
-  /// Starts the server, in memory if `path` is null, and releases everything if that fails.
-  private void startOrClose(@Nullable Path path, Runnable onLocked) throws StartupException {
-    long startNanos = SystemClock.INSTANCE.nanoTime();
-    try {
-      runtime.checkAddresses(/* withClients= */ true);
-      DataDirectory directory = path == null ? null : runtime.register(DataDirectory.open(path));
-      onLocked.run();
-      start(directory);
-    } catch (StartupException | RuntimeException e) {
-      runtime.close();
-      throw e;
-    }
-    startupMs = (SystemClock.INSTANCE.nanoTime() - startNanos) / 1_000_000;
+  /// Starts the server, in memory if `path` is null.
+  private void start(@Nullable Path path, Runnable onLocked) throws StartupException {
+    runtime.checkAddresses(/* withClients= */ true);
+    DataDirectory directory = path == null ? null : runtime.register(DataDirectory.open(path));
+    onLocked.run();
+    startRoles(directory);
     if (path != null) {
       PrivateDirectory.warnIfPublic(path);
     }
-    runtime.logStarted(data, startupMs);
   }
 
-  private void start(@Nullable DataDirectory directory) throws StartupException {
+  private void startRoles(@Nullable DataDirectory directory) throws StartupException {
     Threads threads = runtime.threads();
     StorageMonitor monitor = runtime.storageMonitor();
     if (directory != null) {
@@ -117,18 +102,7 @@ public final class StandaloneNode implements AutoCloseable {
                 : OpenStorageBackends.embedded(
                     directory, threads, settings.frontend().server(), monitor));
     StandaloneRoles roles =
-        runtime.register(
-            new StandaloneRoles(
-                new StandaloneRoles.Host(
-                    threads,
-                    runtime.rng(),
-                    runtime::onFault,
-                    runtime.metrics(),
-                    runtime.tracer(),
-                    runtime.memory(),
-                    runtime.peers()),
-                storage,
-                settings));
+        runtime.register(new StandaloneRoles(runtime.host(runtime::onFault), storage, settings));
     await(roles);
     NodeStatus status = new Status(roles.coordinator(), runtime);
     NodeReporter reporter =
@@ -204,39 +178,9 @@ public final class StandaloneNode implements AutoCloseable {
     }
   }
 
-  /// Returns the URI for clients, such as `http://127.0.0.1:19530`.
-  public String uri() {
-    return runtime.uri();
-  }
-
-  /// Returns the address that the client port listens on.
-  public String address() {
-    return runtime.address();
-  }
-
-  /// Returns the client port.
-  public int port() {
-    return runtime.port();
-  }
-
-  /// Returns the address that the management port listens on.
-  public String managementAddress() {
-    return settings.frontend().server().managementBind();
-  }
-
-  /// Returns the management port, or -1 if it is disabled.
-  public int managementPort() {
-    return runtime.managementPort();
-  }
-
   /// Returns the path of the data directory, or `memory`.
   public String dataLocation() {
     return data;
-  }
-
-  /// Returns the duration of startup in milliseconds.
-  public long startupMs() {
-    return startupMs;
   }
 
   /// Returns a future that completes with the cause when a store has failed permanently. The server
@@ -246,23 +190,8 @@ public final class StandaloneNode implements AutoCloseable {
     return runtime.storageMonitor().failure();
   }
 
-  /// Closes the ports, stops the roles and unlocks the data directory. Idempotent.
-  @Override
-  public void close() {
-    runtime.close();
-  }
-
   /// Returns the memory budget that this server reserves from.
   public MemoryBudget memory() {
     return runtime.memory();
-  }
-
-  public NodeActivity activity() {
-    return NodeActivity.of(runtime.metrics());
-  }
-
-  /// Lets the management port read and change the log level.
-  public void serveLogLevel(LogLevel level) {
-    runtime.logLevel = level;
   }
 }

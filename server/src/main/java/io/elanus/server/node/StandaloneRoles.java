@@ -1,16 +1,11 @@
 package io.elanus.server.node;
 
-import io.elanus.base.error.FaultHandler;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.Threads;
-import io.elanus.base.memory.MemoryBudget;
-import io.elanus.base.random.Rng;
-import io.elanus.base.trace.Tracer;
 import io.elanus.base.work.FairPool;
 import io.elanus.common.inference.InferenceRuntime;
 import io.elanus.engine.segment.growing.GrowingRowStore;
 import io.elanus.engine.segment.search.HitWindowCache;
-import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.text.file.FileResourceCache;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.role.coord.context.CoordinatorDeps;
@@ -27,14 +22,11 @@ import io.elanus.role.query.search.FilterCache;
 import io.elanus.role.streaming.StreamingDeps;
 import io.elanus.role.streaming.StreamingNode;
 import io.elanus.server.config.NodeSettings;
-import io.elanus.server.identity.StoreGuard;
 import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.ProxyCacheService;
 import io.elanus.wire.service.QueryNodeService;
-import io.elanus.wire.service.ReplicationConnector;
 import io.elanus.wire.service.StreamingService;
-import io.micrometer.core.instrument.MeterRegistry;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -47,31 +39,6 @@ public final class StandaloneRoles implements AutoCloseable {
   static final NodeId NODE = new NodeId(1);
 
   private static final int SEARCH_QUEUE_CAPACITY = 16_384;
-
-  /// The process-wide services that are injected into the roles.
-  public record Host(
-      Threads threads,
-      Rng rng,
-      FaultHandler faults,
-      MeterRegistry metrics,
-      Tracer tracer,
-      MemoryBudget memory,
-      ReplicationConnector peers) {
-    /// Creates the services of a process that cannot reach other clusters.
-    public Host(
-        Threads threads,
-        Rng rng,
-        FaultHandler faults,
-        MeterRegistry metrics,
-        Tracer tracer,
-        MemoryBudget memory) {
-      this(threads, rng, faults, metrics, tracer, memory, ReplicationConnector.NONE);
-    }
-
-    private CoordinatorDeps.Environment coordinatorEnvironment() {
-      return new CoordinatorDeps.Environment(threads, threads.clock(), rng, metrics, tracer);
-    }
-  }
 
   private final Coordinator coordinator;
   private final StreamingNode streaming;
@@ -97,8 +64,9 @@ public final class StandaloneRoles implements AutoCloseable {
     coordinator =
         new Coordinator(
             new CoordinatorDeps(
-                host.coordinatorEnvironment(),
-                guardedStores(host, storage, settings),
+                new CoordinatorDeps.Environment(
+                    threads, threads.clock(), host.rng(), host.metrics(), host.tracer()),
+                host.guardedStores(storage, settings, /* standalone= */ true),
                 new CoordinatorDeps.Nodes(
                     streamingRegistry,
                     delegatorRegistry,
@@ -113,7 +81,7 @@ public final class StandaloneRoles implements AutoCloseable {
     // A standalone server owns its metadata exclusively, so being fenced indicates a bug.
     coordinator.lost().whenComplete((_, cause) -> host.faults().onFault("coord", cause));
     GrowingRowStore growingRows = new GrowingRowStore(host.memory());
-    streaming = streamingNode(host, storage, coordinator, growingRows, settings);
+    streaming = host.newStreamingNode(storage, streamingServices(), growingRows, settings);
     walFailures = new WalFailureDetector(streaming);
     wal.forwardTo(streaming);
     streamingRegistry.add(NODE, walFailures);
@@ -144,23 +112,16 @@ public final class StandaloneRoles implements AutoCloseable {
     delegatorRegistry.add(NODE, delegators);
 
     models = InferenceRuntime.create(settings.frontend().proxy().models(), host.memory(), threads);
-    dataNode =
-        dataNode(threads, storage.objects(), settings, models, host.memory(), host.metrics());
+    dataNode = host.newDataNode(storage.objects(), settings, models);
     dataRegistry.add(NODE, dataNode);
 
     proxy = proxyNode(host, delegatorRegistry, settings);
     proxyRegistry.add(NODE, proxy);
   }
 
-  private static CoordinatorDeps.Stores guardedStores(
-      Host host, OpenStorageBackends storage, NodeSettings settings) {
-    StoreGuard.Stores stores =
-        new StoreGuard.Stores(
-            storage.meta(), storage.wal(), storage.objects(), /* standalone= */ true);
-    return new CoordinatorDeps.Stores(
-        storage.meta(),
-        storage.objects(),
-        new StoreGuard(stores, settings, host.threads(), host.rng(), host.faults()));
+  private StreamingDeps.Coordinator streamingServices() {
+    return new StreamingDeps.Coordinator(
+        coordinator.tso(), coordinator.dataCoord(), coordinator.acks(), coordinator.retention());
   }
 
   private ProxyNode proxyNode(
@@ -177,43 +138,6 @@ public final class StandaloneRoles implements AutoCloseable {
         new ProxyNode.Environment(
             host.threads(), host.rng(), host.metrics(), models, host.memory()),
         settings.frontend().proxy());
-  }
-
-  private static StreamingNode streamingNode(
-      Host host,
-      OpenStorageBackends storage,
-      Coordinator coordinator,
-      GrowingRowStore growingRows,
-      NodeSettings settings) {
-    Threads threads = host.threads();
-    return new StreamingNode(
-        new StreamingDeps(
-            new StreamingDeps.Storage(storage.wal(), storage.meta(), storage.objects()),
-            new StreamingDeps.Coordinator(
-                coordinator.tso(),
-                coordinator.dataCoord(),
-                coordinator.acks(),
-                coordinator.retention()),
-            new StreamingDeps.Process(
-                threads, host.rng(), host.faults(), host.metrics(), growingRows),
-            settings.workers().streaming()));
-  }
-
-  /// Creates a DataNode that uses `models` to compute the embeddings of imported rows.
-  static DataNode dataNode(
-      Threads threads,
-      ObjectStore objects,
-      NodeSettings settings,
-      InferenceRuntime models,
-      MemoryBudget memory,
-      MeterRegistry metrics) {
-    return new DataNode(
-        threads,
-        objects,
-        settings.workers().data(),
-        models.embeddings()::completeImported,
-        memory,
-        metrics);
   }
 
   private static FairPool searchPool(Threads threads) {

@@ -2,14 +2,12 @@ package io.elanus.server.node;
 
 import io.elanus.base.config.Settings;
 import io.elanus.base.loop.SystemThreads;
-import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.TypeParamKeys;
-import io.elanus.base.trace.Tracer;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.wire.meta.DatabaseMeta;
@@ -42,14 +40,7 @@ public final class StandbyWarmup {
                 THREAD_PREFIX, (where, fault) -> log.atDebug().setCause(fault).log(where));
         OpenStorageBackends storage = OpenStorageBackends.inMemory(threads)) {
       for (int i = 0; i < TAKEOVERS; i++) {
-        StandaloneRoles.Host host =
-            new StandaloneRoles.Host(
-                threads,
-                new Rng(i),
-                (_, _) -> {},
-                new SimpleMeterRegistry(),
-                Tracer.NONE,
-                MemoryBudget.unlimited());
+        Host host = new Host(threads, new Rng(i), (_, _) -> {}, new SimpleMeterRegistry());
         try (StandaloneRoles roles = new StandaloneRoles(host, storage, settings)) {
           takeOver(roles.coordinator(), i);
         }

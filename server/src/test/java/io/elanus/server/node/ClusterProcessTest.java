@@ -63,7 +63,7 @@ final class ClusterProcessTest {
 
   private ClusterProcess process(MetaStore store, Role... roles) {
     return new ClusterProcess(
-        new ClusterProcess.Host(threads, new Rng(1), (_, fault) -> faults.add(fault), metrics),
+        new Host(threads, new Rng(1), (_, fault) -> faults.add(fault), metrics),
         new OpenStorageBackends(store, new MemoryWal(), new MemoryObjectStore()),
         NodeSettings.bind(Settings.EMPTY),
         threads.await(Session.newNodeId(meta)),

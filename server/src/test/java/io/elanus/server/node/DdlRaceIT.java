@@ -68,8 +68,8 @@ class DdlRaceIT {
       storage =
           OpenStorageBackends.embedded(
               directory, threads, settings.frontend().server(), new StorageMonitor(threads));
-      StandaloneRoles.Host host =
-          new StandaloneRoles.Host(
+      Host host =
+          new Host(
               threads,
               new Rng(1),
               (where, fault) -> assertThat(fault).as(where).isNull(),

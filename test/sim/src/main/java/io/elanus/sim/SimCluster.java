@@ -14,6 +14,7 @@ import io.elanus.server.cluster.Role;
 import io.elanus.server.cluster.Session;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.server.node.ClusterProcess;
+import io.elanus.server.node.Host;
 import io.elanus.server.node.OpenStorageBackends;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
@@ -172,7 +173,7 @@ final class SimCluster implements Deployment {
             objects);
     ClusterProcess process =
         new ClusterProcess(
-            new ClusterProcess.Host(
+            new Host(
                 machine,
                 rolesRng,
                 (component, fault) ->

@@ -12,6 +12,7 @@ import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.server.config.NodeSettings;
+import io.elanus.server.node.Host;
 import io.elanus.server.node.OpenStorageBackends;
 import io.elanus.server.node.StandaloneRoles;
 import io.elanus.testkit.FaultyDirectory;
@@ -95,7 +96,7 @@ final class SimStandalone implements Deployment {
     machine = started;
     StandaloneRoles roles =
         new StandaloneRoles(
-            new StandaloneRoles.Host(
+            new Host(
                 started,
                 rng.split(name + "/roles"),
                 (component, fault) -> violations.reportFault(name + " " + component, fault),

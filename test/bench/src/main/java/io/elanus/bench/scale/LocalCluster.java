@@ -26,6 +26,7 @@ import io.elanus.server.cluster.Session;
 import io.elanus.server.cluster.Session.Member;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.server.node.ClusterProcess;
+import io.elanus.server.node.Host;
 import io.elanus.server.node.OpenStorageBackends;
 import io.elanus.server.node.StorageBackends;
 import io.elanus.server.rpc.GrpcConnector;
@@ -138,9 +139,8 @@ final class LocalCluster implements AutoCloseable {
     ClusterProcess last = null;
     for (int i = 0; i < count; i++) {
       NodeId id = Session.newNodeId(meta).join();
-      ClusterProcess.Host host =
-          new ClusterProcess.Host(
-              shared, new Rng(id.value()), LocalCluster::logFault, new SimpleMeterRegistry());
+      Host host =
+          new Host(shared, new Rng(id.value()), LocalCluster::logFault, new SimpleMeterRegistry());
       last =
           register(
               new ClusterProcess(host, storage, settings, id, List.of(role), connector(role), TTL));

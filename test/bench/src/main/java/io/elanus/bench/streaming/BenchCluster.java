@@ -15,6 +15,7 @@ import io.elanus.server.cluster.Session;
 import io.elanus.server.cluster.Session.Member;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.server.node.ClusterProcess;
+import io.elanus.server.node.Host;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.StreamingService;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -44,8 +45,7 @@ final class BenchCluster implements AutoCloseable {
     InProcessConnector connector = new InProcessConnector();
     this.process =
         new ClusterProcess(
-            new ClusterProcess.Host(
-                threads, new Rng(1), BenchCluster::logError, new SimpleMeterRegistry()),
+            new Host(threads, new Rng(1), BenchCluster::logError, new SimpleMeterRegistry()),
             stores.backends(),
             NodeSettings.bind(settings),
             id,

@@ -25,6 +25,7 @@ import io.elanus.server.cluster.Session;
 import io.elanus.server.cluster.Session.Member;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.server.node.ClusterProcess;
+import io.elanus.server.node.Host;
 import io.elanus.server.node.OpenStorageBackends;
 import io.elanus.server.node.StorageBackends;
 import io.elanus.wire.meta.CollectionMeta;
@@ -200,8 +201,7 @@ abstract class CrashPointSuite {
       LoopbackConnector connector = new LoopbackConnector();
       this.process =
           new ClusterProcess(
-              new ClusterProcess.Host(
-                  threads, new Rng(id.value()), (_, _) -> {}, new SimpleMeterRegistry()),
+              new Host(threads, new Rng(id.value()), (_, _) -> {}, new SimpleMeterRegistry()),
               wrapped,
               SETTINGS,
               id,

@@ -1,0 +1,88 @@
+package io.elanus.server.node;
+
+import io.elanus.base.time.SystemClock;
+import io.elanus.base.trace.Tracer;
+import io.elanus.server.config.NodeSettings;
+import io.elanus.server.config.StartupException;
+import io.elanus.server.management.LogLevel;
+
+/// A server process on the real network: its startup, ports and shutdown, whichever roles it runs.
+///
+/// Thread-safe.
+public abstract sealed class ServerNode implements AutoCloseable
+    permits ClusterNode, StandaloneNode {
+  final NodeSettings settings;
+  final ServerRuntime runtime;
+  private long startupMs;
+
+  @FunctionalInterface
+  interface Startup {
+    void run() throws StartupException;
+  }
+
+  ServerNode(NodeSettings settings, Tracer tracer) {
+    this.settings = settings;
+    this.runtime = new ServerRuntime(settings, tracer);
+  }
+
+  /// Runs and times `startup`, and releases everything if it fails.
+  ///
+  /// @param data a description of the storage location, for the log
+  final void startOrClose(String data, Startup startup) throws StartupException {
+    long startNanos = SystemClock.INSTANCE.nanoTime();
+    try {
+      startup.run();
+    } catch (StartupException | RuntimeException e) {
+      runtime.close();
+      throw e;
+    }
+    startupMs = (SystemClock.INSTANCE.nanoTime() - startNanos) / 1_000_000;
+    runtime.logStarted(data, startupMs);
+  }
+
+  /// Returns the URI for clients, such as `http://127.0.0.1:19530`.
+  public String uri() {
+    return runtime.uri();
+  }
+
+  /// Returns the address that the client port listens on.
+  public String address() {
+    return runtime.address();
+  }
+
+  /// Returns the client port, or -1 without the proxy role.
+  public int port() {
+    return runtime.port();
+  }
+
+  /// Returns the address that the management port listens on.
+  public String managementAddress() {
+    return settings.frontend().server().managementBind();
+  }
+
+  /// Returns the management port, or -1 if it is disabled.
+  public int managementPort() {
+    return runtime.managementPort();
+  }
+
+  /// Returns the duration of startup in milliseconds.
+  public long startupMs() {
+    return startupMs;
+  }
+
+  public NodeActivity activity() {
+    return NodeActivity.of(runtime.metrics());
+  }
+
+  /// Lets the management port read and change the log level.
+  public void serveLogLevel(LogLevel level) {
+    runtime.logLevel = level;
+  }
+
+  /// Closes the ports, leaves the cluster if there is one, stops the roles and releases the stores.
+  /// Idempotent.
+  @Override
+  public void close() {
+    runtime.close();
+  }
+}
