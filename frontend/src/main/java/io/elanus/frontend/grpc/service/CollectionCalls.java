@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.frontend.grpc.CallResources;
@@ -263,8 +264,7 @@ final class CollectionCalls {
             throw DbException.withMessagePrefix(
                 ErrorCode.PARAMETER_MISSING, "collection names cannot be empty");
           }
-          return CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
-              .thenApply(_ -> results.stream().map(CompletableFuture::join).toList());
+          return Futures.allAsList(results);
         },
         results -> results.stream().mapToLong(DescribeCollectionResponse::getSerializedSize).sum(),
         results ->
@@ -325,12 +325,8 @@ final class CollectionCalls {
             proxy.loadStatus(context, target).thenApply(load -> new ListedCollection(view, load)));
       }
     }
-    return CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
-        .thenApply(_ ->
-            results.stream()
-                .map(CompletableFuture::join)
-                .filter(CollectionCalls::isLoadingOrLoaded)
-                .toList());
+    return Futures.allAsList(results)
+        .thenApply(all -> all.stream().filter(CollectionCalls::isLoadingOrLoaded).toList());
   }
 
   private static boolean isLoadingOrLoaded(ListedCollection listed) {

@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.HybridTs;
 import io.elanus.frontend.grpc.CallResources;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
@@ -28,7 +29,6 @@ import io.elanus.wire.service.CatalogService.FindCollection;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -128,12 +128,7 @@ final class FlushCalls {
   /// Applies `mapper` to all items concurrently and returns the results in input order.
   private static <A, B> CompletableFuture<List<B>> mapAsync(
       List<A> items, Function<A, CompletableFuture<B>> mapper) {
-    List<CompletableFuture<B>> running = new ArrayList<>(items.size());
-    for (A item : items) {
-      running.add(mapper.apply(item));
-    }
-    return CompletableFuture.allOf(running.toArray(CompletableFuture[]::new))
-        .thenApply(_ -> running.stream().map(CompletableFuture::join).toList());
+    return Futures.allAsList(items.stream().map(mapper).toList());
   }
 
   private record FlushedCollection(String collection, DataCoordService.FlushResponse response) {}
@@ -153,11 +148,9 @@ final class FlushCalls {
       CallContext context, String database, List<String> names) {
     return names.size() == 1
         ? CompletableFuture.completedFuture(null)
-        : CompletableFuture.allOf(
-            names.stream()
-                .map(name ->
-                    proxy.describeCollection(context, FindCollection.byName(database, name)))
-                .toArray(CompletableFuture[]::new));
+        : Futures.allOf(
+            names,
+            name -> proxy.describeCollection(context, FindCollection.byName(database, name)));
   }
 
   private CompletableFuture<List<FlushedCollection>> flushEach(

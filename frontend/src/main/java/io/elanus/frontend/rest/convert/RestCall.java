@@ -95,6 +95,12 @@ public record RestCall(
     return JsonMembers.getStrings(body, key);
   }
 
+  /// Returns the elements of a required array as strings.
+  public List<String> requireStrings(String key) {
+    requireNode(key);
+    return getStrings(key);
+  }
+
   /// Returns the required member `collectionName`.
   public String collectionName() {
     return requireString("collectionName");

@@ -1,7 +1,6 @@
 package io.elanus.frontend.rest.route;
 
 import static io.elanus.frontend.rest.convert.RestJson.NODES;
-import static io.elanus.frontend.rest.route.RouteHandlers.ddl;
 
 import io.elanus.frontend.rest.convert.RestCall;
 import io.elanus.frontend.rest.convert.RestJson;
@@ -11,7 +10,6 @@ import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /// The `/aliases` routes.
@@ -37,15 +35,15 @@ final class AliasRoutes {
         RestRoute.post("/aliases/create", Operation.CREATE_ALIAS)
             .summary("Creates an alias")
             .required("collectionName", "aliasName")
-            .handler(ddl(proxy, AliasRoutes::create)),
+            .ddl(proxy, AliasRoutes::create),
         RestRoute.post("/aliases/alter", Operation.ALTER_ALIAS)
             .summary("Reassigns an alias to another collection")
             .required("collectionName", "aliasName")
-            .handler(ddl(proxy, AliasRoutes::alter)),
+            .ddl(proxy, AliasRoutes::alter),
         RestRoute.post("/aliases/drop", Operation.DROP_ALIAS)
             .summary("Drops an alias")
             .required("aliasName")
-            .handler(ddl(proxy, AliasRoutes::drop)));
+            .ddl(proxy, AliasRoutes::drop));
   }
 
   private static DdlRequest create(RestCall call) {
@@ -68,11 +66,7 @@ final class AliasRoutes {
         new CatalogService.ListAliases(call.database(), collection.isEmpty() ? null : collection);
     return proxy
         .listAliases(call.context(), request)
-        .thenApply(found -> {
-          ArrayNode names = NODES.arrayNode();
-          found.aliases().forEach(view -> names.add(view.alias().alias()));
-          return RestJson.data(names);
-        });
+        .thenApply(found -> RestJson.names(found.aliases(), view -> view.alias().alias()));
   }
 
   private CompletableFuture<ObjectNode> describeAlias(RestCall call) {

@@ -1,7 +1,6 @@
 package io.elanus.frontend.rest.route;
 
 import static io.elanus.frontend.rest.convert.RestJson.NODES;
-import static io.elanus.frontend.rest.route.RouteHandlers.ddl;
 import static io.elanus.frontend.rest.route.RouteHandlers.withCollectionNotFoundMessage;
 
 import io.elanus.base.schema.CollectionSchema;
@@ -75,25 +74,25 @@ final class CollectionRoutes {
             .summary("Drops a collection")
             .required("collectionName")
             .actsOnRows()
-            .handler(ddl(proxy, CollectionRoutes::drop)),
+            .ddl(proxy, CollectionRoutes::drop),
         RestRoute.post("/collections/truncate", Operation.TRUNCATE_COLLECTION)
             .summary("Deletes all rows of a collection")
             .required("collectionName")
             .actsOnRows()
-            .handler(ddl(proxy, CollectionRoutes::truncate)),
+            .ddl(proxy, CollectionRoutes::truncate),
         RestRoute.post("/collections/rename", Operation.RENAME_COLLECTION)
             .summary("Renames or moves a collection")
             .required("collectionName", "newCollectionName")
             .optional("newDbName")
-            .handler(ddl(proxy, CollectionRoutes::rename)),
+            .ddl(proxy, CollectionRoutes::rename),
         RestRoute.post("/collections/alter_properties", Operation.ALTER_COLLECTION)
             .summary("Sets collection properties")
             .required("collectionName", "properties")
-            .handler(ddl(proxy, CollectionRoutes::alter)),
+            .ddl(proxy, CollectionRoutes::alter),
         RestRoute.post("/collections/drop_properties", Operation.ALTER_COLLECTION)
             .summary("Removes collection properties")
             .required("collectionName", "propertyKeys")
-            .handler(ddl(proxy, CollectionRoutes::dropProperties)));
+            .ddl(proxy, CollectionRoutes::dropProperties));
   }
 
   private static DdlRequest drop(RestCall call) {
@@ -132,11 +131,7 @@ final class CollectionRoutes {
   private CompletableFuture<ObjectNode> list(RestCall call) {
     return proxy
         .listCollections(call.context(), call.database())
-        .thenApply(found -> {
-          ArrayNode names = NODES.arrayNode();
-          found.collections().forEach(view -> names.add(view.meta().name()));
-          return RestJson.data(names);
-        });
+        .thenApply(found -> RestJson.names(found.collections(), view -> view.meta().name()));
   }
 
   private CompletableFuture<ObjectNode> has(RestCall call) {
@@ -150,11 +145,7 @@ final class CollectionRoutes {
         new CollectionTarget(call.database(), call.collectionName(), /* partitions= */ List.of());
     return proxy
         .countRows(call.context(), target)
-        .thenApply(count -> {
-          ObjectNode stats = NODES.objectNode();
-          stats.put("rowCount", count.rows());
-          return RestJson.data(stats);
-        });
+        .thenApply(count -> RestJson.data("rowCount", count.rows()));
   }
 
   private CompletableFuture<ObjectNode> describe(RestCall call) {
@@ -218,9 +209,7 @@ final class CollectionRoutes {
     out.put("partitionsNum", meta.partitions().size());
     out.put("consistencyLevel", meta.options().consistency().wireName());
     out.put("enableDynamicField", schema.dynamicFieldEnabled());
-    ArrayNode properties = out.putArray("properties");
-    meta.describedProperties()
-        .forEach((key, value) -> properties.addObject().put("key", key).put("value", value));
+    RestJson.putPairs(out, "properties", meta.describedProperties());
     return out;
   }
 }

@@ -1,7 +1,6 @@
 package io.elanus.frontend.rest.route;
 
 import static io.elanus.frontend.rest.convert.RestJson.NODES;
-import static io.elanus.frontend.rest.route.RouteHandlers.ddl;
 
 import io.elanus.frontend.rest.convert.JsonMembers;
 import io.elanus.frontend.rest.convert.RestCall;
@@ -13,7 +12,6 @@ import io.elanus.wire.service.DdlRequest;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /// The `/databases` routes.
@@ -39,24 +37,24 @@ final class DatabaseRoutes {
             .summary("Creates a database")
             .required("dbName")
             .optional("properties")
-            .handler(ddl(proxy, DatabaseRoutes::create)),
+            .ddl(proxy, DatabaseRoutes::create),
         RestRoute.post("/databases/drop", Operation.DROP_DATABASE)
             .summary("Drops an empty database")
             .required("dbName")
-            .handler(ddl(proxy, DatabaseRoutes::drop)),
+            .ddl(proxy, DatabaseRoutes::drop),
         RestRoute.post("/databases/alter_properties", Operation.ALTER_DATABASE)
             .summary("Sets database properties")
             .required("dbName", "properties")
-            .handler(ddl(proxy, DatabaseRoutes::alterProperties)),
+            .ddl(proxy, DatabaseRoutes::alterProperties),
         RestRoute.post("/databases/alter", Operation.ALTER_DATABASE)
             .summary("Alias of /databases/alter_properties")
             .required("dbName", "properties")
-            .handler(ddl(proxy, DatabaseRoutes::alterProperties)),
+            .ddl(proxy, DatabaseRoutes::alterProperties),
         RestRoute.post("/databases/drop_properties", Operation.ALTER_DATABASE)
             .summary("Removes database properties")
             .required("dbName")
             .optional("propertyKeys")
-            .handler(ddl(proxy, DatabaseRoutes::dropProperties)));
+            .ddl(proxy, DatabaseRoutes::dropProperties));
   }
 
   private static DdlRequest create(RestCall call) {
@@ -83,11 +81,7 @@ final class DatabaseRoutes {
   private CompletableFuture<ObjectNode> listDatabases(RestCall call) {
     return proxy
         .listDatabases(call.context())
-        .thenApply(found -> {
-          ArrayNode names = NODES.arrayNode();
-          found.databases().forEach(database -> names.add(database.name()));
-          return RestJson.data(names);
-        });
+        .thenApply(found -> RestJson.names(found.databases(), database -> database.name()));
   }
 
   private CompletableFuture<ObjectNode> describeDatabase(RestCall call) {
@@ -101,10 +95,7 @@ final class DatabaseRoutes {
     ObjectNode out = NODES.objectNode();
     out.put("dbName", database.name());
     out.put("dbID", database.id().value());
-    ArrayNode properties = out.putArray("properties");
-    database
-        .properties()
-        .forEach((key, value) -> properties.addObject().put("key", key).put("value", value));
+    RestJson.putPairs(out, "properties", database.properties());
     return out;
   }
 }

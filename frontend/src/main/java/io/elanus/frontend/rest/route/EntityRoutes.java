@@ -151,11 +151,8 @@ final class EntityRoutes {
             RestReadOptions.filterParams(call.body()));
     return proxy
         .delete(call.context(), request)
-        .thenApply(response -> {
-          ObjectNode data = NODES.objectNode();
-          data.put("deleteCount", response.deleted());
-          return RestJson.withCost(data);
-        });
+        .thenApply(response ->
+            RestJson.withCost(NODES.objectNode().put("deleteCount", response.deleted())));
   }
 
   /// Reserves memory for every field of the schema, because omitted fields also take a slot per

@@ -1,7 +1,6 @@
 package io.elanus.frontend.rest.route;
 
 import static io.elanus.frontend.rest.convert.RestJson.NODES;
-import static io.elanus.frontend.rest.route.RouteHandlers.ddl;
 
 import io.elanus.frontend.rest.convert.RestCall;
 import io.elanus.frontend.rest.convert.RestJson;
@@ -32,11 +31,11 @@ final class FileResourceRoutes {
         RestRoute.post("/file_resources/add", Operation.ADD_FILE_RESOURCE)
             .summary("Registers a file in the object store for analyzers")
             .required("name", "path")
-            .handler(ddl(proxy, FileResourceRoutes::add)),
+            .ddl(proxy, FileResourceRoutes::add),
         RestRoute.post("/file_resources/remove", Operation.REMOVE_FILE_RESOURCE)
             .summary("Removes an unused file resource")
             .required("name")
-            .handler(ddl(proxy, FileResourceRoutes::remove)));
+            .ddl(proxy, FileResourceRoutes::remove));
   }
 
   private static DdlRequest add(RestCall call) {

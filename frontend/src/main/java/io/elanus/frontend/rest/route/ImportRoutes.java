@@ -55,11 +55,11 @@ final class ImportRoutes {
         RestRoute.post("/jobs/import/commit", Operation.IMPORT)
             .summary("Commits an import job, making its rows visible")
             .required("jobId")
-            .handler(call -> commitOrAbort(call, /* commit= */ true)),
+            .ddl(proxy, call -> new DdlRequest.EndImport(jobId(call), /* commit= */ true)),
         RestRoute.post("/jobs/import/abort", Operation.IMPORT)
             .summary("Aborts an import job, discarding its rows")
             .required("jobId")
-            .handler(call -> commitOrAbort(call, /* commit= */ false)));
+            .ddl(proxy, call -> new DdlRequest.EndImport(jobId(call), /* commit= */ false)));
   }
 
   private CompletableFuture<ObjectNode> create(RestCall call) {
@@ -89,12 +89,6 @@ final class ImportRoutes {
       files.add(group.valueStream().map(file -> strictString("files", file)).toList());
     }
     return files;
-  }
-
-  private CompletableFuture<ObjectNode> commitOrAbort(RestCall call, boolean commit) {
-    return proxy
-        .ddl(call.context(), new DdlRequest.EndImport(jobId(call), commit))
-        .thenApply(_ -> RestJson.data(NODES.objectNode()));
   }
 
   /// Returns the job ID, which clients spell `jobId` or `jobID`.

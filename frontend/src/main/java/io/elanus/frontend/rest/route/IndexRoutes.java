@@ -1,7 +1,6 @@
 package io.elanus.frontend.rest.route;
 
 import static io.elanus.frontend.rest.convert.RestJson.NODES;
-import static io.elanus.frontend.rest.route.RouteHandlers.ddl;
 import static io.elanus.frontend.rest.route.RouteHandlers.findCollection;
 
 import io.elanus.base.schema.FieldSchema;
@@ -50,16 +49,16 @@ final class IndexRoutes {
         RestRoute.post("/indexes/drop", Operation.DROP_INDEX)
             .summary("Drops an index")
             .required("collectionName", "indexName")
-            .handler(ddl(proxy, IndexRoutes::drop)),
+            .ddl(proxy, IndexRoutes::drop),
         RestRoute.post("/indexes/alter_properties", Operation.ALTER_INDEX)
             .summary("Sets index properties")
             .required("collectionName", "indexName", "properties")
-            .handler(ddl(proxy, IndexRoutes::alterProperties)),
+            .ddl(proxy, IndexRoutes::alterProperties),
         RestRoute.post("/indexes/drop_properties", Operation.ALTER_INDEX)
             .summary("Removes index properties")
             .required("collectionName", "indexName")
             .optional("propertyKeys")
-            .handler(ddl(proxy, IndexRoutes::dropProperties)));
+            .ddl(proxy, IndexRoutes::dropProperties));
   }
 
   private static DdlRequest drop(RestCall call) {
@@ -88,11 +87,7 @@ final class IndexRoutes {
   private CompletableFuture<ObjectNode> listIndexes(RestCall call) {
     return proxy
         .listIndexes(call.context(), call.database(), call.collectionName())
-        .thenApply(found -> {
-          ArrayNode names = NODES.arrayNode();
-          found.indexes().forEach(status -> names.add(status.index().name()));
-          return RestJson.data(names);
-        });
+        .thenApply(found -> RestJson.names(found.indexes(), status -> status.index().name()));
   }
 
   private CompletableFuture<ObjectNode> describeIndex(RestCall call) {
@@ -127,8 +122,7 @@ final class IndexRoutes {
     out.put("failReason", status.failReason());
     out.put("minIndexVersion", 0);
     out.put("maxIndexVersion", 0);
-    ArrayNode list = out.putArray("indexParams");
-    params.forEach((key, value) -> list.addObject().put("key", key).put("value", value));
+    RestJson.putPairs(out, "indexParams", params);
     return out;
   }
 

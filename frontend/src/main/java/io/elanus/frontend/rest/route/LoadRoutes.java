@@ -1,7 +1,6 @@
 package io.elanus.frontend.rest.route;
 
 import static io.elanus.frontend.rest.convert.RestJson.NODES;
-import static io.elanus.frontend.rest.route.RouteHandlers.ddl;
 
 import io.elanus.frontend.rest.convert.RestCall;
 import io.elanus.frontend.rest.convert.RestJson;
@@ -29,16 +28,16 @@ final class LoadRoutes {
         RestRoute.post("/collections/load", Operation.LOAD_COLLECTION)
             .summary("Loads a collection for search and query")
             .required("collectionName")
-            .handler(ddl(proxy, LoadRoutes::load)),
+            .ddl(proxy, LoadRoutes::load),
         RestRoute.post("/collections/refresh_load", Operation.LOAD_COLLECTION)
             .summary("Alias of /collections/load")
             .required("collectionName")
-            .handler(ddl(proxy, LoadRoutes::load)),
+            .ddl(proxy, LoadRoutes::load),
         RestRoute.post("/collections/release", Operation.RELEASE_COLLECTION)
             .summary("Releases a loaded collection")
             .required("collectionName")
             .actsOnRows()
-            .handler(ddl(proxy, LoadRoutes::release)),
+            .ddl(proxy, LoadRoutes::release),
         RestRoute.post("/collections/get_load_state", Operation.GET_LOAD_STATE)
             .summary("Returns the load state and progress")
             .required("collectionName")

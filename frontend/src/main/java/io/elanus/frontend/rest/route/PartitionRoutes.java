@@ -1,7 +1,6 @@
 package io.elanus.frontend.rest.route;
 
 import static io.elanus.frontend.rest.convert.RestJson.NODES;
-import static io.elanus.frontend.rest.route.RouteHandlers.ddl;
 import static io.elanus.frontend.rest.route.RouteHandlers.findCollection;
 
 import io.elanus.base.error.DbException;
@@ -13,7 +12,6 @@ import io.elanus.wire.access.Operation;
 import io.elanus.wire.service.DdlRequest;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /// The `/partitions` routes.
@@ -44,22 +42,22 @@ final class PartitionRoutes {
         RestRoute.post("/partitions/create", Operation.CREATE_PARTITION)
             .summary("Creates a partition")
             .required("collectionName", "partitionName")
-            .handler(ddl(proxy, PartitionRoutes::create)),
+            .ddl(proxy, PartitionRoutes::create),
         RestRoute.post("/partitions/drop", Operation.DROP_PARTITION)
             .summary("Drops a partition")
             .required("collectionName", "partitionName")
             .actsOnRows()
-            .handler(ddl(proxy, PartitionRoutes::drop)),
+            .ddl(proxy, PartitionRoutes::drop),
         RestRoute.post("/partitions/load", Operation.LOAD_PARTITIONS)
             .summary("Loads partitions for search and query")
             .required("collectionName", "partitionNames")
             .actsOnRows()
-            .handler(ddl(proxy, PartitionRoutes::load)),
+            .ddl(proxy, PartitionRoutes::load),
         RestRoute.post("/partitions/release", Operation.RELEASE_PARTITIONS)
             .summary("Releases loaded partitions")
             .required("collectionName", "partitionNames")
             .actsOnRows()
-            .handler(ddl(proxy, PartitionRoutes::release)));
+            .ddl(proxy, PartitionRoutes::release));
   }
 
   private static DdlRequest create(RestCall call) {
@@ -82,8 +80,7 @@ final class PartitionRoutes {
   }
 
   private static List<String> partitionNames(RestCall call) {
-    call.requireNode("partitionNames");
-    List<String> names = call.getStrings("partitionNames");
+    List<String> names = call.requireStrings("partitionNames");
     // In a load or release request, an empty list would select the whole collection.
     if (names.isEmpty()) {
       throw DbException.invalid("due to no partition specified");
@@ -93,11 +90,7 @@ final class PartitionRoutes {
 
   private CompletableFuture<ObjectNode> listPartitions(RestCall call) {
     return findCollection(proxy, call)
-        .thenApply(meta -> {
-          ArrayNode names = NODES.arrayNode();
-          meta.partitions().forEach(partition -> names.add(partition.name()));
-          return RestJson.data(names);
-        });
+        .thenApply(meta -> RestJson.names(meta.partitions(), partition -> partition.name()));
   }
 
   private CompletableFuture<ObjectNode> hasPartition(RestCall call) {
@@ -113,10 +106,6 @@ final class PartitionRoutes {
             call.database(), call.collectionName(), List.of(call.requireString("partitionName")));
     return proxy
         .countRows(call.context(), target)
-        .thenApply(count -> {
-          ObjectNode stats = NODES.objectNode();
-          stats.put("rowCount", count.rows());
-          return RestJson.data(stats);
-        });
+        .thenApply(count -> RestJson.data("rowCount", count.rows()));
   }
 }

@@ -1,7 +1,5 @@
 package io.elanus.frontend.rest.route;
 
-import static io.elanus.frontend.rest.route.RouteHandlers.ddl;
-
 import io.elanus.frontend.rest.convert.RestCall;
 import io.elanus.frontend.rest.convert.RestJson;
 import io.elanus.role.proxy.api.ProxyApi;
@@ -33,21 +31,21 @@ final class PrivilegeGroupRoutes {
         RestRoute.post("/privilege_groups/create", Operation.CREATE_PRIVILEGE_GROUP)
             .summary("Creates a privilege group")
             .required("privilegeGroupName")
-            .handler(ddl(proxy, call -> new DdlRequest.CreatePrivilegeGroup(group(call)))),
+            .ddl(proxy, call -> new DdlRequest.CreatePrivilegeGroup(group(call))),
         RestRoute.post("/privilege_groups/drop", Operation.DROP_PRIVILEGE_GROUP)
             .summary("Drops a privilege group")
             .required("privilegeGroupName")
-            .handler(ddl(proxy, call -> new DdlRequest.DropPrivilegeGroup(group(call)))),
+            .ddl(proxy, call -> new DdlRequest.DropPrivilegeGroup(group(call))),
         RestRoute.post(
                 "/privilege_groups/add_privileges_to_group", Operation.OPERATE_PRIVILEGE_GROUP)
             .summary("Adds privileges to a group")
             .required("privilegeGroupName", "privileges")
-            .handler(ddl(proxy, call -> operateGroup(call, /* add= */ true))),
+            .ddl(proxy, call -> operateGroup(call, /* add= */ true)),
         RestRoute.post(
                 "/privilege_groups/remove_privileges_from_group", Operation.OPERATE_PRIVILEGE_GROUP)
             .summary("Removes privileges from a group")
             .required("privilegeGroupName", "privileges")
-            .handler(ddl(proxy, call -> operateGroup(call, /* add= */ false))));
+            .ddl(proxy, call -> operateGroup(call, /* add= */ false)));
   }
 
   private static String group(RestCall call) {
@@ -55,9 +53,8 @@ final class PrivilegeGroupRoutes {
   }
 
   private static DdlRequest operateGroup(RestCall call, boolean add) {
-    String group = group(call);
-    call.requireNode("privileges");
-    return new DdlRequest.OperatePrivilegeGroup(group, call.getStrings("privileges"), add);
+    return new DdlRequest.OperatePrivilegeGroup(
+        group(call), call.requireStrings("privileges"), add);
   }
 
   private CompletableFuture<ObjectNode> listGroups(RestCall call) {

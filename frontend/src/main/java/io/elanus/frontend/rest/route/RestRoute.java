@@ -1,8 +1,13 @@
 package io.elanus.frontend.rest.route;
 
+import io.elanus.frontend.rest.convert.RestCall;
+import io.elanus.frontend.rest.convert.RestJson;
+import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.access.Operation;
+import io.elanus.wire.service.DdlRequest;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /// The declaration of a REST v2 route, from which dispatch, authorization and the OpenAPI document
@@ -67,6 +72,12 @@ public record RestRoute(
     Builder actsOnRows() {
       actsOnRows = true;
       return this;
+    }
+
+    /// Completes a route that runs the DDL built by `toDdl` and responds with empty `data`.
+    RestRoute ddl(ProxyApi proxy, Function<RestCall, DdlRequest> toDdl) {
+      return handler(
+          call -> proxy.ddl(call.context(), toDdl.apply(call)).thenApply(_ -> RestJson.empty()));
     }
 
     RestRoute handler(RouteHandler handler) {

@@ -1,7 +1,5 @@
 package io.elanus.frontend.rest.route;
 
-import static io.elanus.frontend.rest.route.RouteHandlers.ddl;
-
 import io.elanus.frontend.rest.convert.RestCall;
 import io.elanus.frontend.rest.convert.RestJson;
 import io.elanus.role.proxy.api.ProxyApi;
@@ -40,34 +38,34 @@ final class RoleRoutes {
             .summary("Creates a role")
             .required("roleName")
             .optional("description")
-            .handler(ddl(proxy, RoleRoutes::create)),
+            .ddl(proxy, RoleRoutes::create),
         RestRoute.post("/roles/alter", Operation.ALTER_ROLE)
             .summary("Changes the description of a role")
             .required("roleName")
             .optional("description")
-            .handler(ddl(proxy, RoleRoutes::alter)),
+            .ddl(proxy, RoleRoutes::alter),
         RestRoute.post("/roles/drop", Operation.DROP_ROLE)
             .summary("Drops a role")
             .required("roleName")
-            .handler(ddl(proxy, call -> new DdlRequest.DropRole(role(call), /* force= */ false))),
+            .ddl(proxy, call -> new DdlRequest.DropRole(role(call), /* force= */ false)),
         RestRoute.post("/roles/grant_privilege", Operation.OPERATE_PRIVILEGE)
             .summary("Grants a privilege on an object")
             .required("roleName", "objectType", "objectName", "privilege")
-            .handler(ddl(proxy, call -> operatePrivilege(call, /* revoke= */ false))),
+            .ddl(proxy, call -> operatePrivilege(call, /* revoke= */ false)),
         RestRoute.post("/roles/revoke_privilege", Operation.OPERATE_PRIVILEGE)
             .summary("Revokes a privilege on an object")
             .required("roleName", "objectType", "objectName", "privilege")
-            .handler(ddl(proxy, call -> operatePrivilege(call, /* revoke= */ true))),
+            .ddl(proxy, call -> operatePrivilege(call, /* revoke= */ true)),
         RestRoute.post("/roles/grant_privilege_v2", Operation.OPERATE_PRIVILEGE_V2)
             .summary("Grants a privilege or privilege group")
             .required("roleName", "privilege")
             .optional("collectionName")
-            .handler(ddl(proxy, call -> operatePrivilegeV2(call, /* revoke= */ false))),
+            .ddl(proxy, call -> operatePrivilegeV2(call, /* revoke= */ false)),
         RestRoute.post("/roles/revoke_privilege_v2", Operation.OPERATE_PRIVILEGE_V2)
             .summary("Revokes a privilege or privilege group")
             .required("roleName", "privilege")
             .optional("collectionName")
-            .handler(ddl(proxy, call -> operatePrivilegeV2(call, /* revoke= */ true))));
+            .ddl(proxy, call -> operatePrivilegeV2(call, /* revoke= */ true)));
   }
 
   private static DdlRequest create(RestCall call) {
@@ -108,11 +106,7 @@ final class RoleRoutes {
   private CompletableFuture<ObjectNode> list(RestCall call) {
     return proxy
         .read(call.context(), CatalogService.describeRbac())
-        .thenApply(access -> {
-          ArrayNode names = RestJson.NODES.arrayNode();
-          access.roles().keySet().forEach(names::add);
-          return RestJson.data(names);
-        });
+        .thenApply(access -> RestJson.names(access.roles().keySet()));
   }
 
   private CompletableFuture<ObjectNode> describe(RestCall call) {

@@ -6,14 +6,11 @@ import io.elanus.base.loop.Futures;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.time.Clock;
 import io.elanus.frontend.rest.convert.RestCall;
-import io.elanus.frontend.rest.convert.RestJson;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.service.CatalogService;
-import io.elanus.wire.service.DdlRequest;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.function.Function;
 
 /// Building blocks that the route classes share.
 ///
@@ -57,11 +54,6 @@ final class RouteHandlers {
   /// Looks up the schema of the collection that the request names.
   static CompletableFuture<CollectionSchema> findSchema(ProxyApi proxy, RestCall call) {
     return findCollection(proxy, call).thenApply(CollectionMeta::schema);
-  }
-
-  /// Returns a handler that runs the DDL built by `toDdl` and responds with empty `data`.
-  static RouteHandler ddl(ProxyApi proxy, Function<RestCall, DdlRequest> toDdl) {
-    return call -> proxy.ddl(call.context(), toDdl.apply(call)).thenApply(_ -> RestJson.empty());
   }
 
   /// Wraps the handler of a search or query with [ExplainHandler] and

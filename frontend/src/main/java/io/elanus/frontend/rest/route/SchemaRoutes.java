@@ -1,7 +1,6 @@
 package io.elanus.frontend.rest.route;
 
 import static io.elanus.frontend.rest.convert.RestJson.NODES;
-import static io.elanus.frontend.rest.route.RouteHandlers.ddl;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.FieldId;
@@ -35,41 +34,41 @@ final class SchemaRoutes {
         RestRoute.post("/collections/fields/add", Operation.ADD_COLLECTION_FIELD)
             .summary("Adds a field")
             .required("collectionName", "schema")
-            .handler(ddl(proxy, SchemaRoutes::addField)),
+            .ddl(proxy, SchemaRoutes::addField),
         RestRoute.post("/collections/struct_fields/add", Operation.ADD_COLLECTION_STRUCT_FIELD)
             .summary("Adds a struct array field")
             .required("collectionName", "schema")
-            .handler(ddl(proxy, SchemaRoutes::addStruct)),
+            .ddl(proxy, SchemaRoutes::addStruct),
         RestRoute.post("/collections/fields/alter_properties", Operation.ALTER_COLLECTION_FIELD)
             .summary("Sets field parameters")
             .required("collectionName", "fieldName", "fieldParams")
-            .handler(ddl(proxy, SchemaRoutes::alterField)),
+            .ddl(proxy, SchemaRoutes::alterField),
         RestRoute.post("/collections/fields/drop", Operation.ALTER_COLLECTION_SCHEMA)
             .summary("Drops a field by name or ID")
             .required("collectionName")
             .optional("fieldName", "fieldId")
-            .handler(ddl(proxy, SchemaRoutes::dropField)),
+            .ddl(proxy, SchemaRoutes::dropField),
         RestRoute.post("/collections/add_function", Operation.ADD_COLLECTION_FUNCTION)
             .summary("Adds a function")
             .required("collectionName", "function")
-            .handler(ddl(proxy, SchemaRoutes::addFunction)),
+            .ddl(proxy, SchemaRoutes::addFunction),
         RestRoute.post("/collections/alter_function", Operation.ALTER_COLLECTION_FUNCTION)
             .summary("Alters a function")
             .required("collectionName", "functionName", "function")
-            .handler(ddl(proxy, SchemaRoutes::alterFunction)),
+            .ddl(proxy, SchemaRoutes::alterFunction),
         RestRoute.post("/collections/drop_function", Operation.DROP_COLLECTION_FUNCTION)
             .summary("Drops a function")
             .required("collectionName", "functionName")
-            .handler(ddl(proxy, SchemaRoutes::dropFunction)),
+            .ddl(proxy, SchemaRoutes::dropFunction),
         RestRoute.post("/collections/add_function_field", Operation.ALTER_COLLECTION_SCHEMA)
             .summary("Adds a function and its output field")
             .required("collectionName", "function", "outputField")
             .optional("indexParams")
-            .handler(ddl(proxy, SchemaRoutes::addFunctionField)),
+            .ddl(proxy, SchemaRoutes::addFunctionField),
         RestRoute.post("/collections/drop_function_field", Operation.ALTER_COLLECTION_SCHEMA)
             .summary("Drops a function and its output field")
             .required("collectionName", "functionName")
-            .handler(ddl(proxy, SchemaRoutes::dropFunctionField)));
+            .ddl(proxy, SchemaRoutes::dropFunctionField));
   }
 
   private static DdlRequest alterField(RestCall call) {

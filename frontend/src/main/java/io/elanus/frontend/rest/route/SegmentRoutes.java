@@ -94,11 +94,7 @@ final class SegmentRoutes {
             call.database(),
             call.collectionName(),
             new CompactionOptions(call.getBoolean("isClustering", false), /* targetSizeMb= */ 0))
-        .thenApply(started -> {
-          ObjectNode id = NODES.objectNode();
-          id.put("compactionID", started.compactionId());
-          return RestJson.data(id);
-        });
+        .thenApply(started -> RestJson.data("compactionID", started.compactionId()));
   }
 
   private CompletableFuture<ObjectNode> compactionState(RestCall call) {

@@ -66,7 +66,7 @@ final class SnapshotRoutes {
     SnapshotRequestValidator.rejectExternalSpec(call.getString("externalSpec", ""));
     return proxy
         .ddl(call.context(), new DdlRequest.RestoreExternalSnapshot(uri, call.database(), target))
-        .thenApply(response -> RestJson.data(NODES.objectNode().put("jobId", response.jobId())));
+        .thenApply(response -> RestJson.data("jobId", response.jobId()));
   }
 
   private CompletableFuture<ObjectNode> describe(RestCall call) {

@@ -1,7 +1,5 @@
 package io.elanus.frontend.rest.route;
 
-import static io.elanus.frontend.rest.route.RouteHandlers.ddl;
-
 import io.elanus.frontend.rest.convert.RestCall;
 import io.elanus.frontend.rest.convert.RestJson;
 import io.elanus.role.proxy.api.Credentials;
@@ -13,7 +11,6 @@ import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /// The `/users` routes. Unlike in gRPC, passwords are not Base64-encoded.
@@ -48,25 +45,21 @@ final class UserRoutes {
         RestRoute.post("/users/drop", Operation.DELETE_CREDENTIAL)
             .summary("Drops a user")
             .required("userName")
-            .handler(this::drop),
+            .ddl(proxy, UserRoutes::drop),
         RestRoute.post("/users/grant_role", Operation.OPERATE_USER_ROLE)
             .summary("Grants a role to a user")
             .required("userName", "roleName")
-            .handler(ddl(proxy, call -> operateUserRole(call, /* add= */ true))),
+            .ddl(proxy, call -> operateUserRole(call, /* add= */ true)),
         RestRoute.post("/users/revoke_role", Operation.OPERATE_USER_ROLE)
             .summary("Revokes a role from a user")
             .required("userName", "roleName")
-            .handler(ddl(proxy, call -> operateUserRole(call, /* add= */ false))));
+            .ddl(proxy, call -> operateUserRole(call, /* add= */ false)));
   }
 
   private CompletableFuture<ObjectNode> list(RestCall call) {
     return proxy
         .read(call.context(), CatalogService.describeRbac())
-        .thenApply(access -> {
-          ArrayNode names = RestJson.NODES.arrayNode();
-          access.users().keySet().forEach(names::add);
-          return RestJson.data(names);
-        });
+        .thenApply(access -> RestJson.names(access.users().keySet()));
   }
 
   /// Returns the roles of a user. An unknown user yields an empty list, not an error.
@@ -74,14 +67,9 @@ final class UserRoutes {
     String name = call.requireString("userName");
     return proxy
         .findUser(call.context(), name)
-        .thenApply(found -> {
-          UserMeta user = found.orElse(null);
-          ArrayNode roles = RestJson.NODES.arrayNode();
-          if (user != null) {
-            user.roles().forEach(roles::add);
-          }
-          return RestJson.data(roles).put("description", user == null ? "" : user.description());
-        });
+        .thenApply(user ->
+            RestJson.names(user.isEmpty() ? List.of() : user.get().roles())
+                .put("description", user.map(UserMeta::description).orElse("")));
   }
 
   private CompletableFuture<ObjectNode> create(RestCall call) {
@@ -105,11 +93,8 @@ final class UserRoutes {
         .thenApply(_ -> RestJson.empty());
   }
 
-  private CompletableFuture<ObjectNode> drop(RestCall call) {
-    return proxy
-        .ddl(
-            call.context(), new DdlRequest.DeleteCredential(call.requireString("userName").strip()))
-        .thenApply(_ -> RestJson.empty());
+  private static DdlRequest drop(RestCall call) {
+    return new DdlRequest.DeleteCredential(call.requireString("userName").strip());
   }
 
   private static DdlRequest operateUserRole(RestCall call, boolean add) {
