@@ -316,11 +316,7 @@ final class CollectionCalls {
     List<CompletableFuture<ListedCollection>> results = new ArrayList<>();
     for (CollectionView view : views) {
       if (names.isEmpty() || names.contains(view.meta().name())) {
-        CollectionTarget target =
-            new CollectionTarget(
-                view.meta().owner().databaseName(),
-                view.meta().name(),
-                /* partitions= */ List.of());
+        CollectionTarget target = CollectionTarget.of(view.meta());
         results.add(
             proxy.loadStatus(context, target).thenApply(load -> new ListedCollection(view, load)));
       }
@@ -354,11 +350,8 @@ final class CollectionCalls {
 
   private CompletableFuture<GetCollectionStatisticsResponse> collectionStatistics(
       CallContext context, GetCollectionStatisticsRequest request) {
-    CollectionTarget target =
-        new CollectionTarget(
-            CallContextInterceptor.database(request.getDbName()),
-            request.getCollectionName(),
-            /* partitions= */ List.of());
+    String database = CallContextInterceptor.database(request.getDbName());
+    CollectionTarget target = CollectionTarget.of(database, request.getCollectionName());
     return proxy
         .countRows(context, target)
         .thenApply(count ->

@@ -45,32 +45,31 @@ final class GrpcResponses {
       Function<Status, T> onFailure) {
     CallContext context = CallContextInterceptor.current();
     CallResources resources = CallResources.current();
-    Futures.call(operation)
-        .whenComplete((result, failure) -> {
-          if (failure != null && PermissionDenied.isCauseOf(failure)) {
-            observer.onError(CallerInterceptor.toGrpcStatus(failure).asRuntimeException());
-            return;
-          }
-          T message;
-          if (failure == null) {
-            try {
-              message = onSuccess.apply(result);
-              reserveIfLarge(resources, message);
-            } catch (RuntimeException e) {
-              message = onFailure.apply(toLoggedStatus(e, context));
-            }
-          } else {
-            message = onFailure.apply(toLoggedStatus(failure, context));
-          }
-          if (message instanceof MessageLite sized) {
-            // Reserve even beyond the budget: the call may have taken effect, so it cannot be
-            // rejected.
-            resources
-                .network()
-                .force(Math.max(0, sized.getSerializedSize() - resources.network().bytes()));
-          }
-          send(observer, message);
-        });
+    CompletableFuture<R> future = Futures.call(operation);
+    future.whenComplete((result, failure) -> {
+      if (failure != null && PermissionDenied.isCauseOf(failure)) {
+        observer.onError(CallerInterceptor.toGrpcStatus(failure).asRuntimeException());
+        return;
+      }
+      T message;
+      if (failure == null) {
+        try {
+          message = onSuccess.apply(result);
+          reserveIfLarge(resources, message);
+        } catch (RuntimeException e) {
+          message = onFailure.apply(toLoggedStatus(e, context));
+        }
+      } else {
+        message = onFailure.apply(toLoggedStatus(failure, context));
+      }
+      if (message instanceof MessageLite sized) {
+        // Reserve even beyond the budget: the call may have taken effect, so it cannot be rejected.
+        resources
+            .network()
+            .force(Math.max(0, sized.getSerializedSize() - resources.network().bytes()));
+      }
+      send(observer, message);
+    });
   }
 
   /// Descriptions and listings can be far larger than their requests. Unlike a write, they can be

@@ -89,10 +89,8 @@ final class PartitionCalls {
       return CompletableFuture.completedFuture(
           meta.partitions().stream().map(p -> new ListedPartition(p, /* percent= */ 0)).toList());
     }
-    CollectionTarget target =
-        new CollectionTarget(meta.owner().databaseName(), meta.name(), /* partitions= */ List.of());
     return proxy
-        .loadStatus(context, target)
+        .loadStatus(context, CollectionTarget.of(meta))
         .thenApply(load ->
             meta.partitions().stream()
                 .filter(p -> load.loadedPartitions().contains(p.id()))

@@ -34,7 +34,6 @@ import io.elanus.wire.service.CatalogService.SnapshotView;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /// Handles the snapshot RPCs, which were added after Milvus 2.6.
@@ -157,11 +156,8 @@ final class SnapshotCalls {
 
   private CompletableFuture<ExportSnapshotResponse> exportSnapshot(
       CallContext context, ExportSnapshotRequest request) {
-    CollectionTarget target =
-        new CollectionTarget(
-            CallContextInterceptor.database(request.getDbName()),
-            request.getCollectionName(),
-            /* partitions= */ List.of());
+    String database = CallContextInterceptor.database(request.getDbName());
+    CollectionTarget target = CollectionTarget.of(database, request.getCollectionName());
     SnapshotRequestValidator.rejectExternalSpec(request.getExternalSpec());
     return proxy
         .exportSnapshot(context, target, request.getName(), request.getTargetS3Path())

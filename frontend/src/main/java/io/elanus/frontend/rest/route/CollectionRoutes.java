@@ -141,8 +141,7 @@ final class CollectionRoutes {
   }
 
   private CompletableFuture<ObjectNode> stats(RestCall call) {
-    CollectionTarget target =
-        new CollectionTarget(call.database(), call.collectionName(), /* partitions= */ List.of());
+    CollectionTarget target = CollectionTarget.of(call.database(), call.collectionName());
     return proxy
         .countRows(call.context(), target)
         .thenApply(count -> RestJson.data("rowCount", count.rows()));
@@ -155,11 +154,8 @@ final class CollectionRoutes {
         .describeCollection(call.context(), find)
         .thenCompose(view -> {
           CollectionMeta meta = view.meta();
-          CollectionTarget target =
-              new CollectionTarget(
-                  meta.owner().databaseName(), meta.name(), /* partitions= */ List.of());
           CompletableFuture<QueryCoordService.LoadStatus> load =
-              proxy.loadStatus(call.context(), target);
+              proxy.loadStatus(call.context(), CollectionTarget.of(meta));
           CompletableFuture<DataCoordService.IndexList> indexes =
               proxy.listIndexes(call.context(), meta.owner().databaseName(), meta.name());
           return load.thenCombine(

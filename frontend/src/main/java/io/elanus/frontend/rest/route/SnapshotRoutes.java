@@ -49,8 +49,7 @@ final class SnapshotRoutes {
   }
 
   private CompletableFuture<ObjectNode> export(RestCall call) {
-    CollectionTarget target =
-        new CollectionTarget(call.database(), call.collectionName(), /* partitions= */ List.of());
+    CollectionTarget target = CollectionTarget.of(call.database(), call.collectionName());
     String name = call.requireString("snapshotName");
     String directory = call.requireString("targetS3Path");
     SnapshotRequestValidator.rejectExternalSpec(call.getString("externalSpec", ""));
