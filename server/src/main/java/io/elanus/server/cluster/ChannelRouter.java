@@ -92,12 +92,8 @@ public final class ChannelRouter implements StreamingService, AutoCloseable {
   public CompletableFuture<AppendResponse> append(CallContext context, AppendRequest request) {
     PChannel pchannel = request.vchannel().pchannel();
     Route route = routes.get(pchannel);
-    CompletableFuture<AppendResponse> response;
-    try {
-      response = owner(pchannel).append(context, request);
-    } catch (DbException e) {
-      response = CompletableFuture.failedFuture(e);
-    }
+    CompletableFuture<AppendResponse> response =
+        onOwner(pchannel, owner -> owner.append(context, request));
     return response.exceptionallyCompose(failure ->
         route != null && Futures.unwrap(failure) instanceof DbException e && isUnreachable(e)
             ? hold(route, context, e)

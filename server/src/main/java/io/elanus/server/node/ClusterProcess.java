@@ -9,7 +9,6 @@ import io.elanus.base.work.FairPool;
 import io.elanus.common.inference.InferenceRuntime;
 import io.elanus.engine.segment.growing.GrowingRowStore;
 import io.elanus.engine.segment.search.HitWindowCache;
-import io.elanus.engine.storage.cache.BlockCache;
 import io.elanus.engine.storage.cache.CachedObjectStore;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.text.file.FileResourceCache;
@@ -79,7 +78,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 public final class ClusterProcess implements AutoCloseable {
-  private static final int SEARCH_QUEUE_CAPACITY = 16_384;
   private static final int MAILBOX_CAPACITY = 65_536;
 
   /// The time for which a drained process keeps rejecting calls before it leaves. Peers cancel
@@ -209,13 +207,7 @@ public final class ClusterProcess implements AutoCloseable {
     Threads threads = host.threads();
     boolean isRemote =
         roles.contains(Role.QUERY_NODE) && cachedObjects() instanceof CachedObjectStore;
-    FairPool pool =
-        new FairPool(
-            threads,
-            "query/search",
-            Runtime.getRuntime().availableProcessors(),
-            SEARCH_QUEUE_CAPACITY,
-            isRemote ? BlockCache.MAX_WAITING_THREADS : 0);
+    FairPool pool = host.newSearchPool(isRemote);
     FilterCache filters = new FilterCache(settings.workers().query().filterCacheSize());
     HitWindowCache windows = HitWindowCache.of(host.memory());
     QueryMetrics metrics = new QueryMetrics(host.metrics());

@@ -5,8 +5,10 @@ import io.elanus.base.loop.Threads;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.base.trace.Tracer;
+import io.elanus.base.work.FairPool;
 import io.elanus.common.inference.InferenceRuntime;
 import io.elanus.engine.segment.growing.GrowingRowStore;
+import io.elanus.engine.storage.cache.BlockCache;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.coord.context.CoordinatorDeps;
 import io.elanus.role.data.DataNode;
@@ -27,6 +29,8 @@ public record Host(
     Tracer tracer,
     MemoryBudget memory,
     ReplicationConnector peers) {
+  private static final int SEARCH_QUEUE_CAPACITY = 16_384;
+
   /// Creates the services of a process that cannot reach other clusters.
   public Host(
       Threads threads,
@@ -63,6 +67,15 @@ public record Host(
             coordinator,
             new StreamingDeps.Process(threads, rng, faults, metrics, growingRows),
             settings.workers().streaming()));
+  }
+
+  /// Creates the pool that the QueryNodes and the delegators share.
+  ///
+  /// @param remoteSegments whether searches may have to wait for the object store
+  FairPool newSearchPool(boolean remoteSegments) {
+    int cores = Runtime.getRuntime().availableProcessors();
+    int maxWaiting = remoteSegments ? BlockCache.MAX_WAITING_THREADS : 0;
+    return new FairPool(threads, "query/search", cores, SEARCH_QUEUE_CAPACITY, maxWaiting);
   }
 
   /// Creates a DataNode that uses `models` to compute the embeddings of imported rows.

@@ -1,6 +1,9 @@
 package io.elanus.server.node;
 
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.work.FairPool;
 import io.elanus.common.inference.InferenceRuntime;
@@ -21,6 +24,7 @@ import io.elanus.role.query.load.SegmentLoader;
 import io.elanus.role.query.search.FilterCache;
 import io.elanus.role.streaming.StreamingDeps;
 import io.elanus.role.streaming.StreamingNode;
+import io.elanus.server.cluster.SessionGuard;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.DelegatorService;
@@ -30,6 +34,8 @@ import io.elanus.wire.service.StreamingService;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /// Creates all roles of a standalone server and wires them together with direct method calls.
 ///
@@ -38,17 +44,17 @@ public final class StandaloneRoles implements AutoCloseable {
   /// The node id that all roles share. Additional QueryNodes get the following ids.
   static final NodeId NODE = new NodeId(1);
 
-  private static final int SEARCH_QUEUE_CAPACITY = 16_384;
-
   private final Coordinator coordinator;
   private final StreamingNode streaming;
-  private final WalFailureDetector walFailures;
   private final Delegators delegators;
   private final List<QueryNode> queryNodes = new ArrayList<>();
   private final InferenceRuntime models;
   private final DataNode dataNode;
   private final ProxyNode proxy;
   private final FileResourceCache.Registration fileResourceRegistration;
+
+  /// Fails with the first permanent error of opening a channel, and never completes normally.
+  private final CompletableFuture<Void> walFailure = new CompletableFuture<>();
 
   /// Creates the roles without starting them. The caller keeps ownership of `storage`.
   public StandaloneRoles(Host host, OpenStorageBackends storage, NodeSettings settings) {
@@ -58,7 +64,9 @@ public final class StandaloneRoles implements AutoCloseable {
     LocalServiceRegistry<QueryNodeService> queryRegistry = new LocalServiceRegistry<>();
     LocalServiceRegistry<DataNodeService> dataRegistry = new LocalServiceRegistry<>();
     LocalServiceRegistry<ProxyCacheService> proxyRegistry = new LocalServiceRegistry<>();
-    LateBoundStreamingService wal = new LateBoundStreamingService();
+    // Bound late, because the coordinator and the StreamingNode need each other.
+    StreamingService wal =
+        SessionGuard.intercept(StreamingService.class, this, this::callStreamingNode);
     fileResourceRegistration = FileResourceCache.register(storage.objects()::get);
 
     coordinator =
@@ -82,11 +90,9 @@ public final class StandaloneRoles implements AutoCloseable {
     coordinator.lost().whenComplete((_, cause) -> host.faults().onFault("coord", cause));
     GrowingRowStore growingRows = new GrowingRowStore(host.memory());
     streaming = host.newStreamingNode(storage, streamingServices(), growingRows, settings);
-    walFailures = new WalFailureDetector(streaming);
-    wal.forwardTo(streaming);
-    streamingRegistry.add(NODE, walFailures);
+    streamingRegistry.add(NODE, wal);
 
-    FairPool searchPool = searchPool(threads);
+    FairPool searchPool = host.newSearchPool(/* remoteSegments= */ false);
     FilterCache filters = new FilterCache(settings.workers().query().filterCacheSize());
     HitWindowCache windows = HitWindowCache.of(growingRows.budget());
     QueryMetrics queryMetrics = new QueryMetrics(host.metrics());
@@ -119,6 +125,25 @@ public final class StandaloneRoles implements AutoCloseable {
     proxyRegistry.add(NODE, proxy);
   }
 
+  private CompletableFuture<?> callStreamingNode(
+      Object[] arguments, Function<Object, CompletableFuture<?>> call) {
+    CompletableFuture<?> response = call.apply(streaming);
+    return arguments[1] instanceof StreamingService.OpenChannel
+        ? response.whenComplete((_, failure) -> failStartupIfPermanent(failure))
+        : response;
+  }
+
+  /// Detects a channel that cannot be opened because its WAL is corrupt or has a newer format. The
+  /// coordinator would retry indefinitely, as it must in a cluster.
+  private void failStartupIfPermanent(@Nullable Throwable failure) {
+    if (failure != null
+        && Futures.unwrap(failure) instanceof DbException error
+        && (error.code() == ErrorCode.DATA_INTEGRITY
+            || error.code() == ErrorCode.OPERATION_UNSUPPORTED)) {
+      walFailure.completeExceptionally(error);
+    }
+  }
+
   private StreamingDeps.Coordinator streamingServices() {
     return new StreamingDeps.Coordinator(
         coordinator.tso(), coordinator.dataCoord(), coordinator.acks(), coordinator.retention());
@@ -140,11 +165,6 @@ public final class StandaloneRoles implements AutoCloseable {
         settings.frontend().proxy());
   }
 
-  private static FairPool searchPool(Threads threads) {
-    int cores = Runtime.getRuntime().availableProcessors();
-    return new FairPool(threads, "query/search", cores, SEARCH_QUEUE_CAPACITY);
-  }
-
   private void addQueryNode(QueryNode node, LocalServiceRegistry<QueryNodeService> registry) {
     registry.add(new NodeId(NODE.value() + queryNodes.size()), node);
     queryNodes.add(node);
@@ -155,7 +175,7 @@ public final class StandaloneRoles implements AutoCloseable {
   public CompletableFuture<Void> start() {
     CompletableFuture<Void> ready =
         coordinator.start().thenCompose(_ -> coordinator.whenChannelsReady());
-    return CompletableFuture.anyOf(ready, walFailures.failure()).thenAccept(_ -> {});
+    return CompletableFuture.anyOf(ready, walFailure).thenAccept(_ -> {});
   }
 
   Coordinator coordinator() {
