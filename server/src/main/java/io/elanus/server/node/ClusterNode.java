@@ -113,14 +113,7 @@ public final class ClusterNode extends ServerNode {
     this.process = process;
     NodeStatus status = new ClusterStatus(process, runtime);
     Map<Class<?>, Object> services = new HashMap<>(process.services());
-    services.put(
-        NodeService.class,
-        new NodeReporter(
-            status,
-            roles,
-            this::internalAddress,
-            threads.blocking("server/report"),
-            threads.clock()));
+    services.put(NodeService.class, newReporter(status, roles, this::internalAddress));
     connector.setLocalServices(process::id, services);
     internalAddress = cluster.advertisedHost() + ":" + openInternalPort(cluster, auth, services);
     runtime.register(this::leave);

@@ -1,10 +1,14 @@
 package io.elanus.server.node;
 
+import io.elanus.base.loop.Threads;
 import io.elanus.base.time.SystemClock;
 import io.elanus.base.trace.Tracer;
+import io.elanus.server.cluster.Role;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.server.config.StartupException;
 import io.elanus.server.management.LogLevel;
+import java.util.List;
+import java.util.function.Supplier;
 
 /// A server process on the real network: its startup, ports and shutdown, whichever roles it runs.
 ///
@@ -38,6 +42,12 @@ public abstract sealed class ServerNode implements AutoCloseable
     }
     startupMs = (SystemClock.INSTANCE.nanoTime() - startNanos) / 1_000_000;
     runtime.logStarted(data, startupMs);
+  }
+
+  final NodeReporter newReporter(NodeStatus status, List<Role> roles, Supplier<String> address) {
+    Threads threads = runtime.threads();
+    return new NodeReporter(
+        status, roles, address, threads.blocking("server/report"), threads.clock());
   }
 
   /// Returns the URI for clients, such as `http://127.0.0.1:19530`.

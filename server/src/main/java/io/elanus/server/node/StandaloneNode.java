@@ -106,12 +106,7 @@ public final class StandaloneNode extends ServerNode {
     await(roles);
     NodeStatus status = new Status(roles.coordinator(), runtime);
     NodeReporter reporter =
-        new NodeReporter(
-            status,
-            List.of(Role.values()),
-            () -> address() + ":" + port(),
-            threads.blocking("server/report"),
-            threads.clock());
+        newReporter(status, List.of(Role.values()), () -> address() + ":" + port());
     Supplier<CompletableFuture<List<NodeReport>>> reports =
         () ->
             reporter
