@@ -25,6 +25,12 @@ public final class JsonMembers {
     return node == null || node.isNull() ? defaultValue : asString(node);
   }
 
+  /// Returns a 64-bit integer, given as a number or a string.
+  public static long getLong(JsonNode object, String key, long defaultValue) {
+    JsonNode node = object.get(key);
+    return node == null || node.isNull() ? defaultValue : asLong(key, node);
+  }
+
   /// Converts a number or string to a 64-bit integer, rejecting overflow. `key` is used in the
   /// error message.
   public static long asLong(String key, JsonNode node) {

@@ -72,11 +72,7 @@ public record RestCall(
 
   /// Returns a 64-bit integer, given as a number or a string.
   public long getLong(String key, long defaultValue) {
-    JsonNode node = body.get(key);
-    if (node == null || node.isNull()) {
-      return defaultValue;
-    }
-    return JsonMembers.asLong(key, node);
+    return JsonMembers.getLong(body, key, defaultValue);
   }
 
   /// Returns the members of a required object as strings.

@@ -79,8 +79,8 @@ public final class RestSearchAggregations {
         JsonMembers.getStrings(spec, "fields").stream().map(String::strip).toList();
     rejectIf(fields.isEmpty(), MEMBER + ".fields must be non-empty");
     rejectIf(fields.contains(""), MEMBER + ".fields must contain non-empty field names");
-    long size = longOrZero(spec, "size");
-    long searchSize = longOrZero(spec, "searchSize");
+    long size = JsonMembers.getLong(spec, "size", 0);
+    long searchSize = JsonMembers.getLong(spec, "searchSize", 0);
     rejectIf(size <= 0, MEMBER + ".size must be positive");
     rejectIf(searchSize < 0, MEMBER + ".searchSize must be non-negative");
     rejectIf(
@@ -95,11 +95,6 @@ public final class RestSearchAggregations {
         readOrders(spec, "order", "key", MEMBER + ".order"),
         readTopHits(spec),
         inner == null ? null : readSpec(inner));
-  }
-
-  private static long longOrZero(ObjectNode object, String key) {
-    JsonNode node = object.get(key);
-    return node == null || node.isNull() ? 0 : JsonMembers.asLong(key, node);
   }
 
   private static Map<String, BucketRequest.Metric> readMetrics(ObjectNode spec) {
@@ -141,7 +136,7 @@ public final class RestSearchAggregations {
     if (hits == null) {
       return null;
     }
-    long size = longOrZero(hits, "size");
+    long size = JsonMembers.getLong(hits, "size", 0);
     rejectIf(size <= 0, MEMBER + ".topHits.size must be positive");
     return new BucketRequest.Hits(
         size, readOrders(hits, "sort", "fieldName", MEMBER + ".topHits.sort"));
