@@ -9,7 +9,6 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.work.WorkCounts;
-import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.LoadModes;
 import io.elanus.wire.meta.SegmentMeta;
@@ -103,7 +102,7 @@ public interface QueryNodeService {
   ///
   /// @param segments the candidate segments
   /// @param partition restricts the deletes to one partition, unless it is
-  ///   [Message.Delete#ALL_PARTITIONS]
+  ///   [io.elanus.wire.message.Message.Delete#ALL_PARTITIONS]
   /// @param keys the deleted primary keys
   /// @param ticks the delete timestamp of each key
   record ApplyDeletes(

@@ -9,7 +9,6 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.Done;
-import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.ReplicationRequest;
 import io.elanus.wire.service.ReplicationResponse;
 import java.util.Collection;
@@ -70,7 +69,8 @@ public interface AdminApi {
   /// Runs a replication request of an operator or of another cluster. Requires an administrator.
   CompletableFuture<ReplicationResponse> replicate(CallContext context, ReplicationRequest request);
 
-  /// Moves loaded segments between the nodes of a replica; see [QueryCoordService#balance].
+  /// Moves loaded segments between the nodes of a replica; see
+  /// [io.elanus.wire.service.QueryCoordService#balance].
   ///
   /// @param targets the nodes to choose from; empty for all others of the replica
   /// @param segments empty for all of the collection's segments on `source`
