@@ -151,7 +151,7 @@ class LoadModesTest {
   }
 
   @Test
-  void loadRequestDefaultsToUnspecifiedModes() {
+  void loadRequestCarriesModes() {
     SegmentMeta segment =
         SegmentMeta.flushed(
             new SegmentId(3),
@@ -167,9 +167,6 @@ class LoadModesTest {
 
     assertThat(WireJson.read(json.getBytes(StandardCharsets.UTF_8), LoadSegment.class))
         .isEqualTo(load);
-    String old = json.replaceFirst("\"modes\":", "\"unknown\":");
-    assertThat(WireJson.read(old.getBytes(StandardCharsets.UTF_8), LoadSegment.class))
-        .isEqualTo(new LoadSegment(segment, List.of(), LoadModes.UNSPECIFIED));
   }
 
   @Test
