@@ -61,6 +61,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -374,8 +375,8 @@ final class AuthorizationTest {
         .allMatch(counter -> counter.count() == 0);
   }
 
-  private static Object[] examples(Class<?>[] types) throws ReflectiveOperationException {
-    Object[] values = new Object[types.length];
+  private static @Nullable Object[] examples(Class<?>[] types) throws ReflectiveOperationException {
+    @Nullable Object[] values = new Object[types.length];
     for (int i = 0; i < types.length; i++) {
       values[i] = example(types[i]);
     }
@@ -383,7 +384,7 @@ final class AuthorizationTest {
   }
 
   /// Returns an argument whose names are all `hidden`.
-  private static Object example(Class<?> type) throws ReflectiveOperationException {
+  private static @Nullable Object example(Class<?> type) throws ReflectiveOperationException {
     if (type == CallContext.class) {
       return asAnn("NewMethod");
     }
