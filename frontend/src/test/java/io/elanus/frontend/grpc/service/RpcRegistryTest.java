@@ -15,6 +15,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCalls;
 import java.lang.reflect.Proxy;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -92,7 +93,7 @@ class RpcRegistryTest {
 
   private static boolean hasStatus(MethodDescriptor<?, ?> method) {
     var marshaller = (MethodDescriptor.PrototypeMarshaller<?>) method.getResponseMarshaller();
-    Message empty = (Message) marshaller.getMessagePrototype();
+    Message empty = (Message) Objects.requireNonNull(marshaller.getMessagePrototype());
     return empty instanceof Status
         || empty.getDescriptorForType().findFieldByName("status") != null;
   }

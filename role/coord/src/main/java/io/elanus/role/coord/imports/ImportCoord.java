@@ -80,8 +80,8 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   /// The unfinished jobs.
   private final TreeMap<Long, ImportRun> runs = new TreeMap<>();
 
-  /// What other loops may know of each persisted job. Only the data loop writes it. An ack callback
-  /// holds its resource keys until that write, so the next callback for the job sees it.
+  /// The published state of each persisted job. Only the data loop writes it. An ack callback holds
+  /// its resource keys until that write, so the next callback for the job sees it.
   private final Map<Long, Published> published = new ConcurrentSkipListMap<>();
 
   /// The state of a job as ack callbacks and DDL validation see it.
