@@ -59,7 +59,7 @@ record Installation(Path jdk, Path directory) {
     Arrays.sort(names);
     List<Path> jars = new ArrayList<>();
     for (String name : names) {
-      if (name.endsWith(".jar")) {
+      if (name.endsWith(".jar") && !name.startsWith(".")) {
         jars.add(folder.resolve(name));
       }
     }

@@ -38,7 +38,8 @@ record UserOptions(List<String> all) {
   /// the command reports when it reads the file itself.
   static String readWithoutComments(String file) {
     try (InputStream in = new FileInputStream(file)) {
-      return new String(in.readAllBytes(), StandardCharsets.ISO_8859_1).replaceAll("#.*", "");
+      // Not ".", which stops at the byte 0x85 of a UTF-8 sequence.
+      return new String(in.readAllBytes(), StandardCharsets.ISO_8859_1).replaceAll("#[^\r\n]*", "");
     } catch (IOException _) {
       return "";
     }

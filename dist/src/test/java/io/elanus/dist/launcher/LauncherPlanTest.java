@@ -107,6 +107,13 @@ class LauncherPlanTest {
     assertThat(options.controlsClassDataSharing()).isTrue();
   }
 
+  @Test
+  void ignoresCommentsInAnyScript() throws IOException {
+    String config = write("elanus.yaml", "budgetMb: 600 # 旧配置 budgetMb: 9000\n");
+
+    assertThat(plan("standalone", "--config", config).options()).contains("-Xmx300m");
+  }
+
   private void setUserOptions(String options) {
     environment.put("USER_JVM_OPTIONS", options);
   }
