@@ -114,7 +114,7 @@ class ConnectionOptionsTest {
 
   @Test
   void uriComesFromTheOptionOrElseTheEnvironment() {
-    String message = "cannot reach " + CLOSED + ": ";
+    String message = "cannot reach " + CLOSED + ": connection refused";
 
     assertAllFail(1, message, Map.of("ELANUS_URI", CLOSED));
     assertAllFail(1, message, Map.of("ELANUS_URI", uri), "--uri", "127.0.0.1:1");

@@ -25,13 +25,17 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.net.URI;
+import java.net.UnknownHostException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.channels.UnresolvedAddressException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.Base64;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -164,9 +168,27 @@ public final class ApiClient implements AutoCloseable {
   private CommandException unreachable(Throwable error) {
     String reason = "connection refused";
     for (Throwable cause = error; cause != null; cause = cause.getCause()) {
+      // The gRPC and HTTP clients describe the same failure in different words.
+      String known =
+          switch (cause) {
+            case UnknownHostException _, UnresolvedAddressException _ -> "unknown host";
+            case CertificateException e ->
+                "its certificate was rejected; check --ca and the host name ("
+                    + e.getMessage()
+                    + ")";
+            default -> null;
+          };
+      if (known != null) {
+        return new CommandException("cannot reach " + uri() + ": " + known, error);
+      }
       reason = Objects.requireNonNullElse(cause.getMessage(), reason);
     }
-    return new CommandException("cannot reach " + uri() + ": " + reason, error);
+    boolean isRefused = reason.toLowerCase(Locale.ROOT).contains("connection refused");
+    String advice =
+        isRefused
+            ? "connection refused"
+            : reason + "; check the port, and whether it needs http:// or https://";
+    return new CommandException("cannot reach " + uri() + ": " + advice, error);
   }
 
   /// Calls a route of the REST API, such as `collections/list`, and returns the response's `data`.

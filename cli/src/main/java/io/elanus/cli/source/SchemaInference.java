@@ -220,6 +220,13 @@ public final class SchemaInference {
     boolean isEmbedded = column.equals(choices.embed());
     DataType inferred = isVector ? DataType.FLOAT_VECTOR : profile.type();
     DataType type = choices.types().getOrDefault(column, isEmbedded ? DataType.VARCHAR : inferred);
+    if (isKey
+        && type != DataType.INT64
+        && type != DataType.VARCHAR
+        && choices.types().containsKey(column)) {
+      throw new CommandException(
+          "the primary key " + column + " must be Int64 or VarChar, not " + type.wireName());
+    }
     String name = RowConverter.fieldName(column);
     if (!name.equals(column)) {
       notes.accept("the column '" + column + "' becomes the field " + name);
