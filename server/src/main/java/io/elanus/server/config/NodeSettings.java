@@ -108,6 +108,7 @@ public record NodeSettings(Frontend frontend, Coord coord, Workers workers, Memo
     records.add(DataCoordConfig.Indexing.class);
     records.add(DataCoordConfig.Compaction.class);
     records.add(DataCoordConfig.GarbageCollection.class);
+    records.add(DataCoordConfig.Scrub.class);
     records.add(LoadConfig.class);
     records.add(ImportConfig.class);
     records.add(ReplicationConfig.class);
@@ -149,7 +150,8 @@ public record NodeSettings(Frontend frontend, Coord coord, Workers workers, Memo
             new DataCoordConfig(
                 ConfigBinder.bind(DataCoordConfig.Indexing.class, settings),
                 ConfigBinder.bind(DataCoordConfig.Compaction.class, settings),
-                ConfigBinder.bind(DataCoordConfig.GarbageCollection.class, settings)),
+                ConfigBinder.bind(DataCoordConfig.GarbageCollection.class, settings),
+                ConfigBinder.bind(DataCoordConfig.Scrub.class, settings)),
             ConfigBinder.bind(LoadConfig.class, settings),
             ConfigBinder.bind(ImportConfig.class, settings),
             ConfigBinder.bind(ReplicationConfig.class, settings)),

@@ -7,6 +7,7 @@ import io.elanus.base.random.Rng;
 import io.elanus.base.trace.Tracer;
 import io.elanus.base.work.FairPool;
 import io.elanus.common.inference.InferenceRuntime;
+import io.elanus.engine.segment.format.ChecksumVerifier;
 import io.elanus.engine.segment.growing.GrowingRowStore;
 import io.elanus.engine.storage.cache.BlockCache;
 import io.elanus.engine.storage.object.ObjectStore;
@@ -53,7 +54,10 @@ public record Host(
     StoreGuard.Stores stores =
         new StoreGuard.Stores(storage.meta(), storage.wal(), storage.objects(), standalone);
     return new CoordinatorDeps.Stores(
-        storage.meta(), storage.objects(), new StoreGuard(stores, settings, threads, rng, faults));
+        storage.meta(),
+        storage.objects(),
+        new StoreGuard(stores, settings, threads, rng, faults),
+        new ChecksumVerifier(storage.objects()));
   }
 
   StreamingNode newStreamingNode(

@@ -39,7 +39,9 @@ interface NodeStatus {
 
   /// Returns the reasons for which the process cannot serve every request.
   default List<String> healthProblems() {
-    return Stream.of(readinessProblems(), storageProblems(), outages())
+    Coordinator active = activeCoordinator();
+    List<String> damage = active == null ? List.of() : active.damage();
+    return Stream.of(readinessProblems(), storageProblems(), outages(), damage)
         .flatMap(List::stream)
         .toList();
   }

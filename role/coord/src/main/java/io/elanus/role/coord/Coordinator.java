@@ -159,7 +159,8 @@ public final class Coordinator implements AutoCloseable {
                 broadcaster,
                 router,
                 dataCoord.transfer(),
-                importCoord),
+                importCoord,
+                dataCoord.scrubber()),
             options.replication());
     importCoord.attach(
         new ImportLog(broadcaster, router, rootCoord.catalog(), replicator::retainedFrom));
@@ -333,8 +334,14 @@ public final class Coordinator implements AutoCloseable {
           if (omitted > 0) {
             problems.add(omitted + " more shards cannot be read");
           }
+          problems.addAll(damage());
           return problems;
         });
+  }
+
+  /// Describes the damaged data that has been found; empty if there is none. Does not block.
+  public List<String> damage() {
+    return dataCoord.scrubber().problems();
   }
 
   /// Returns the StreamingNode that serves `pchannel`, or null while it is unassigned.

@@ -193,6 +193,11 @@ public final class FakeDataCoord implements DataCoordService, BroadcastService {
   }
 
   @Override
+  public CompletableFuture<ScrubStatus> scrub(CallContext context, PollScrub request) {
+    throw new UnsupportedOperationException();
+  }
+
+  @Override
   public CompletableFuture<StoredSizes> storedSizes(CallContext context, ListStoredSizes request) {
     return unsupported();
   }

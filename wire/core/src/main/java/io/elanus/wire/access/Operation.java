@@ -161,6 +161,7 @@ public enum Operation {
   LIST_RESOURCE_GROUPS("ListResourceGroups", "ListResourceGroups"),
   LOAD_BALANCE("LoadBalance", "LoadBalance"),
   MANAGE_REPLICATION("ManageReplication"),
+  VERIFY_STORAGE("VerifyStorage"),
   DESCRIBE_MODEL("DescribeModel", Policy.AUTHENTICATED),
   INSTALL_MODEL("InstallModel"),
   REGISTER_LINK("RegisterLink", Policy.AUTHENTICATED),

@@ -48,6 +48,16 @@ public interface DataCoordService {
   /// Returns the size of the flushed segments per partition, for disk quotas.
   CompletableFuture<StoredSizes> storedSizes(CallContext context, ListStoredSizes request);
 
+  /// Returns the state of the scrub, which verifies all flushed data. The scrub is not throttled
+  /// while this is polled.
+  CompletableFuture<ScrubStatus> scrub(CallContext context, PollScrub request);
+
+  /// Returns a client's read of [#scrub].
+  static MetadataRead<ScrubStatus> pollScrub(boolean start) {
+    return new MetadataRead.OfCluster<>(
+        (services, context) -> services.data().scrub(context, new PollScrub(start)));
+  }
+
   /// Returns a collection's index definitions and their build progress.
   CompletableFuture<IndexList> indexes(CallContext context, ListIndexes request);
 
@@ -85,6 +95,39 @@ public interface DataCoordService {
 
   /// Requests that the collection `collectionId` stay readable at `readTs`.
   record PinReads(CollectionId collectionId, HybridTs readTs) {}
+
+  /// Requests the state of the scrub, after beginning a new pass if `start` is set.
+  record PollScrub(boolean start) {}
+
+  /// The state of the current or last pass of the scrub.
+  ///
+  /// @param term the term of the coordinator, whose successor does not continue the pass
+  /// @param running whether the pass is in progress
+  /// @param files the number of segments and other files that it has read
+  /// @param readBytes their size
+  /// @param totalBytes an estimate of the size of all files
+  /// @param damagedCount the number of files that failed their last verification
+  /// @param damaged the first thousand of those, with the rebuilt ones last
+  record ScrubStatus(
+      long term,
+      boolean running,
+      long files,
+      long readBytes,
+      long totalBytes,
+      int damagedCount,
+      List<DamagedFile> damaged) {
+    public ScrubStatus {
+      damaged = List.copyOf(damaged);
+    }
+  }
+
+  /// A file that is corrupt, missing or unreadable.
+  ///
+  /// @param path its key, or a segment's directory
+  /// @param problem the error, which names the object
+  /// @param contents describes the collection, the number of rows and their time range
+  /// @param rebuilt whether it is an index that the server replaces by itself
+  record DamagedFile(String path, String problem, String contents, boolean rebuilt) {}
 
   /// Requests the storage usage of all collections.
   record ListStoredSizes() {}

@@ -1,6 +1,7 @@
 package io.elanus.engine.expr.index;
 
 import io.elanus.base.bytes.ByteReader;
+import io.elanus.base.bytes.ByteSource;
 import io.elanus.base.bytes.ByteWriter;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -9,11 +10,12 @@ import io.elanus.base.memory.PagedMemory;
 import io.elanus.engine.expr.index.ScalarIndex.Kind;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.function.LongBinaryOperator;
 import java.util.zip.CRC32C;
 
 /// Reads and writes scalar index files. A file is immutable and is read in place. Version 1 is
@@ -32,7 +34,9 @@ import java.util.zip.CRC32C;
 ///
 /// Thread-safe.
 public final class ScalarIndexFormat {
-  private static final int MAGIC = 0x49534C45; // "ELSI"
+  /// The first four bytes of a file.
+  public static final int MAGIC = 0x49534C45; // "ELSI"
+
   private static final int VERSION = 1;
   private static final int HEADER_LENGTH_OFFSET = 4;
   private static final int HEADER_CHECKSUM_OFFSET = 8;
@@ -115,27 +119,61 @@ public final class ScalarIndexFormat {
   ///   `OPERATION_UNSUPPORTED` if its version is newer
   public static ScalarIndex open(String key, MemorySegment file, int rows) {
     PagedMemory.of(file).verifyAll();
-    if (file.byteSize() < PREFIX_BYTES || intAt(file, 0) != MAGIC) {
+    Header header =
+        readHeader(
+            key, ByteSource.of(file), (offset, length) -> checksum(file.asSlice(offset, length)));
+    if (header.rows != rows) {
+      throw corrupt(key, header.rows + " rows instead of " + rows);
+    }
+    MemorySegment[] parts = new MemorySegment[SECTIONS];
+    Arrays.setAll(parts, i -> file.asSlice(header.sections[2 * i], header.sections[2 * i + 1]));
+    ValueIndex.Sections sections =
+        new ValueIndex.Sections(parts[0], parts[1], parts[2], parts[3], parts[4], parts[5]);
+    ValueIndex values = new ValueIndex(rows, header.width, header.truncated, sections);
+    return new ScalarIndex(header.kind, header.path, header.detail, header.extent, values);
+  }
+
+  /// Verifies all checksums without opening the index. Throws as [#open] does.
+  public static void verify(String key, ByteSource file) {
+    readHeader(key, file, file::checksum);
+  }
+
+  /// A decoded header, whose `sections` are alternating offsets and lengths in bytes.
+  private record Header(
+      Kind kind,
+      int rows,
+      int width,
+      boolean truncated,
+      int detail,
+      List<String> path,
+      List<Double> extent,
+      long[] sections) {}
+
+  /// Decodes the header and verifies the file.
+  ///
+  /// @param checksums returns the CRC32C of the range with a given offset and length
+  private static Header readHeader(String key, ByteSource file, LongBinaryOperator checksums) {
+    MemorySegment prefix =
+        MemorySegment.ofArray(file.read(0, (int) Math.min(PREFIX_BYTES, file.sizeBytes())));
+    if (prefix.byteSize() < PREFIX_BYTES || intAt(prefix, 0) != MAGIC) {
       throw corrupt(key, "not a scalar index");
     }
-    long headerBytes = intAt(file, HEADER_LENGTH_OFFSET);
-    if (headerBytes < 0 || PREFIX_BYTES + headerBytes > file.byteSize()) {
+    long headerBytes = intAt(prefix, HEADER_LENGTH_OFFSET);
+    if (headerBytes < 0 || PREFIX_BYTES + headerBytes > file.sizeBytes()) {
       throw corrupt(key, "header extends past the end of the file");
     }
-    MemorySegment header = file.asSlice(PREFIX_BYTES, headerBytes);
-    if (headerBytes < 4 || checksum(header) != intAt(file, HEADER_CHECKSUM_OFFSET)) {
+    if (headerBytes < 4
+        || checksums.applyAsLong(PREFIX_BYTES, headerBytes)
+            != intAt(prefix, HEADER_CHECKSUM_OFFSET)) {
       throw corrupt(key, "header checksum does not match");
     }
-    ByteReader in = new ByteReader(header.toArray(ValueLayout.JAVA_BYTE));
+    ByteReader in = new ByteReader(file.read(PREFIX_BYTES, (int) headerBytes));
     int version = in.i32();
     if (version > VERSION) {
       throw FormatErrors.versionTooNew("object " + key, version, VERSION);
     }
     Kind kind = kindOf(key, in.u8());
-    int storedRows = (int) in.varint();
-    if (storedRows != rows) {
-      throw corrupt(key, storedRows + " rows instead of " + rows);
-    }
+    int rows = (int) in.varint();
     int width = (int) in.varint();
     boolean truncated = in.u8() != 0;
     int detail = (int) in.varint();
@@ -147,30 +185,23 @@ public final class ScalarIndexFormat {
     for (long remaining = in.varint(); remaining > 0; remaining--) {
       extent.add(Double.longBitsToDouble(in.i64()));
     }
-    ValueIndex values =
-        new ValueIndex(rows, width, truncated, readSections(key, file, headerBytes, in));
-    return new ScalarIndex(kind, path, detail, extent, values);
-  }
-
-  private static ValueIndex.Sections readSections(
-      String key, MemorySegment file, long headerBytes, ByteReader in) {
-    MemorySegment[] sections = new MemorySegment[SECTIONS];
+    long[] sections = new long[2 * SECTIONS];
     long offset = PREFIX_BYTES + headerBytes;
     for (int i = 0; i < SECTIONS; i++) {
       long length = in.varint();
       int expectedCrc = in.i32();
       offset = aligned(offset);
-      if (length < 0 || offset + length > file.byteSize()) {
+      if (length < 0 || offset + length > file.sizeBytes()) {
         throw corrupt(key, "section " + i + " extends past the end of the file");
       }
-      sections[i] = file.asSlice(offset, length);
-      if (checksum(sections[i]) != expectedCrc) {
+      sections[2 * i] = offset;
+      sections[2 * i + 1] = length;
+      if (checksums.applyAsLong(offset, length) != expectedCrc) {
         throw corrupt(key, "checksum of section " + i + " does not match");
       }
       offset += length;
     }
-    return new ValueIndex.Sections(
-        sections[0], sections[1], sections[2], sections[3], sections[4], sections[5]);
+    return new Header(kind, rows, width, truncated, detail, path, extent, sections);
   }
 
   private static int intAt(MemorySegment file, long offset) {

@@ -62,7 +62,10 @@ public record DeltaLog(PrimaryKeys keys, long[] ticks, long[] partitions) {
   /// @throws io.elanus.base.error.DbException SEGMENT_LOAD_FAILED if the object is missing,
   ///   DATA_INTEGRITY if it is corrupt, OPERATION_UNSUPPORTED if a newer version wrote it
   public static DeltaLog read(ObjectReader store, String key) {
-    byte[] bytes = SegmentObjects.getOrFail(store, key);
+    return decode(key, SegmentObjects.getOrFail(store, key));
+  }
+
+  static DeltaLog decode(String key, byte[] bytes) {
     // The last 4 bytes are the checksum. The body has at least 8: the magic and the version.
     int body = bytes.length - 4;
     CRC32C crc = new CRC32C();

@@ -1,5 +1,6 @@
 package io.elanus.engine.segment.format;
 
+import io.elanus.base.bytes.ByteReader;
 import io.elanus.base.column.Column;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.memory.PagedMemory;
@@ -17,6 +18,7 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiFunction;
 
 /// Reads and writes the term index of a string field with `enable_match`. Its object consists of
 /// the file `f<field id>.terms`, a [SegmentManifest] that lists only this file, and the manifest's
@@ -124,20 +126,33 @@ public final class TermFile {
   /// @throws io.elanus.base.error.DbException DATA_INTEGRITY unless it is a term file of `rows`
   ///   rows
   public static MappedFile open(String key, MemorySegment object, int rows) {
-    long end = object.byteSize() - Integer.BYTES;
-    int length = end < 0 ? -1 : PagedMemory.of(object.asSlice(end)).verifyAll().get(INT, 0);
+    FileEntry file =
+        entryOf(
+            key,
+            object.byteSize(),
+            (offset, length) ->
+                PagedMemory.of(object.asSlice(offset, length))
+                    .verifyAll()
+                    .toArray(ValueLayout.JAVA_BYTE));
+    return MappedFile.open(key, file, object.asSlice(0, file.sizeBytes()), rows);
+  }
+
+  /// Decodes the manifest at the end of an object.
+  ///
+  /// @param reader returns the bytes with a given offset and length
+  static FileEntry entryOf(String key, long sizeBytes, BiFunction<Long, Integer, byte[]> reader) {
+    long end = sizeBytes - Integer.BYTES;
+    int length = end < 0 ? -1 : new ByteReader(reader.apply(end, Integer.BYTES)).i32();
     if (length < 0 || length > Math.min(end, MAX_MANIFEST_BYTES)) {
       throw SegmentManifest.corrupt(key, "invalid manifest length");
     }
-    MemorySegment manifest = PagedMemory.of(object.asSlice(end - length, length)).verifyAll();
-    List<FileEntry> files =
-        SegmentManifest.decode(key, manifest.toArray(ValueLayout.JAVA_BYTE)).files();
+    List<FileEntry> files = SegmentManifest.decode(key, reader.apply(end - length, length)).files();
     if (files.size() != 1
         || !files.getFirst().isTerms()
         || files.getFirst().sizeBytes() != end - length) {
       throw SegmentManifest.corrupt(key, "not a term file");
     }
-    return MappedFile.open(key, files.getFirst(), object.asSlice(0, end - length), rows);
+    return files.getFirst();
   }
 
   /// Returns a zero-copy view of one block, whose postings are verified term by term.

@@ -6,6 +6,7 @@ import io.elanus.base.time.Clock;
 import io.elanus.base.trace.Tracer;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.engine.storage.object.ObjectVerifier;
 import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.ProxyCacheService;
@@ -32,7 +33,8 @@ public record CoordinatorDeps(
       Threads threads, Clock clock, Rng rng, MeterRegistry metrics, Tracer tracer) {}
 
   /// The metadata store and the object store. The coordinator starts and closes `guard`.
-  public record Stores(MetaStore meta, ObjectStore objects, MetadataGuard guard) {}
+  public record Stores(
+      MetaStore meta, ObjectStore objects, MetadataGuard guard, ObjectVerifier verifier) {}
 
   /// Clients for the nodes of the other roles.
   public record Nodes(

@@ -14,6 +14,7 @@ import io.elanus.role.coord.context.CoordinatorContext;
 import io.elanus.role.coord.context.SubCoordinator;
 import io.elanus.role.coord.gc.GarbageCollector;
 import io.elanus.role.coord.index.IndexScheduler;
+import io.elanus.role.coord.scrub.Scrubber;
 import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.DataCoordConfig;
 import io.elanus.role.coord.segment.ImportHolds;
@@ -73,6 +74,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   private final SegmentRetirement retirement;
   private final FlushReportHandler reports;
   private final SegmentTransfer transfer;
+  private final Scrubber scrubber;
   private final WriteMetrics metrics;
   private final DataCoordConfig config;
   private volatile SegmentListener listener = (_, _) -> {};
@@ -115,6 +117,13 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
         new FlushReportHandler(
             deps, indexing, compaction, gc, attachedListener, retirement, metrics);
     this.transfer = new SegmentTransfer(deps, capturer, gc, indexing, () -> holds);
+    this.scrubber =
+        new Scrubber(
+            context,
+            deps,
+            config.scrub(),
+            (segment, path) ->
+                onIndexCorrupt(segment.location().collectionId(), segment.id(), path));
   }
 
   /// Connects the component that loads segments. Must be called before [#start].
@@ -155,6 +164,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
       compaction.requestCheck(state.id());
     }
     jobs.resume();
+    scrubber.start();
   }
 
   /// Enables garbage collection. Call it only after the catalog contains every snapshot whose
@@ -172,6 +182,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
       indexing.close();
       compaction.close();
       gc.close();
+      scrubber.stop();
     });
     loop.close();
   }
@@ -291,6 +302,10 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   /// Returns the operations through which replication exports and adopts segments.
   public SegmentTransfer transfer() {
     return transfer;
+  }
+
+  public Scrubber scrubber() {
+    return scrubber;
   }
 
   // Methods for ImportCoord.
@@ -449,6 +464,11 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   @Override
   public CompletableFuture<StoredSizes> storedSizes(CallContext context, ListStoredSizes request) {
     return serveValue(queries::storedSizes);
+  }
+
+  @Override
+  public CompletableFuture<ScrubStatus> scrub(CallContext context, PollScrub request) {
+    return serveValue(() -> scrubber.poll(request.start()));
   }
 
   @Override

@@ -187,6 +187,7 @@ public final class RootCoord {
             importCoord,
             new SnapshotDdl.Services(
                 deps.stores().objects(),
+                deps.stores().verifier(),
                 deps.runtime().threads().blocking("coord/snapshots"),
                 tso,
                 deps.runtime().clock())),

@@ -5,6 +5,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.time.Clock;
 import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.engine.storage.object.ObjectVerifier;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
 import io.elanus.role.coord.context.RestoreJobs;
@@ -62,6 +63,7 @@ final class SnapshotDdl {
   private final CollectionDdl collections;
   private final RestoreJobs restores;
   private final ObjectStore objects;
+  private final ObjectVerifier verifier;
   private final Executor blocking;
   private final Tso tso;
   private final SnapshotPinDdl pins;
@@ -82,6 +84,7 @@ final class SnapshotDdl {
     this.collections = collections;
     this.restores = restores;
     this.objects = services.objects();
+    this.verifier = services.verifier();
     this.blocking = services.blocking();
     this.tso = services.tso();
     this.pins = new SnapshotPinDdl(catalog, runner, services.clock());
@@ -90,7 +93,8 @@ final class SnapshotDdl {
   /// The services needed for exports, restores and pins.
   ///
   /// @param blocking runs object store I/O
-  record Services(ObjectStore objects, Executor blocking, Tso tso, Clock clock) {}
+  record Services(
+      ObjectStore objects, ObjectVerifier verifier, Executor blocking, Tso tso, Clock clock) {}
 
   CompletableFuture<DdlResponse> alter(CallContext context, Snapshots request) {
     try {
@@ -287,7 +291,7 @@ final class SnapshotDdl {
     exporting.merge(snapshot.id(), 1, Integer::sum);
     return runBlocking(
             () -> {
-              directory.write(snapshot.withPins(List.of()));
+              directory.write(verifier, snapshot.withPins(List.of()));
               return new SnapshotExported(directory.uri());
             })
         .whenComplete((_, _) ->

@@ -5,6 +5,8 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.engine.storage.object.ObjectVerifier;
+import io.elanus.engine.storage.object.ObjectVerifier.Format;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
@@ -75,11 +77,13 @@ final class SnapshotDirectory {
     return root + MANIFEST;
   }
 
-  /// Copies the snapshot's files, then writes the manifest. Files are immutable, so those already
-  /// present are skipped.
+  /// Copies and verifies the snapshot's files, then writes the manifest. Files are immutable, so
+  /// intact copies are kept.
   ///
-  /// @throws DbException PARAMETER_INVALID if the directory holds an export of another collection
-  void write(SnapshotMeta snapshot) {
+  /// @throws DbException PARAMETER_INVALID if the directory holds an export of another collection,
+  ///   DATA_INTEGRITY or IO_KEY_NOT_FOUND if a file is damaged; the previous export then remains
+  ///   valid
+  void write(ObjectVerifier verifier, SnapshotMeta snapshot) {
     if (objects.size(uri()).isPresent()) {
       CollectionMeta existing = read().collection();
       if (!existing.id().equals(snapshot.collection().id())) {
@@ -92,34 +96,56 @@ final class SnapshotDirectory {
       }
     }
     for (SegmentMeta segment : snapshot.contents().segments()) {
-      List<ObjectStat> files = objects.list(segment.path() + "/");
-      if (files.isEmpty()) {
-        throw DbException.withFields(ErrorCode.IO_KEY_NOT_FOUND, "key", segment.path());
-      }
-      files.forEach(file -> copy(file.key()));
+      copy(verifier, Format.SEGMENT, segment.path());
     }
     for (DeltaLogMeta delta : snapshot.contents().deltas()) {
-      copy(delta.path());
+      copy(verifier, Format.DELTA_LOG, delta.path());
     }
     snapshot
         .collection()
         .schema()
         .fields()
-        .forEach(field -> field.files().values().forEach(this::copy));
+        .forEach(field ->
+            field.files().values().forEach(key -> copy(verifier, Format.FILE_RESOURCE, key)));
     objects.put(uri(), WireJson.write(new Manifest(VERSION, snapshot)));
   }
 
-  private void copy(String key) {
-    String target = root + "/" + key;
-    long length =
-        objects
-            .size(key)
-            .orElseThrow(() -> DbException.withFields(ErrorCode.IO_KEY_NOT_FOUND, "key", key));
-    if (objects.size(target).equals(OptionalLong.of(length))) {
+  private void copy(ObjectVerifier verifier, Format format, String path) {
+    List<ObjectStat> files =
+        format == Format.SEGMENT
+            ? objects.list(path + "/")
+            : List.of(new ObjectStat(path, objects.sizeOrFail(path)));
+    if (files.isEmpty()) {
+      throw ObjectKeys.notFound(path);
+    }
+    String target = root + "/" + path;
+    if (files.stream().allMatch(this::hasCopy) && isIntact(verifier, format, target)) {
       return;
     }
+    verifier.verify(format, path);
+    files.forEach(file -> copyObject(file.key(), file.sizeBytes()));
+    verifier.verify(format, target);
+  }
+
+  private boolean hasCopy(ObjectStat file) {
+    return objects.size(root + "/" + file.key()).equals(OptionalLong.of(file.sizeBytes()));
+  }
+
+  private static boolean isIntact(ObjectVerifier verifier, Format format, String path) {
+    try {
+      verifier.verify(format, path);
+      return true;
+    } catch (DbException e) {
+      if (ObjectVerifier.isDamage(e)) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  private void copyObject(String key, long length) {
     objects.put(
-        target,
+        root + "/" + key,
         out -> {
           for (long offset = 0; offset < length; offset += CHUNK_BYTES) {
             int size = (int) Math.min(CHUNK_BYTES, length - offset);

@@ -29,7 +29,7 @@ final class FileAttempts {
   boolean recordFailure(int file, DbException error, int weight) {
     allFailures.merge(file, weight, Integer::sum);
     return switch (error.code()) {
-      case IMPORT_FAILED, MEMORY_LIMIT_EXCEEDED -> true;
+      case IMPORT_FAILED, MEMORY_LIMIT_EXCEEDED, DATA_INTEGRITY -> true;
       case RATE_LIMIT -> false; // Other tasks temporarily hold the memory.
       default -> countedFailures.merge(file, weight, Integer::sum) >= MAX_ATTEMPTS;
     };

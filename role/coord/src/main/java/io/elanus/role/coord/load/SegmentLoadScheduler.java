@@ -279,6 +279,9 @@ final class SegmentLoadScheduler {
       return; // A match has replaced a delta log meanwhile, so its file may be deleted.
     }
     int count = previous == null ? 1 : previous.count() + 1;
+    if (isCorruption(error) && RetryPolicy.isWorthLogging(count)) {
+      loadContext.dataCoord.scrubber().suspect(collection, reason);
+    }
     Duration delay = loadContext.backoff.delayAfterFailures(count);
     distribution.failures.put(
         copy,

@@ -5,6 +5,7 @@ import io.elanus.base.id.SegmentId;
 import io.elanus.base.loop.Futures;
 import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectStat;
+import io.elanus.engine.storage.object.ObjectVerifier.Format;
 import io.elanus.role.coord.segment.ObjectPaths;
 import io.elanus.role.coord.task.CallOutcome;
 import io.elanus.wire.message.Message;
@@ -24,8 +25,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
-/// Uploads immutable files to a secondary: those of the initial copy, and those that a message in
-/// the log refers to.
+/// Verifies and uploads immutable files to a secondary: those of the initial copy, and those that a
+/// message in the log refers to.
 ///
 /// Confined to the replication loop.
 final class FileShipper {
@@ -65,7 +66,7 @@ final class FileShipper {
       case Message.CommitImport commit -> stageImport(commit.jobId());
       case Message.AddFileResource(var file) ->
           unlessRemoved(
-              copyObject(file.contentPath(), file.contentPath()),
+              copyObject(Format.FILE_RESOURCE, file.contentPath(), file.contentPath()),
               () -> !deps.catalog().fileResources().contains(file));
       case Message.CreateSnapshot(var snapshot) ->
           unlessRemoved(
@@ -158,7 +159,8 @@ final class FileShipper {
   }
 
   private CompletableFuture<Void> copyObjects(List<DeltaLogMeta> from, List<DeltaLogMeta> to) {
-    return Calls.forEach(indexesOf(from), i -> copyObject(from.get(i).path(), to.get(i).path()));
+    return Calls.forEach(
+        indexesOf(from), i -> copyObject(Format.DELTA_LOG, from.get(i).path(), to.get(i).path()));
   }
 
   private CompletableFuture<Void> copyDirectories(List<SegmentMeta> from, List<SegmentMeta> to) {
@@ -172,7 +174,10 @@ final class FileShipper {
 
   private CompletableFuture<Void> copyDirectory(String from, String to) {
     return calls
-        .blocking(() -> deps.objects().list(from))
+        .blocking(() -> {
+          deps.verifier().verify(Format.SEGMENT, from);
+          return deps.objects().list(from);
+        })
         .thenCompose(listed -> {
           if (listed.isEmpty()) {
             throw ObjectKeys.notFound(from);
@@ -183,9 +188,12 @@ final class FileShipper {
         });
   }
 
-  private CompletableFuture<Void> copyObject(String from, String to) {
+  private CompletableFuture<Void> copyObject(Format format, String from, String to) {
     return calls
-        .blocking(() -> deps.objects().size(from).orElseThrow(() -> ObjectKeys.notFound(from)))
+        .blocking(() -> {
+          deps.verifier().verify(format, from);
+          return deps.objects().sizeOrFail(from);
+        })
         .thenCompose(size -> upload(new ObjectStat(from, size), to));
   }
 

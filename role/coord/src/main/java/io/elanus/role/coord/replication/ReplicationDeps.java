@@ -6,12 +6,14 @@ import io.elanus.base.loop.Futures;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.engine.storage.object.ObjectVerifier;
 import io.elanus.role.coord.broadcast.BroadcastRouter;
 import io.elanus.role.coord.broadcast.Broadcaster;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.context.CoordinatorContext;
 import io.elanus.role.coord.datacoord.SegmentTransfer;
 import io.elanus.role.coord.imports.ImportCoord;
+import io.elanus.role.coord.scrub.Scrubber;
 import io.elanus.role.coord.tso.Tso;
 import io.elanus.wire.meta.ReplicationState;
 import io.elanus.wire.service.CallContext;
@@ -33,7 +35,8 @@ public record ReplicationDeps(
     Broadcaster broadcaster,
     BroadcastRouter router,
     SegmentTransfer segments,
-    ImportCoord imports) {
+    ImportCoord imports,
+    Scrubber scrubber) {
   String clusterId() {
     return context.deps().config().channels().clusterPrefix();
   }
@@ -60,6 +63,10 @@ public record ReplicationDeps(
 
   ObjectStore objects() {
     return context.deps().stores().objects();
+  }
+
+  ObjectVerifier verifier() {
+    return context.deps().stores().verifier();
   }
 
   ReplicationRules rules() {

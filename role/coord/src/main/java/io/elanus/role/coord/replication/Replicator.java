@@ -14,6 +14,7 @@ import io.elanus.wire.meta.ReplicateConfig.Cluster;
 import io.elanus.wire.meta.ReplicationState;
 import io.elanus.wire.meta.ReplicationState.Target;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.DataCoordService.DamagedFile;
 import io.elanus.wire.service.ReplicationRequest;
 import io.elanus.wire.service.ReplicationRequest.AllocateIds;
 import io.elanus.wire.service.ReplicationRequest.AwaitSyncPoint;
@@ -63,6 +64,7 @@ import org.jspecify.annotations.Nullable;
 public final class Replicator implements ReplicationService, WalRetention, SubCoordinator {
   private static final int MAILBOX_CAPACITY = 1 << 16;
   private static final int MAX_IDS = 1 << 16;
+  private static final Duration MAX_VERIFICATION = Duration.ofHours(6);
 
   /// A secondary's timestamps follow its primary's and never go back, so a wrong clock must not
   /// spread.
@@ -373,10 +375,28 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
             .describe(calls, peer, target, topology)
             .thenCompose(remote -> plan(calls, peer, remote));
     return plan.thenAccept(found -> checkConfirmed(request, found))
+        .thenCompose(_ -> request.apply() ? verifySource(calls) : Calls.done())
         .thenCompose(
             _ -> request.apply() ? discard(calls, peer, target.id(), topology) : Calls.done())
         .thenCompose(_ -> plan)
         .whenComplete((_, _) -> peer.close());
+  }
+
+  /// The target of a resync may have the only intact copy of what is damaged here.
+  private CompletableFuture<Void> verifySource(Calls calls) {
+    return calls
+        .once(MAX_VERIFICATION, deps.scrubber()::verifyAll)
+        .thenAccept(status -> {
+          for (DamagedFile file : status.damaged()) {
+            if (!file.rebuilt()) {
+              throw DbException.withExactMessage(
+                  ErrorCode.DATA_INTEGRITY,
+                  "nothing was discarded, because the primary's data failed verification: "
+                      + file.problem()
+                      + "; promote a secondary, or see 'elanus verify'");
+            }
+          }
+        });
   }
 
   private static void checkConfirmed(Resync request, ResyncPlan plan) {

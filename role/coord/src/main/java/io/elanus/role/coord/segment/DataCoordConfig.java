@@ -3,10 +3,16 @@ package io.elanus.role.coord.segment;
 import io.elanus.base.config.Key;
 import java.time.Duration;
 
-/// Settings of index building, compaction and garbage collection.
-public record DataCoordConfig(Indexing indexing, Compaction compaction, GarbageCollection gc) {
+/// Settings of index building, compaction, garbage collection and the scrub.
+public record DataCoordConfig(
+    Indexing indexing, Compaction compaction, GarbageCollection gc, Scrub scrub) {
   public static final DataCoordConfig DEFAULT =
       new DataCoordConfig(Indexing.DEFAULT, Compaction.DEFAULT, GarbageCollection.DEFAULT);
+
+  /// Creates settings with the default scrub.
+  public DataCoordConfig(Indexing indexing, Compaction compaction, GarbageCollection gc) {
+    this(indexing, compaction, gc, new Scrub(Duration.ofDays(7), /* rateMb= */ 16));
+  }
 
   /// Settings of index builds.
   public record Indexing(
@@ -177,4 +183,21 @@ public record DataCoordConfig(Indexing indexing, Compaction compaction, GarbageC
             Duration.ofHours(1),
             /* forceOrphanRemoval= */ false);
   }
+
+  /// Settings of the scrub.
+  public record Scrub(
+      @Key(
+              value = "elanus.scrub.interval",
+              min = "0",
+              unit = "s",
+              defaultValue = "168h",
+              doc =
+                  "Interval between background verifications of all flushed data. 0 disables them.")
+          Duration interval,
+      @Key(
+              value = "elanus.scrub.rate",
+              unit = "MB/s",
+              defaultValue = "16",
+              doc = "Average rate at which a background verification reads.")
+          int rateMb) {}
 }

@@ -13,6 +13,7 @@ import io.elanus.base.trace.Tracer;
 import io.elanus.engine.storage.meta.FaultyMetaStore;
 import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
 import io.elanus.engine.storage.object.MemoryObjectStore;
+import io.elanus.engine.storage.object.ObjectVerifier;
 import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.role.coord.context.CoordinatorDeps;
 import io.elanus.role.coord.context.FencedStore;
@@ -208,7 +209,8 @@ class ChannelAssignerTest {
             new CoordinatorDeps(
                 new CoordinatorDeps.Environment(
                     threads, threads.clock(), new Rng(1), new SimpleMeterRegistry(), Tracer.NONE),
-                new CoordinatorDeps.Stores(meta, new MemoryObjectStore(), MetadataGuard.NONE),
+                new CoordinatorDeps.Stores(
+                    meta, new MemoryObjectStore(), MetadataGuard.NONE, ObjectVerifier.NONE),
                 new CoordinatorDeps.Nodes(
                     members,
                     new FakeServiceRegistry<>(),

@@ -12,6 +12,7 @@ import io.elanus.base.id.DatabaseId;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.object.MemoryObjectStore;
+import io.elanus.engine.storage.object.ObjectVerifier;
 import io.elanus.role.coord.fixture.DataCoordFixture;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
@@ -56,8 +57,8 @@ class SnapshotDirectoryTest {
   void readsExportAfterSourceFilesAreDeleted() {
     SnapshotMeta snapshot = snapshot();
     SnapshotDirectory directory = SnapshotDirectory.of(objects, "backups/monday/");
-    directory.write(snapshot);
-    directory.write(snapshot); // Idempotent.
+    directory.write(ObjectVerifier.NONE, snapshot);
+    directory.write(ObjectVerifier.NONE, snapshot); // Idempotent.
     objects.deleteAll("segments/");
     objects.deleteAll("deltas/");
 
@@ -80,6 +81,7 @@ class SnapshotDirectoryTest {
 
     SnapshotDirectory.of(objects, "b")
         .write(
+            ObjectVerifier.NONE,
             new SnapshotMeta(
                 7,
                 "s",
@@ -98,7 +100,7 @@ class SnapshotDirectoryTest {
     objects.deleteAll("deltas/");
     SnapshotDirectory directory = SnapshotDirectory.of(objects, "b");
 
-    assertThatThrownBy(() -> directory.write(snapshot))
+    assertThatThrownBy(() -> directory.write(ObjectVerifier.NONE, snapshot))
         .extracting("code")
         .isEqualTo(ErrorCode.IO_KEY_NOT_FOUND);
     assertThatThrownBy(directory::read).extracting("code").isEqualTo(ErrorCode.SNAPSHOT_NOT_FOUND);
@@ -118,9 +120,11 @@ class SnapshotDirectoryTest {
             before.options(),
             HybridTs.ZERO,
             HybridTs.ZERO);
-    directory.write(new SnapshotMeta(6, "s", "", other, List.of(), snapshot.contents(), List.of()));
+    directory.write(
+        ObjectVerifier.NONE,
+        new SnapshotMeta(6, "s", "", other, List.of(), snapshot.contents(), List.of()));
 
-    assertThatThrownBy(() -> directory.write(snapshot))
+    assertThatThrownBy(() -> directory.write(ObjectVerifier.NONE, snapshot))
         .extracting("code")
         .isEqualTo(ErrorCode.PARAMETER_INVALID);
     assertThat(directory.read().id()).isEqualTo(6);

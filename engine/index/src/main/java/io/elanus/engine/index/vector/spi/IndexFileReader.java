@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector.spi;
 
+import io.elanus.base.bytes.ByteSource;
 import io.elanus.base.column.Column;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -71,7 +72,7 @@ public final class IndexFileReader {
     // A page fault would read far more than the header.
     long headerBytes = Math.min(bytes.byteSize(), IndexFileLayout.headerBytes(MAX_SECTIONS));
     pages.slice(0, headerBytes).load(0, headerBytes);
-    checkHeader();
+    checkHeader(key, bytes);
     prefetchUnpagedSections();
     this.vectors = indexedVectors(column, intAt(METRIC_OFFSET) >>> 16);
     if (intAt(DIM_OFFSET) != vectors.dim() || intAt(ROWS_OFFSET) != vectors.rows()) {
@@ -205,6 +206,10 @@ public final class IndexFileReader {
 
   /// Returns a DATA_INTEGRITY error that names this file.
   public DbException corrupt(String detail) {
+    return corrupt(key, detail);
+  }
+
+  private static DbException corrupt(String key, String detail) {
     return DbException.withMessageSuffix(
         ErrorCode.DATA_INTEGRITY, "object " + key + ": vector index: " + detail);
   }
@@ -215,27 +220,47 @@ public final class IndexFileReader {
         "unsupported kind " + kind() + " for " + vectors.type().wireName() + " and " + metric);
   }
 
-  private void checkHeader() {
+  /// Verifies the checksums of a file's header and sections, which needs no column. Throws as the
+  /// constructor does.
+  public static void verify(String key, ByteSource file) {
+    int headerBytes = (int) Math.min(file.sizeBytes(), IndexFileLayout.headerBytes(MAX_SECTIONS));
+    MemorySegment header = MemorySegment.ofArray(file.read(0, headerBytes));
+    checkHeader(key, header);
+    for (int i = 0; i < header.get(INT, SECTION_COUNT_OFFSET); i++) {
+      long entry =
+          IndexFileLayout.SECTION_TABLE_OFFSET + (long) IndexFileLayout.SECTION_ENTRY_BYTES * i;
+      int checksum =
+          file.checksum(
+              header.get(LONG, entry + ENTRY_START_OFFSET),
+              header.get(LONG, entry + ENTRY_LENGTH_OFFSET));
+      if (checksum != header.get(INT, entry + ENTRY_CHECKSUM_OFFSET)) {
+        throw corrupt(key, "checksum of section " + header.get(INT, entry) + " does not match");
+      }
+    }
+  }
+
+  private static void checkHeader(String key, MemorySegment bytes) {
     if (bytes.byteSize() < IndexFileLayout.headerBytes(0)
         || bytes.get(LONG, 0) != IndexFileLayout.MAGIC) {
-      throw corrupt("no index header");
+      throw corrupt(key, "no index header");
     }
-    int sectionCount = intAt(SECTION_COUNT_OFFSET);
+    int sectionCount = bytes.get(INT, SECTION_COUNT_OFFSET);
     if (sectionCount < 0
         || sectionCount > MAX_SECTIONS
         || bytes.byteSize() < IndexFileLayout.headerBytes(sectionCount)) {
-      throw corrupt("invalid section count " + sectionCount);
+      throw corrupt(key, "invalid section count " + sectionCount);
     }
     int checksumOffset = IndexFileLayout.headerBytes(sectionCount) - Integer.BYTES;
-    if (IndexFileLayout.checksum(bytes.asSlice(0, checksumOffset)) != intAt(checksumOffset)) {
-      throw corrupt("header checksum does not match");
+    if (IndexFileLayout.checksum(bytes.asSlice(0, checksumOffset))
+        != bytes.get(INT, checksumOffset)) {
+      throw corrupt(key, "header checksum does not match");
     }
-    int version = intAt(VERSION_OFFSET);
+    int version = bytes.get(INT, VERSION_OFFSET);
     if (version > IndexFileLayout.LATEST_VERSION) {
       throw FormatErrors.versionTooNew("object " + key, version, IndexFileLayout.LATEST_VERSION);
     }
     if (version < 1) {
-      throw corrupt("invalid format version " + version);
+      throw corrupt(key, "invalid format version " + version);
     }
   }
 

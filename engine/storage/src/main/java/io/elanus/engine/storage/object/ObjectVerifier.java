@@ -1,0 +1,42 @@
+package io.elanus.engine.storage.object;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import java.util.function.LongConsumer;
+
+/// Verifies stored data against its own checksums, for components that do not know its formats.
+///
+/// Thread-safe.
+@FunctionalInterface
+public interface ObjectVerifier {
+  /// Accepts everything without reading it.
+  ObjectVerifier NONE = (_, _, _) -> {};
+
+  /// The formats of stored data.
+  enum Format {
+    /// A directory of objects.
+    SEGMENT,
+    DELTA_LOG,
+    /// A vector, scalar or term index.
+    INDEX,
+    FILE_RESOURCE
+  }
+
+  /// Reads all data at `path`, a few megabytes at a time. Blocks.
+  ///
+  /// @param onRead receives the number of bytes before each read, and may throw to cancel
+  /// @throws DbException an error that names the object: [damage][#isDamage], OPERATION_UNSUPPORTED
+  ///   if a newer version wrote it, or IO_FAILED if the store fails
+  void verify(Format format, String path, LongConsumer onRead);
+
+  /// Verifies without reporting progress.
+  default void verify(Format format, String path) {
+    verify(format, path, _ -> {});
+  }
+
+  /// Returns whether `error` means that an object is corrupt or missing. Other errors say nothing
+  /// about the object.
+  static boolean isDamage(DbException error) {
+    return error.code() == ErrorCode.DATA_INTEGRITY || error.code() == ErrorCode.IO_KEY_NOT_FOUND;
+  }
+}

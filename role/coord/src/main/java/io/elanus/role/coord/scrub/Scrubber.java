@@ -1,0 +1,365 @@
+package io.elanus.role.coord.scrub;
+
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.time.Timers;
+import io.elanus.engine.storage.object.ObjectVerifier;
+import io.elanus.engine.storage.object.ObjectVerifier.Format;
+import io.elanus.role.coord.context.CoordinatorContext;
+import io.elanus.role.coord.context.FencedStore;
+import io.elanus.role.coord.segment.CollectionSegments;
+import io.elanus.role.coord.segment.DataCoordConfig;
+import io.elanus.role.coord.segment.SchedulerDeps;
+import io.elanus.role.coord.task.CallOutcome;
+import io.elanus.role.coord.task.DataLoop;
+import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.DataCoordService.DamagedFile;
+import io.elanus.wire.service.DataCoordService.ScrubStatus;
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
+import java.util.function.LongConsumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Verifies all flushed data periodically and on request, one file at a time. It has damaged
+/// indexes rebuilt, and reports other damage until the file is intact or unreferenced.
+///
+/// Confined to the coordinator's data loop, except for [#verifyAll] and [#problems].
+public final class Scrubber {
+  private static final Logger log = LoggerFactory.getLogger(Scrubber.class);
+
+  /// The end of the last pass that found nothing, in epoch milliseconds.
+  private static final String LAST_PASS_KEY = "coord/last-scrub";
+
+  /// Keeps a pass from competing with recovery, and spaces the passes while there is damage.
+  private static final Duration MIN_DELAY = Duration.ofHours(1);
+
+  /// How long a pass stays unthrottled after it was polled.
+  private static final Duration ATTENTION = Duration.ofSeconds(10);
+
+  private static final Duration PRUNE_INTERVAL = Duration.ofSeconds(5);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
+
+  /// The cost of a small file, which bounds the rate of requests.
+  private static final long MIN_FILE_BYTES = 256 << 10;
+
+  private static final int MAX_REPORTED = 1000;
+
+  /// Stands for the owner of the file resources.
+  private static final CollectionId NO_COLLECTION = new CollectionId(-1);
+
+  private final DataLoop loop;
+  private final SchedulerDeps deps;
+  private final FencedStore store;
+  private final ObjectVerifier verifier;
+  private final DataCoordConfig.Scrub config;
+  private final BiConsumer<SegmentMeta, String> rebuildIndex;
+  private final Counter readBytes;
+  private final Map<String, Finding> findings = new ConcurrentSkipListMap<>();
+  private final Set<String> suspects = new TreeSet<>();
+  private Pass pass = new Pass();
+  private Timers.Cancellable nextPass = () -> {};
+  private long attendedUntilNanos;
+  private boolean isPruning;
+
+  private record Finding(CollectionId collection, DataFile file, DbException error) {
+    boolean isRebuilt() {
+      return file.format() == Format.INDEX && ObjectVerifier.isDamage(error);
+    }
+
+    boolean isLoss() {
+      return file.format() != Format.INDEX && ObjectVerifier.isDamage(error);
+    }
+
+    DamagedFile report() {
+      return new DamagedFile(
+          file.path(), String.valueOf(error.getMessage()), file.contents().get(), isRebuilt());
+    }
+  }
+
+  /// Creates an idle scrubber.
+  ///
+  /// @param rebuildIndex receives a segment and the path of its damaged index file
+  public Scrubber(
+      CoordinatorContext context,
+      SchedulerDeps deps,
+      DataCoordConfig.Scrub config,
+      BiConsumer<SegmentMeta, String> rebuildIndex) {
+    this.loop = deps.loop();
+    this.deps = deps;
+    this.store = context.store();
+    this.verifier = context.deps().stores().verifier();
+    this.config = config;
+    this.rebuildIndex = rebuildIndex;
+    this.attendedUntilNanos = loop.nanoTime();
+    MeterRegistry metrics = context.deps().runtime().metrics();
+    this.readBytes =
+        Counter.builder("elanus_scrub_read_bytes")
+            .description("Bytes that the scrub has verified.")
+            .register(metrics);
+    Gauge.builder("elanus_scrub_damaged_files", this, scrubber -> scrubber.losses().size())
+        .description(
+            "Segments, delta logs and file resources that are known to be corrupt or missing.")
+        .register(metrics);
+  }
+
+  /// Schedules the first pass.
+  public void start() {
+    loop.whenComplete(
+        store
+            .get(LAST_PASS_KEY)
+            .thenApply(
+                found -> found.map(entry -> WireJson.read(entry.value(), Long.class)).orElse(0L)),
+        outcome -> {
+          long lastMs = outcome instanceof CallOutcome.Success<Long>(var ms) ? ms : 0;
+          if (!pass.isRunning) {
+            schedulePass(config.interval().minusMillis(loop.wallMs() - lastMs));
+          }
+        });
+  }
+
+  /// Cancels the current pass and the next one.
+  public void stop() {
+    nextPass.cancel();
+    pass.cancellation.cancel(DbException.of(ErrorCode.CANCELED));
+  }
+
+  private void schedulePass(Duration due) {
+    nextPass.cancel();
+    if (config.interval().isPositive()) {
+      long delayMs =
+          Math.min(config.interval().toMillis(), Math.max(due.toMillis(), MIN_DELAY.toMillis()));
+      nextPass = loop.schedule(Duration.ofMillis(delayMs), this::beginPass);
+    }
+  }
+
+  private void beginPass() {
+    stop();
+    findings.values().removeIf(finding -> !finding.isLoss());
+    pass = new Pass();
+    pass.begin();
+  }
+
+  /// Returns the state of the pass, which first starts over if `restart` is set.
+  public ScrubStatus poll(boolean restart) {
+    attendedUntilNanos = loop.nanoTime() + ATTENTION.toNanos();
+    if (restart) {
+      beginPass();
+    }
+    List<DamagedFile> damaged =
+        findings.values().stream()
+            .sorted(Comparator.comparing(Finding::isRebuilt))
+            .limit(MAX_REPORTED)
+            .map(Finding::report)
+            .toList();
+    return new ScrubStatus(
+        store.term(),
+        pass.isRunning,
+        pass.fileCount,
+        pass.bytes.get(),
+        pass.totalBytes,
+        findings.size(),
+        damaged);
+  }
+
+  /// Runs an unthrottled pass and returns its result. Fails with CANCELED if the call is cancelled.
+  public CompletableFuture<ScrubStatus> verifyAll(CallContext context) {
+    return loop.submit(() -> {
+      poll(/* restart= */ true);
+      return loop.scheduler()
+          .poll(
+              POLL_INTERVAL,
+              () -> !poll(/* restart= */ false).running(),
+              context.cancellation()::isCancelled)
+          .thenApply(isFinished -> {
+            if (!isFinished) {
+              throw DbException.of(ErrorCode.CANCELED);
+            }
+            return poll(/* restart= */ false);
+          });
+    });
+  }
+
+  /// Verifies the file of `collection` that `error`, the message of a failed load, names.
+  public void suspect(CollectionId collection, String error) {
+    for (DataFile file : filesOf(collection).values()) {
+      if (error.contains(file.path())
+          && !findings.containsKey(file.path())
+          && suspects.add(file.path())) {
+        verify(collection, file, _ -> {}, () -> suspects.remove(file.path()));
+      }
+    }
+  }
+
+  /// Summarizes the damage for health checks; empty if none is known. It names no collection,
+  /// because they need no login.
+  public List<String> problems() {
+    List<Finding> losses = losses();
+    return losses.isEmpty()
+        ? List.of()
+        : List.of(
+            "%d of the stored files failed verification, including %s; run 'elanus verify'"
+                .formatted(losses.size(), losses.getFirst().file().path()));
+  }
+
+  private List<Finding> losses() {
+    return findings.values().stream().filter(Finding::isLoss).toList();
+  }
+
+  private Map<String, DataFile> filesOf(CollectionId id) {
+    if (id.equals(NO_COLLECTION)) {
+      Map<String, DataFile> files = new TreeMap<>();
+      deps.catalog()
+          .fileResources()
+          .forEach(each -> files.put(each.contentPath(), DataFile.of(each)));
+      return files;
+    }
+    CollectionMeta collection = deps.catalog().collection(id);
+    if (collection == null) {
+      return Map.of();
+    }
+    CollectionSegments state = deps.segments().of(id);
+    return DataFile.listAll(
+        collection, state.records(), state.deltas(), deps.catalog().snapshots(id));
+  }
+
+  private void verify(CollectionId collection, DataFile file, LongConsumer onRead, Runnable then) {
+    loop.runBlocking(
+        () -> {
+          verifier.verify(file.format(), file.path(), onRead.andThen(readBytes::increment));
+          return true;
+        },
+        outcome -> {
+          if (outcome instanceof CallOutcome.Failure<Boolean>(var error)) {
+            onFailure(new Finding(collection, file, error));
+          } else {
+            findings.remove(file.path());
+          }
+          then.run();
+        });
+  }
+
+  private void onFailure(Finding finding) {
+    DataFile file = finding.file();
+    // Garbage collection may have deleted the file since it was listed.
+    if (finding.error().code() == ErrorCode.CANCELED
+        || !filesOf(finding.collection()).containsKey(file.path())) {
+      return;
+    }
+    // An outage of the store must not hide known damage.
+    findings.merge(
+        file.path(), finding, (old, _) -> old.isLoss() && !finding.isLoss() ? old : finding);
+    (finding.isLoss() ? log.atError() : log.atWarn())
+        .addKeyValue("reason", finding.error().getMessage())
+        .addKeyValue("contents", file.contents().get())
+        .log("file failed verification");
+    if (finding.isRebuilt()) {
+      rebuildIndex.accept(Objects.requireNonNull(file.segment()), file.path());
+    } else if (!isPruning) {
+      isPruning = true;
+      loop.scheduler()
+          .poll(PRUNE_INTERVAL, this::prune, () -> false)
+          .thenRun(() -> isPruning = false);
+    }
+  }
+
+  /// Forgets the damage in dropped data, and returns whether none remains.
+  private boolean prune() {
+    Map<CollectionId, Map<String, DataFile>> referenced = new TreeMap<>();
+    findings
+        .values()
+        .removeIf(each ->
+            !each.isRebuilt()
+                && !referenced
+                    .computeIfAbsent(each.collection(), this::filesOf)
+                    .containsKey(each.file().path()));
+    return losses().isEmpty();
+  }
+
+  /// One walk through all collections. It lists the files of each only when it reaches it.
+  private final class Pass {
+    final Cancellation cancellation = new Cancellation();
+    final AtomicLong bytes = new AtomicLong();
+    long fileCount;
+    long totalBytes;
+    boolean isRunning;
+    private final Deque<CollectionId> collections = new ArrayDeque<>();
+    private CollectionId current = NO_COLLECTION;
+    private Iterator<DataFile> files = Collections.emptyIterator();
+
+    void begin() {
+      isRunning = true;
+      collections.add(NO_COLLECTION);
+      for (CollectionMeta collection : deps.catalog().collections()) {
+        collections.add(collection.id());
+        totalBytes +=
+            filesOf(collection.id()).values().stream().mapToLong(DataFile::sizeBytes).sum();
+      }
+      verifyNext();
+    }
+
+    private void verifyNext() {
+      if (cancellation.isCancelled()) {
+        return;
+      }
+      while (!files.hasNext() && !collections.isEmpty()) {
+        current = collections.remove();
+        files = filesOf(current).values().iterator();
+      }
+      if (files.hasNext()) {
+        long before = bytes.get();
+        verify(current, files.next(), this::onRead, () -> throttle(bytes.get() - before));
+      } else {
+        finish();
+      }
+    }
+
+    private void onRead(long length) {
+      cancellation.check();
+      bytes.addAndGet(length);
+    }
+
+    private void throttle(long fileBytes) {
+      fileCount++;
+      long delayMs = 1000 * Math.max(MIN_FILE_BYTES, fileBytes) / ((long) config.rateMb() << 20);
+      boolean isAttended = loop.nanoTime() - attendedUntilNanos < 0;
+      loop.schedule(Duration.ofMillis(isAttended ? 0 : delayMs), this::verifyNext);
+    }
+
+    private void finish() {
+      isRunning = false;
+      prune();
+      log.atInfo()
+          .addKeyValue("files", fileCount)
+          .addKeyValue("bytes", bytes.get())
+          .addKeyValue("failed", findings.size())
+          .log("scrub finished");
+      boolean isClean = findings.values().stream().allMatch(Finding::isRebuilt);
+      // Findings are kept only in memory, so a successor has to find them again.
+      store.put(LAST_PASS_KEY, WireJson.write(isClean ? loop.wallMs() : 0));
+      schedulePass(isClean ? config.interval() : MIN_DELAY);
+    }
+  }
+}
