@@ -100,7 +100,7 @@ public final class ClientCommands {
 
   private static String help(Command command) {
     return command.help()
-        + CONNECTION_HELP
+        + (command.contactsServer() ? CONNECTION_HELP : "")
         + (command.options().contains("db=") ? DATABASE_HELP : "")
         + (command.options().contains("json") ? JSON_HELP : "")
         + "\nExit status: 0 on success, 1 on failure, 2 on a usage error.\n";
@@ -108,7 +108,9 @@ public final class ClientCommands {
 
   private static CommandLine parse(Command command, List<String> args) throws ParseException {
     Options options = new Options();
-    Stream.concat(COMMON_OPTIONS.stream(), command.options().stream())
+    Stream.concat(
+            command.contactsServer() ? COMMON_OPTIONS.stream() : Stream.of("help"),
+            command.options().stream())
         .forEach(option ->
             options.addOption(
                 Option.builder(option.equals("help") ? "h" : null)

@@ -2,7 +2,7 @@ package io.elanus.cli;
 
 import java.util.List;
 
-/// A command that contacts a server.
+/// A command that runs to completion, usually as a client of a server.
 public interface Command {
   /// Returns the first part of the help: the synopsis, the description and the command's options.
   String help();
@@ -12,6 +12,11 @@ public interface Command {
 
   /// Returns the command's own options. A name that ends with `=` takes a value.
   List<String> options();
+
+  /// Returns whether the command takes the connection options.
+  default boolean contactsServer() {
+    return true;
+  }
 
   /// Runs the command and returns whether it succeeded. Throws `CommandException` to report a
   /// failure, and [UsageException] for invalid options.

@@ -32,7 +32,7 @@ public final class Invocation implements AutoCloseable {
     this.terminal = terminal;
   }
 
-  Terminal terminal() {
+  public Terminal terminal() {
     return terminal;
   }
 

@@ -5,6 +5,7 @@ import io.elanus.cli.Invocation;
 import io.elanus.cli.client.CollectionBackup;
 import io.elanus.cli.client.CommandException;
 import io.elanus.server.config.StartupException;
+import io.elanus.server.node.DataDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -62,9 +63,20 @@ record BackupCommand(boolean isBackup) implements Command {
     Path data = Path.of(invocation.option("data", "./elanus-data"));
     DataDirectoryBackup backup = new DataDirectoryBackup(Path.of(directory));
     try {
-      return isBackup ? backup.create(data) : backup.restore(data);
+      return isBackup
+          ? backup.create(data, locked -> requireIntact(locked, invocation))
+          : backup.restore(data);
     } catch (IOException | StartupException e) {
       throw new CommandException(String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  private static void requireIntact(DataDirectory directory, Invocation invocation)
+      throws IOException {
+    if (VerifyCommand.inspect(directory, invocation.terminal()).needsRepair()) {
+      throw new IOException(
+          "the data is damaged, so no backup was made or changed. "
+              + VerifyCommand.repairAdvice(directory));
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.elanus.dist;
 
+import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.server.config.StartupException;
 import io.elanus.server.node.DataDirectory;
 import io.elanus.server.node.PrivateDirectory;
@@ -26,7 +27,15 @@ import java.util.TreeMap;
 final class DataDirectoryBackup {
   private static final String FORMAT = "FORMAT";
   private static final List<String> EXCLUDED =
-      List.of("LOCK", "logs", "meta/native", "objects/.tmp", "spill", DataDirectory.LOST_AND_FOUND);
+      List.of(
+          "LOCK",
+          "logs",
+          "meta/native",
+          "objects/.tmp",
+          "spill",
+          "objects/" + ObjectKeys.QUARANTINE,
+          "wal/" + ObjectKeys.QUARANTINE,
+          DataDirectory.LOST_AND_FOUND);
 
   private final Path directory;
   private final Path files;
@@ -42,19 +51,27 @@ final class DataDirectoryBackup {
     this.incompleteMarker = directory.resolve("SHA256SUMS.unfinished");
   }
 
+  /// Rejects a data directory that must not be backed up.
+  @FunctionalInterface
+  interface Check {
+    void verify(DataDirectory directory) throws IOException;
+  }
+
   /// Creates or updates the backup from the data directory `data`. Unchanged files are skipped, so
   /// an interrupted run can be resumed.
   ///
+  /// @param check runs before an earlier backup is touched
   /// @return a one-line summary
   /// @throws StartupException if a server has locked the data directory
-  String create(Path data) throws IOException, StartupException {
+  String create(Path data, Check check) throws IOException, StartupException {
     if (!Files.exists(data.resolve(FORMAT))) {
       throw new IOException(data + " is not a data directory: it has no file " + FORMAT);
     }
     if (realPath(directory).startsWith(realPath(data))) {
       throw new IOException("the backup " + directory + " must not be within the data directory");
     }
-    try (DataDirectory _ = DataDirectory.open(data)) {
+    try (DataDirectory locked = DataDirectory.open(data)) {
+      check.verify(locked);
       List<String> names = list(data);
       FileCopier copier = new FileCopier("backup", sizeBytes(data, names));
       if (!names.contains(FORMAT)) {

@@ -53,9 +53,12 @@ public final class Main {
       return dispatch(List.of(rest.getFirst(), "--help"), environment);
     }
     Optional<Command> client =
-        command.equals("backup") || command.equals("restore")
-            ? Optional.of(new BackupCommand(command.equals("backup")))
-            : ClientCommands.find(command);
+        switch (command) {
+          case "backup", "restore" -> Optional.of(new BackupCommand(command.equals("backup")));
+          case "verify" -> Optional.of(new VerifyCommand());
+          case "repair" -> Optional.of(new RepairCommand());
+          default -> ClientCommands.find(command);
+        };
     if (client.isPresent()) {
       Logging.toConsole();
       boolean isTerminal =

@@ -58,6 +58,7 @@ class ConnectionOptionsTest {
             List.of("migrate", "--from", uri, "--from-token", ROOT, "--db", "default"),
             List.of("backup", "--collection", "films", "--to", "backup"),
             List.of("restore", "--collection", "copy", "--from", "backup"),
+            List.of("verify"),
             List.of("replication", "status"));
   }
 

@@ -44,7 +44,7 @@ class DataDirectoryBackupTest {
 
   @Test
   void restoresBackedUpFiles() throws Exception {
-    assertThat(backup().create(data)).endsWith("3 files, 3 of them new");
+    assertThat(backup().create(data, _ -> {})).endsWith("3 files, 3 of them new");
     Path restored = temp.resolve("restored");
 
     assertThat(backup().restore(restored)).endsWith("3 files, 3 of them new");
@@ -62,7 +62,7 @@ class DataDirectoryBackupTest {
     write(data, "lost+found/#12", "recovered");
     write(restored, "lost+found/#13", "recovered");
 
-    backup().create(data);
+    backup().create(data, _ -> {});
 
     assertThat(backup().restore(restored)).endsWith("3 files, 3 of them new");
   }
@@ -72,18 +72,19 @@ class DataDirectoryBackupTest {
     write(backupDirectory, "files/thesis.txt", "mine");
     write(backupDirectory, "SHA256SUMS", "0a  files/thesis.txt\n");
 
-    assertThatThrownBy(() -> backup().create(data)).hasMessageContaining("is not a backup");
+    assertThatThrownBy(() -> backup().create(data, _ -> {}))
+        .hasMessageContaining("is not a backup");
 
     assertThat(backupDirectory.resolve("files/thesis.txt")).hasContent("mine");
   }
 
   @Test
   void incrementalBackupAppliesChangesAndDeletions() throws Exception {
-    backup().create(data);
+    backup().create(data, _ -> {});
     write(data, "wal/a/1.wal", "ONE");
     Files.delete(data.resolve("objects/segments/1/manifest"));
 
-    assertThat(backup().create(data)).endsWith("2 files, 1 of them new");
+    assertThat(backup().create(data, _ -> {})).endsWith("2 files, 1 of them new");
 
     assertThat(backupDirectory.resolve("files/wal/a/1.wal")).hasContent("ONE");
     assertThat(backupDirectory.resolve("files/objects/segments/1/manifest")).doesNotExist();
@@ -91,12 +92,12 @@ class DataDirectoryBackupTest {
 
   @Test
   void resumesInterruptedBackupAndRestore() throws Exception {
-    backup().create(data);
+    backup().create(data, _ -> {});
     Files.move(
         backupDirectory.resolve("SHA256SUMS"), backupDirectory.resolve("SHA256SUMS.unfinished"));
     Path restored = temp.resolve("restored");
     assertThatThrownBy(() -> backup().restore(restored)).hasMessageContaining("is not complete");
-    assertThat(backup().create(data)).endsWith("3 files, 0 of them new");
+    assertThat(backup().create(data, _ -> {})).endsWith("3 files, 0 of them new");
 
     write(restored, "wal/a/1.wal", "one");
     write(restored, "objects/segments/1/manifest", "tw");
@@ -111,20 +112,20 @@ class DataDirectoryBackupTest {
     Files.createSymbolicLink(data.resolve("objects"), disk);
     Path link = Files.createSymbolicLink(temp.resolve("link"), data);
 
-    assertThat(backup().create(link)).endsWith("3 files, 3 of them new");
+    assertThat(backup().create(link, _ -> {})).endsWith("3 files, 3 of them new");
     assertThat(backupDirectory.resolve("files/objects/segments/1/manifest")).hasContent("two");
-    assertThatThrownBy(() -> new DataDirectoryBackup(data.resolve("b")).create(link))
+    assertThatThrownBy(() -> new DataDirectoryBackup(data.resolve("b")).create(link, _ -> {}))
         .hasMessageContaining("within");
 
     Files.move(disk, temp.resolve("away"));
-    assertThatThrownBy(() -> backup().create(link)).hasMessageContaining("objects");
+    assertThatThrownBy(() -> backup().create(link, _ -> {})).hasMessageContaining("objects");
     assertThat(backupDirectory.resolve("files/objects/segments/1/manifest")).hasContent("two");
     assertThat(backupDirectory.resolve("SHA256SUMS")).exists();
   }
 
   @Test
   void rejectsLeftoversOfAnotherRestore() throws Exception {
-    backup().create(data);
+    backup().create(data, _ -> {});
     Path restored = temp.resolve("restored");
     write(restored, "wal/a/1.wal", "ONE");
     write(restored, "wal/a/1.wal.part", "O");
@@ -140,7 +141,7 @@ class DataDirectoryBackupTest {
 
   @Test
   void restoresToRelativePath() throws Exception {
-    backup().create(data);
+    backup().create(data, _ -> {});
     Path here = Path.of("").toAbsolutePath().relativize(temp.toAbsolutePath());
 
     assertThat(backup().restore(here.resolve("restored/."))).endsWith("3 files, 3 of them new");
@@ -149,7 +150,7 @@ class DataDirectoryBackupTest {
 
   @Test
   void detectsCorruptionBeforeWritingFormatFile() throws Exception {
-    backup().create(data);
+    backup().create(data, _ -> {});
     write(backupDirectory, "files/wal/a/1.wal", "0ne");
     Path restored = temp.resolve("restored");
 
@@ -164,11 +165,11 @@ class DataDirectoryBackupTest {
   @Test
   void rejectsLockedOrInvalidDirectories() throws Exception {
     try (DataDirectory _ = DataDirectory.open(data)) {
-      assertThatThrownBy(() -> backup().create(data)).hasMessageContaining("is in use");
+      assertThatThrownBy(() -> backup().create(data, _ -> {})).hasMessageContaining("is in use");
     }
-    assertThatThrownBy(() -> backup().create(temp.resolve("none")))
+    assertThatThrownBy(() -> backup().create(temp.resolve("none"), _ -> {}))
         .hasMessageContaining("not a data directory");
-    assertThatThrownBy(() -> new DataDirectoryBackup(data.resolve("b")).create(data))
+    assertThatThrownBy(() -> new DataDirectoryBackup(data.resolve("b")).create(data, _ -> {}))
         .hasMessageContaining("within");
     assertThatThrownBy(() -> backup().restore(temp.resolve("x")))
         .hasMessageContaining("is not a backup");
@@ -177,7 +178,7 @@ class DataDirectoryBackupTest {
   @Test
   void dataDirectoriesAndBackupsArePrivate() throws Exception {
     Path restored = temp.resolve("restored");
-    backup().create(data);
+    backup().create(data, _ -> {});
     backup().restore(restored);
 
     for (Path directory :

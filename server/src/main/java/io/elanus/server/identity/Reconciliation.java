@@ -31,10 +31,12 @@ import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
+import io.elanus.wire.service.StreamingService.UnflushedSegment;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -49,8 +51,8 @@ import org.slf4j.LoggerFactory;
 /// all of them and agrees with the catalog; otherwise it restarts at the end of the log. Terms,
 /// timestamps and ids move past those that the lost metadata may have allocated.
 ///
-/// Not thread-safe. [#run] blocks.
-final class Reconciliation {
+/// Not thread-safe. Methods block.
+public final class Reconciliation {
   private static final Logger log = LoggerFactory.getLogger(Reconciliation.class);
 
   /// An id that no member has, so that the coordinator reassigns the channel.
@@ -61,7 +63,8 @@ final class Reconciliation {
   private final Clock clock;
   private final boolean isForeignWal;
 
-  Reconciliation(MetaStore meta, WalBackend wal, Clock clock, boolean isForeignWal) {
+  /// Creates a reconciliation, which replays no log if `wal` belongs to another deployment.
+  public Reconciliation(MetaStore meta, WalBackend wal, Clock clock, boolean isForeignWal) {
     this.meta = meta;
     this.wal = wal;
     this.clock = clock;
@@ -84,7 +87,49 @@ final class Reconciliation {
     raise(Tso.ID_KEY, clock.wallMs() << HybridTs.LOGICAL_BITS);
   }
 
-  private void reconcile(PChannel pchannel, Map<VChannel, CollectionMeta> catalog) {
+  /// A shard that restarts at the end of the log.
+  ///
+  /// @param flushedTo the tick after which its writes are lost
+  /// @param segments its unflushed segments as far as the channel's state knows them
+  public record Restart(VChannel vchannel, HybridTs flushedTo, List<UnflushedSegment> segments) {}
+
+  /// Returns the shards that [#reconcile] would restart, or nothing if the channel recovers without
+  /// it. Changes no metadata. No term may have opened the log yet.
+  public Optional<List<Restart>> plan(PChannel pchannel, Map<VChannel, CollectionMeta> catalog) {
+    RecoveryStore.Checkpoint stored =
+        new RecoveryStore(meta, pchannel, /* term= */ 0).read().join();
+    try (WalLog walLog = wal.open(pchannel, /* term= */ 0, WalOpenOptions.DEFAULT).join()) {
+      boolean continues = contains(walLog, stored.state().position().next());
+      ChannelState.Snapshot replayed =
+          continues || stored.state().position().isNone() ? replay(stored.state(), walLog) : null;
+      // Judged without the catalog, which lags behind the log while a broadcast is unfinished.
+      if (continues
+          && replayed != null
+          && replayed.shards().stream()
+              .allMatch(shard -> hasUnflushedRecords(walLog, stored, shard))) {
+        return Optional.empty();
+      }
+      Set<VChannel> intact = intactShards(catalog, stored, replayed, walLog).keySet();
+      Map<VChannel, List<UnflushedSegment>> unflushed = new TreeMap<>();
+      Objects.requireNonNullElse(replayed, stored.state())
+          .shards()
+          .forEach(shard -> unflushed.put(shard.vchannel(), shard.unflushed()));
+      List<Restart> restarts = new ArrayList<>();
+      catalog.forEach((vchannel, collection) -> {
+        if (!intact.contains(vchannel)) {
+          restarts.add(
+              new Restart(
+                  vchannel,
+                  checkpointOf(vchannel, collection).tick(),
+                  unflushed.getOrDefault(vchannel, List.of())));
+        }
+      });
+      return Optional.of(restarts);
+    }
+  }
+
+  /// Makes the checkpoints of one channel agree with its log and with `catalog`, its shards.
+  public void reconcile(PChannel pchannel, Map<VChannel, CollectionMeta> catalog) {
     String key = ChannelAssignment.PREFIX + pchannel.name();
     // Terms count assignments, so the time exceeds any that the log has seen.
     long term =
@@ -96,18 +141,7 @@ final class Reconciliation {
     RecoveryStore.Checkpoint stored = store.claim().join();
     try (WalLog walLog = wal.open(pchannel, term, WalOpenOptions.DEFAULT).join()) {
       ChannelState.Snapshot replayed = catalog.isEmpty() ? null : replay(stored.state(), walLog);
-      Map<VChannel, ShardState.Snapshot> intact = new TreeMap<>();
-      for (ShardState.Snapshot shard :
-          replayed == null ? List.<ShardState.Snapshot>of() : replayed.shards()) {
-        CollectionMeta collection = catalog.get(shard.vchannel());
-        FlushPoint point = stored.flushPoints().get(shard.vchannel());
-        if (collection != null
-            && shard.collection().schema().version() == collection.schema().version()
-            && Set.copyOf(shard.partitions()).equals(Set.copyOf(partitionsOf(collection)))
-            && contains(walLog, point == null ? shard.createdAt() : point.position())) {
-          intact.put(shard.vchannel(), shard);
-        }
-      }
+      Map<VChannel, ShardState.Snapshot> intact = intactShards(catalog, stored, replayed, walLog);
       List<ShardState.Snapshot> shards = new ArrayList<>();
       catalog.forEach((vchannel, collection) ->
           shards.add(
@@ -132,6 +166,25 @@ final class Reconciliation {
     }
   }
 
+  private static Map<VChannel, ShardState.Snapshot> intactShards(
+      Map<VChannel, CollectionMeta> catalog,
+      RecoveryStore.Checkpoint stored,
+      ChannelState.@Nullable Snapshot replayed,
+      WalLog walLog) {
+    Map<VChannel, ShardState.Snapshot> intact = new TreeMap<>();
+    for (ShardState.Snapshot shard :
+        replayed == null ? List.<ShardState.Snapshot>of() : replayed.shards()) {
+      CollectionMeta collection = catalog.get(shard.vchannel());
+      if (collection != null
+          && shard.collection().schema().version() == collection.schema().version()
+          && Set.copyOf(shard.partitions()).equals(Set.copyOf(partitionsOf(collection)))
+          && hasUnflushedRecords(walLog, stored, shard)) {
+        intact.put(shard.vchannel(), shard);
+      }
+    }
+    return intact;
+  }
+
   /// Returns the state at the end of the log, or null if the log does not continue `state`.
   private ChannelState.@Nullable Snapshot replay(ChannelState.Snapshot state, WalLog walLog) {
     if (isForeignWal || state.position().isAfter(walLog.lastId())) {
@@ -148,6 +201,12 @@ final class Reconciliation {
           .log("skipping the log: {}", e.getMessage());
       return null;
     }
+  }
+
+  private static boolean hasUnflushedRecords(
+      WalLog walLog, RecoveryStore.Checkpoint stored, ShardState.Snapshot shard) {
+    FlushPoint point = stored.flushPoints().get(shard.vchannel());
+    return contains(walLog, point == null ? shard.createdAt() : point.position());
   }
 
   /// Returns whether the log is complete from `position` to its end.
@@ -170,9 +229,7 @@ final class Reconciliation {
   private ShardState.Snapshot restart(
       RecoveryStore store, VChannel vchannel, CollectionMeta collection, MessageId position) {
     String key = SegmentChange.checkpointKey(collection.id(), vchannel);
-    ChannelCheckpoint old =
-        get(key, ChannelCheckpoint.class)
-            .orElseGet(() -> new ChannelCheckpoint(vchannel, position, collection.createdTs()));
+    ChannelCheckpoint old = checkpointOf(vchannel, collection);
     log.atWarn()
         .addKeyValue("collection", collection.name())
         .addKeyValue("vchannel", vchannel)
@@ -194,6 +251,11 @@ final class Reconciliation {
         /* growing= */ List.of(),
         /* sealed= */ List.of(),
         /* lastMessage= */ null);
+  }
+
+  private ChannelCheckpoint checkpointOf(VChannel vchannel, CollectionMeta collection) {
+    return get(SegmentChange.checkpointKey(collection.id(), vchannel), ChannelCheckpoint.class)
+        .orElseGet(() -> new ChannelCheckpoint(vchannel, MessageId.NONE, collection.createdTs()));
   }
 
   private static List<PartitionId> partitionsOf(CollectionMeta collection) {

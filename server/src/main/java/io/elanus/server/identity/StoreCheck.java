@@ -11,6 +11,7 @@ import io.elanus.engine.storage.object.ObjectStore;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -79,6 +80,32 @@ public final class StoreCheck {
   /// `witnesses` belong to the metadata.
   public CompletableFuture<Void> verify(Set<Witness> witnesses) {
     return compare(witnesses).thenAccept(this::requireMatch);
+  }
+
+  /// Returns the witness whose identity is missing or corrupt, provided that the other one vouches
+  /// for the metadata. Blocks.
+  ///
+  /// @throws java.util.concurrent.CompletionException as [#verify] does, for any other mismatch
+  public Optional<Witness> findLostWitness() {
+    Set<Witness> others = EnumSet.allOf(Witness.class);
+    Result result = compare(others).join();
+    Optional<Witness> lost =
+        others.stream()
+            .filter(each ->
+                result.record().isAdopted()
+                    && result
+                        .witnessed()
+                        .getOrDefault(each, StoreIdentity.CORRUPT)
+                        .equals(StoreIdentity.CORRUPT))
+            .findFirst();
+    lost.ifPresent(others::remove);
+    verify(others).join();
+    return lost;
+  }
+
+  /// Returns the identity of the metadata. Blocks.
+  public StoreIdentity identity() {
+    return IdentityRecord.of(meta.get(IdentityRecord.KEY).join()).identity();
   }
 
   /// Reads the metadata before and after the witnesses, whose generations must lie in between.

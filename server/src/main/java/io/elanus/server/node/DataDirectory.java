@@ -72,6 +72,14 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
+  /// Like [#open], but rejects a directory that no server has used.
+  public static DataDirectory openExisting(Path root) throws StartupException {
+    if (!Files.exists(root.resolve("FORMAT"))) {
+      throw new StartupException(root + " is not a data directory: it has no file FORMAT", null);
+    }
+    return open(root);
+  }
+
   private static FileLock lock(Path root, FileChannel channel) throws StartupException {
     @Nullable FileLock lock;
     try {

@@ -61,8 +61,7 @@ public final class WalErrors {
             + ": "
             + problem
             + "; acknowledged records are affected: restore the directory from a backup, or"
-            + " give up all unflushed writes: remove the whole wal directory and start once with"
-            + " --set elanus.storage.forceStart=true");
+            + " stop the server and run 'elanus repair --data DIR', which says what would be lost");
   }
 
   /// Returns DATA_INTEGRITY for a log that ends before a position known to be durable.

@@ -61,11 +61,11 @@ final class DurableMark {
   }
 
   /// Creates and syncs the mark of an empty log.
-  static DurableMark create(FileDirectory directory) throws IOException {
+  static DurableMark create(FileDirectory directory, long firstBase) throws IOException {
     FileHandle file = directory.create(NAME);
     DurableMark mark = new DurableMark(file, new State(0, -1, 0, -1));
     try {
-      mark.write(/* lastDurable= */ -1, /* firstBase= */ 0, /* term= */ -1);
+      mark.write(firstBase - 1, firstBase, /* term= */ -1);
       file.force();
       directory.sync();
     } catch (IOException e) {

@@ -123,7 +123,7 @@ public final class EmbeddedWal implements WalBackend {
   }
 
   /// Percent-encodes a leading dot and all bytes outside `[A-Za-z0-9._-]` in the PChannel's name.
-  static String directoryName(PChannel pchannel) {
+  public static String directoryName(PChannel pchannel) {
     StringBuilder name = new StringBuilder();
     for (byte b : pchannel.name().getBytes(StandardCharsets.UTF_8)) {
       char c = (char) (b & 0xFF);

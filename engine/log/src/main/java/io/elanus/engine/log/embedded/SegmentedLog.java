@@ -76,7 +76,7 @@ final class SegmentedLog {
     if (names.contains(DurableMark.NAME)) {
       mark = openMark(deps, bases);
     } else if (bases.isEmpty()) {
-      mark = DurableMark.create(deps.directory);
+      mark = DurableMark.create(deps.directory, /* firstBase= */ 0);
     } else {
       throw WalErrors.corrupt(
           deps.directory.pathOf(DurableMark.NAME),
@@ -102,7 +102,7 @@ final class SegmentedLog {
     }
     // The process crashed before the mark was first synced, so no log existed yet.
     deps.directory.delete(DurableMark.NAME);
-    return DurableMark.create(deps.directory);
+    return DurableMark.create(deps.directory, /* firstBase= */ 0);
   }
 
   /// Reconciles the segment files with the [DurableMark], cleaning up after an interrupted
@@ -122,7 +122,10 @@ final class SegmentedLog {
       if (state.lastDurable() >= 0 || state.firstBase() > 0) {
         throw missingSegment(deps, state.firstBase());
       }
-      return createEmpty(deps, mark, highWater);
+      if (highWater >= 0) {
+        throw missingSegment(deps, 0);
+      }
+      return createEmpty(deps, mark, /* base= */ 0);
     }
     if (bases.first() != state.firstBase()) {
       throw missingSegment(deps, state.firstBase());
@@ -154,14 +157,16 @@ final class SegmentedLog {
     }
   }
 
-  private static SegmentedLog createEmpty(Deps deps, DurableMark mark, long highWater)
+  /// Creates a log in an empty directory, whose first record gets the sequence `base`.
+  static SegmentedLog createAt(Deps deps, long base) throws IOException {
+    return createEmpty(deps, DurableMark.create(deps.directory, base), base);
+  }
+
+  private static SegmentedLog createEmpty(Deps deps, DurableMark mark, long base)
       throws IOException {
-    if (highWater >= 0) {
-      throw missingSegment(deps, 0);
-    }
     LogSegmentHeader header =
         new LogSegmentHeader(
-            /* base= */ 0,
+            base,
             /* previousBase= */ -1,
             /* previousBytes= */ 0,
             deps.salts.getAsInt(),
@@ -169,8 +174,8 @@ final class SegmentedLog {
     LogSegment segment = new LogSegment(header, header.bytes());
     FileHandle file = createSegment(deps.directory, segment);
     SegmentedLog log = new SegmentedLog(deps, mark, segment, file);
-    log.segments.put(0L, segment);
-    log.lastSequence = -1;
+    log.segments.put(base, segment);
+    log.lastSequence = base - 1;
     return log;
   }
 

@@ -19,9 +19,12 @@ public final class ObjectKeys {
   /// The object that holds the store's [io.elanus.base.id.StoreIdentity].
   public static final String IDENTITY = "store-identity";
 
+  /// The directory to which a repair moves damaged files.
+  public static final String QUARANTINE = ".quarantine";
+
   /// The top-level names that the server manages.
   public static final List<String> SERVER_DIRECTORIES =
-      List.of("segments", "indexes", "deltas", "file-resources", IDENTITY);
+      List.of("segments", "indexes", "deltas", "file-resources", IDENTITY, QUARANTINE);
 
   /// The name of the manifest in the directory of an exported snapshot.
   public static final String SNAPSHOT_MANIFEST = "snapshot.json";

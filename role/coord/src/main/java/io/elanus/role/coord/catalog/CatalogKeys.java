@@ -30,15 +30,15 @@ public final class CatalogKeys {
   static final String ALIASES = ROOT + "alias/";
   static final String INDEXES = ROOT + "index/";
   static final String LOADS = ROOT + "load/";
-  static final String SNAPSHOTS = ROOT + "snapshot/";
+  public static final String SNAPSHOTS = ROOT + "snapshot/";
   static final String USERS = ROOT + "user/";
   static final String ROLES = ROOT + "role/";
   static final String GRANTS = ROOT + "grant/";
   static final String PRIVILEGE_GROUPS = ROOT + "privilege-group/";
   public static final String REPLICATION = ROOT + "replication";
-  static final String REPLICATION_STATE = ROOT + "replication-state";
+  public static final String REPLICATION_STATE = ROOT + "replication-state";
   static final String RESOURCE_GROUPS = ROOT + "resource-group/";
-  static final String FILE_RESOURCES = ROOT + "file-resource/";
+  public static final String FILE_RESOURCES = ROOT + "file-resource/";
 
   private CatalogKeys() {}
 

@@ -18,7 +18,7 @@ import java.util.function.Consumer;
 /// Not thread-safe.
 public final class SegmentChange {
   public static final String SEGMENTS = "segments/seg/";
-  static final String DELTAS = "segments/delta/";
+  public static final String DELTAS = "segments/delta/";
   static final String CHECKPOINTS = "segments/checkpoint/";
 
   private final CollectionId collection;

@@ -61,9 +61,12 @@ public final class RecoveryStore {
   /// Claims ownership for this term and reads the last checkpoint. Fails with CHANNEL_NOT_AVAILABLE
   /// if a higher term owns the channel.
   public CompletableFuture<Checkpoint> claim() {
-    return claim(CLAIM_ATTEMPTS)
-        .thenCompose(_ -> meta.range(KeyRange.prefix(prefix)))
-        .thenApply(this::decode);
+    return claim(CLAIM_ATTEMPTS).thenCompose(_ -> read());
+  }
+
+  /// Reads the last checkpoint without claiming the channel.
+  public CompletableFuture<Checkpoint> read() {
+    return meta.range(KeyRange.prefix(prefix)).thenApply(this::decode);
   }
 
   /// Sets the owner key by compare-and-set, retrying a lost race up to `attempts` times.

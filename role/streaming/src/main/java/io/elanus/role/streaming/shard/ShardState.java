@@ -97,6 +97,11 @@ public final class ShardState {
       // Absent from snapshots that predate the counting of unflushed rows.
       sealed = Objects.requireNonNullElse(sealed, List.of());
     }
+
+    /// See [ShardState#unflushed].
+    public List<UnflushedSegment> unflushed() {
+      return ShardState.of(this, createdAt).unflushed();
+    }
   }
 
   /// Restores a state from a snapshot that covers the log up to `position`.

@@ -62,9 +62,16 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
   /// The [EntryDigest] of the current entries. Confined to the commit thread.
   private long digest;
 
-  private RocksEntryStore(
-      Path directory, RocksOptions sizes, StoreHealth health, boolean acceptsLoss)
+  /// How a database is opened.
+  enum Mode {
+    READ_WRITE,
+    READ_ONLY,
+    ACCEPT_LOSS
+  }
+
+  private RocksEntryStore(Path directory, RocksOptions sizes, StoreHealth health, Mode mode)
       throws IOException, RocksDBException {
+    boolean acceptsLoss = mode == Mode.ACCEPT_LOSS;
     this.health = health;
     this.directory = directory;
     Path database = directory.resolve("rocks");
@@ -80,8 +87,11 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
       if (!acceptsLoss && Files.exists(database.resolve("CURRENT"))) {
         digest = verify(dbOptions, database, openedMark.revision());
       }
-      opened = RocksDB.open(dbOptions, database.toString());
-      if (opened.get(EntryCodec.FORMAT_KEY) == null) {
+      opened =
+          mode == Mode.READ_ONLY
+              ? RocksDB.openReadOnly(dbOptions, database.toString())
+              : RocksDB.open(dbOptions, database.toString());
+      if (mode != Mode.READ_ONLY && opened.get(EntryCodec.FORMAT_KEY) == null) {
         opened.put(syncWrite, EntryCodec.FORMAT_KEY, EntryCodec.number(EntryCodec.FORMAT));
       }
       if (acceptsLoss) {
@@ -103,14 +113,13 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
   }
 
   static RocksEntryStore open(Path directory, RocksOptions sizes, StoreHealth health) {
-    return open(directory, sizes, health, /* acceptsLoss= */ false);
+    return open(directory, sizes, health, Mode.READ_WRITE);
   }
 
-  static RocksEntryStore open(
-      Path directory, RocksOptions sizes, StoreHealth health, boolean acceptsLoss) {
+  static RocksEntryStore open(Path directory, RocksOptions sizes, StoreHealth health, Mode mode) {
     RocksLibrary.load(directory.resolve("native"));
     try {
-      return new RocksEntryStore(directory, sizes, health, acceptsLoss);
+      return new RocksEntryStore(directory, sizes, health, mode);
     } catch (IOException | RocksDBException e) {
       throw cannotOpen(directory, e);
     }

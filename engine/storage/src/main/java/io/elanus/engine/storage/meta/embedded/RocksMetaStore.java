@@ -102,12 +102,25 @@ public final class RocksMetaStore implements MetaStore {
     }
   }
 
+  /// Verifies and opens an existing store without changing its database. The caller must only read
+  /// from it.
+  ///
+  /// @throws DbException as [#open(Path, Threads)]
+  public static RocksMetaStore openReadOnly(Path directory, Threads threads) {
+    StoreHealth health = new StoreHealth("the metadata store", threads.clock());
+    RocksEntryStore entries =
+        RocksEntryStore.open(
+            directory, RocksOptions.DEFAULT, health, RocksEntryStore.Mode.READ_ONLY);
+    return new RocksMetaStore(entries, threads, RocksOptions.DEFAULT, health);
+  }
+
   /// Makes a store that has lost writes open again, with the entries that remain.
   ///
   /// @throws DbException as [#open(Path, Threads)] if its files are unreadable
   public static void acceptLoss(Path directory) {
     StoreHealth unmonitored = new StoreHealth("the metadata store", SystemClock.INSTANCE);
-    RocksEntryStore.open(directory, RocksOptions.DEFAULT, unmonitored, /* acceptsLoss= */ true)
+    RocksEntryStore.open(
+            directory, RocksOptions.DEFAULT, unmonitored, RocksEntryStore.Mode.ACCEPT_LOSS)
         .close();
   }
 
