@@ -37,6 +37,7 @@ public final class SystemThreads implements Threads {
 
   private final String node;
   private final FaultHandler faults;
+  private final Clock clock;
   private final ThreadPoolExecutor carriers;
   private final ExecutorService virtual;
   private final ExecutorService blocking;
@@ -51,6 +52,12 @@ public final class SystemThreads implements Threads {
   /// @param node the prefix of thread names
   /// @param faults receives the exceptions that escape tasks
   public SystemThreads(String node, FaultHandler faults) {
+    this(node, faults, SystemClock.INSTANCE);
+  }
+
+  /// Creates the executors with another `clock`, whose monotonic time must be the system's.
+  public SystemThreads(String node, FaultHandler faults, Clock clock) {
+    this.clock = clock;
     this.node = node;
     this.faults = faults;
     this.priorities = new SystemPriorities(threadFactory(node + "/relay"));
@@ -176,7 +183,7 @@ public final class SystemThreads implements Threads {
 
   @Override
   public Clock clock() {
-    return SystemClock.INSTANCE;
+    return clock;
   }
 
   @Override

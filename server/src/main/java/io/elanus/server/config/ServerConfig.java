@@ -1,6 +1,7 @@
 package io.elanus.server.config;
 
 import io.elanus.base.config.Key;
+import java.time.Duration;
 
 /// Process-level settings.
 public record ServerConfig(
@@ -41,4 +42,13 @@ public record ServerConfig(
                 "Whether to start although the metadata, the WAL and the object store do not belong"
                     + " together. What the metadata does not describe becomes inaccessible, and"
                     + " unreferenced objects are kept from then on. Set it for one start only.")
-        boolean forceStart) {}
+        boolean forceStart,
+    @Key(
+            value = "elanus.clock.stepProbation",
+            min = "0",
+            unit = "s",
+            defaultValue = "5m",
+            doc =
+                "Time for which a forward step of the system clock by more than 10 seconds is reported"
+                    + " and ignored. 0 follows every step at once, as on systems other than Linux.")
+        Duration stepProbation) {}

@@ -6,6 +6,7 @@ import io.elanus.base.error.FaultHandler;
 import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
+import io.elanus.base.time.SteadyClock;
 import io.elanus.base.time.SystemClock;
 import io.elanus.base.trace.Tracer;
 import io.elanus.base.work.FairPool;
@@ -46,6 +47,7 @@ import io.elanus.wire.status.WireStatus;
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.time.Duration;
@@ -81,6 +83,7 @@ final class ServerRuntime implements AutoCloseable {
   private final NodeSettings settings;
   private final Tracer tracer;
   private final MemoryBudget memory;
+  private final SteadyClock clock;
   private final ListenAddress clients;
   private final ListenAddress management;
 
@@ -115,6 +118,18 @@ final class ServerRuntime implements AutoCloseable {
     this.memory = settings.memory().newBudget();
     MemoryMetrics.register(settings.memory(), memory, metrics.registry());
     ProcessMeters.register(metrics.registry());
+    // Without the uptime, a laptop that wakes up could not be told from a wrong clock.
+    this.clock =
+        new SteadyClock(
+            SystemClock.INSTANCE,
+            () -> SystemClock.uptimeMs().orElse(0),
+            SystemClock.uptimeMs().isPresent()
+                ? settings.frontend().server().stepProbation()
+                : Duration.ZERO);
+    Gauge.builder("elanus_clock_step_seconds", clock, each -> each.aheadMs() / 1000.0)
+        .description(
+            "Size of a forward step of the system clock that the process does not follow yet")
+        .register(metrics.registry());
     PortConfig config = settings.frontend().port();
     this.clients = new ListenAddress("client", config.bind(), config.port(), "--port", "--bind");
     this.management =
@@ -166,7 +181,7 @@ final class ServerRuntime implements AutoCloseable {
   SystemThreads threads() {
     SystemThreads running = threads;
     if (running == null) {
-      running = register(new SystemThreads("elanus", this::onFault));
+      running = register(new SystemThreads("elanus", this::onFault, clock));
       threads = running;
     }
     return running;
@@ -177,6 +192,7 @@ final class ServerRuntime implements AutoCloseable {
     StorageMonitor monitor = storageMonitor;
     if (monitor == null) {
       monitor = register(new StorageMonitor(threads()));
+      monitor.watch("the clock", clock::problem);
       storageMonitor = monitor;
     }
     return monitor;

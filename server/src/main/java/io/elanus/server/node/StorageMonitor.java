@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,7 +32,7 @@ final class StorageMonitor implements AutoCloseable {
 
   private final Threads threads;
   private final Executor loop;
-  private final List<StoreHealth> stores = new CopyOnWriteArrayList<>();
+  private final List<Supplier<Optional<String>>> conditions = new CopyOnWriteArrayList<>();
   private final List<Timers.Cancellable> timers = new CopyOnWriteArrayList<>();
   private final List<WorkPool> probeThreads = new CopyOnWriteArrayList<>();
   private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
@@ -47,10 +48,15 @@ final class StorageMonitor implements AutoCloseable {
   /// @return the state to which the store reports its operations
   StoreHealth add(String name) {
     StoreHealth store = new StoreHealth(name, threads.clock());
-    stores.add(store);
     store.permanentFailure().thenAccept(failure::complete);
-    timers.add(threads.timers().every(CHECK_INTERVAL, loop, new ChangeLogger(store)));
+    watch(name, store::problem);
     return store;
+  }
+
+  /// Starts to report a condition that the stores depend on. `problem` must not block.
+  void watch(String name, Supplier<Optional<String>> problem) {
+    conditions.add(problem);
+    timers.add(threads.timers().every(CHECK_INTERVAL, loop, new ChangeLogger(name, problem)));
   }
 
   /// Starts to monitor an object store by probing it.
@@ -75,9 +81,9 @@ final class StorageMonitor implements AutoCloseable {
     }
   }
 
-  /// Describes the stores that are stalled or failing.
+  /// Describes the stores that are stalled or failing, and the other watched problems.
   List<String> problems() {
-    return stores.stream().flatMap(store -> store.problem().stream()).toList();
+    return conditions.stream().flatMap(each -> each.get().stream()).toList();
   }
 
   /// Returns a future that completes with the error of the first store that fails permanently.
@@ -87,20 +93,22 @@ final class StorageMonitor implements AutoCloseable {
 
   /// Confined to the loop.
   private static final class ChangeLogger implements Runnable {
-    private final StoreHealth store;
+    private final String name;
+    private final Supplier<Optional<String>> condition;
     private boolean wasHealthy = true;
 
-    ChangeLogger(StoreHealth store) {
-      this.store = store;
+    ChangeLogger(String name, Supplier<Optional<String>> condition) {
+      this.name = name;
+      this.condition = condition;
     }
 
     @Override
     public void run() {
-      Optional<String> problem = store.problem();
+      Optional<String> problem = condition.get();
       if (wasHealthy && problem.isPresent()) {
         log.atError().log(problem.get());
       } else if (!wasHealthy && problem.isEmpty()) {
-        log.atWarn().log("{} has recovered", store);
+        log.atWarn().log("{} has recovered", name);
       }
       wasHealthy = problem.isEmpty();
     }
