@@ -33,6 +33,7 @@ final class DataDirectoryBackup {
           "meta/native",
           "objects/.tmp",
           "spill",
+          DataDirectory.BALLAST,
           "objects/" + ObjectKeys.QUARANTINE,
           "wal/" + ObjectKeys.QUARANTINE,
           DataDirectory.LOST_AND_FOUND);

@@ -1,6 +1,7 @@
 package io.elanus.server.config;
 
 import io.elanus.base.config.Key;
+import io.elanus.base.fs.DiskBudget;
 import java.time.Duration;
 
 /// Process-level settings.
@@ -24,7 +25,9 @@ public record ServerConfig(
             max = "1024",
             defaultValue = "64",
             unit = "MB",
-            doc = "Size at which the embedded WAL rolls over to a new segment file.")
+            doc =
+                "Size at which the embedded WAL rolls over to a new segment file. On a small disk, it is"
+                    + " lowered to 1/256 of the disk.")
         int walSegmentMb,
     @Key(
             value = "elanus.standalone.queryNodes",
@@ -51,4 +54,13 @@ public record ServerConfig(
             doc =
                 "Time for which a forward step of the system clock by more than 10 seconds is reported"
                     + " and ignored. 0 follows every step at once, as on systems other than Linux.")
-        Duration stepProbation) {}
+        Duration stepProbation,
+    @Key(
+            value = DiskBudget.SETTING,
+            min = "0",
+            unit = "MB",
+            defaultValue = "0",
+            doc =
+                "Free disk space below which a standalone server rejects inserts and upserts. Flushes and"
+                    + " background tasks stop at half of it. 0 means 2% of the disk, from 16 MB to 1 GB.")
+        int minFreeMb) {}

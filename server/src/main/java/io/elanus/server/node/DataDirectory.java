@@ -26,6 +26,9 @@ public final class DataDirectory implements AutoCloseable {
   /// The directory in the root of an ext4 volume, which only the superuser can read.
   public static final String LOST_AND_FOUND = "lost+found";
 
+  /// The file that holds disk space in reserve. It contains no data.
+  public static final String BALLAST = "ballast.tmp";
+
   /// Files that a new volume or an interrupted first start can have before `FORMAT` is written.
   private static final List<String> OWN_FILES =
       List.of("LOCK", "FORMAT.tmp", "logs", LOST_AND_FOUND);

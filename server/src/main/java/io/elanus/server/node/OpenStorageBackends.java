@@ -84,8 +84,15 @@ public record OpenStorageBackends(MetaStore meta, WalBackend wal, ObjectStore ob
       Health health,
       Predicate<Path> selected)
       throws StartupException {
+    // Each PChannel keeps its newest file, whatever has been flushed or dropped.
+    long diskBytes =
+        (Files.exists(directory.wal()) ? directory.wal() : directory.root())
+            .toFile()
+            .getTotalSpace();
+    long maxSegmentBytes = diskBytes > 0 ? Math.max(1 << 20, diskBytes / 256) : Long.MAX_VALUE;
     EmbeddedWalOptions walOptions =
-        EmbeddedWalOptions.DEFAULT.withSegmentBytes((long) config.walSegmentMb() << 20);
+        EmbeddedWalOptions.DEFAULT.withSegmentBytes(
+            Math.min(maxSegmentBytes, (long) config.walSegmentMb() << 20));
     MetaStore meta;
     try {
       meta =

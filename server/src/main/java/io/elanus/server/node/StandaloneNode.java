@@ -1,13 +1,16 @@
 package io.elanus.server.node;
 
 import io.elanus.base.config.Settings;
+import io.elanus.base.fs.DiskBudget;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.random.Rng;
 import io.elanus.base.trace.Tracer;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.config.NodeSettings;
+import io.elanus.server.config.ServerConfig;
 import io.elanus.server.config.StartupException;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.NodeService.DescribeNode;
@@ -90,17 +93,11 @@ public final class StandaloneNode extends ServerNode {
 
   private void startRoles(@Nullable DataDirectory directory) throws StartupException {
     Threads threads = runtime.threads();
-    StorageMonitor monitor = runtime.storageMonitor();
-    if (directory != null) {
-      runtime.memory().spillTo(directory.spill());
-      ProcessMeters.registerDisk(runtime.metrics(), directory.root());
-    }
     OpenStorageBackends storage =
-        runtime.register(
-            directory == null
-                ? OpenStorageBackends.inMemory(threads)
-                : OpenStorageBackends.embedded(
-                    directory, threads, settings.frontend().server(), monitor));
+        directory == null
+            ? runtime.register(OpenStorageBackends.inMemory(threads))
+            : openStorage(directory);
+    runtime.storageMonitor(); // Also watches the clock, and must exist before other threads use it.
     StandaloneRoles roles =
         runtime.register(new StandaloneRoles(runtime.host(runtime::onFault), storage, settings));
     await(roles);
@@ -122,6 +119,30 @@ public final class StandaloneNode extends ServerNode {
             threads.clock()),
         status,
         roles.proxy().authenticator());
+  }
+
+  private OpenStorageBackends openStorage(DataDirectory directory) throws StartupException {
+    ServerConfig config = settings.frontend().server();
+    DiskSpace space =
+        runtime.register(
+            new DiskSpace(
+                directory, config.minFreeMb(), new Rng(runtime.threads().clock().nanoTime())));
+    StorageMonitor monitor = runtime.storageMonitor();
+    runtime.memory().spillTo(directory.spill());
+    ProcessMeters.registerDisk(runtime.metrics(), directory.root());
+    OpenStorageBackends storage =
+        runtime.register(
+            OpenStorageBackends.embedded(directory, runtime.threads(), config, monitor));
+    DiskBudget budget = storage.objects().disk();
+    Runnable check =
+        () -> {
+          space.maintainBallast();
+          space.measure(budget);
+        };
+    check.run();
+    monitor.repeat(DiskSpace.INTERVAL, check);
+    monitor.watch("the disk", budget::problem);
+    return storage;
   }
 
   private record Status(Coordinator activeCoordinator, ServerRuntime runtime)

@@ -66,11 +66,16 @@ final class StorageMonitor implements AutoCloseable {
 
   /// Runs `probe` periodically as an operation of `store`.
   void probe(StoreHealth store, StoreHealth.Operation<IOException> probe) {
+    repeat(PROBE_INTERVAL, () -> run(store, probe));
+  }
+
+  /// Runs a task that may block on a store periodically.
+  void repeat(Duration interval, Runnable probe) {
     // A pool of its own, so that closing can interrupt a probe.
     WorkPool thread = threads.pool("server/probe", /* threads= */ 1, /* queueBound= */ 1);
     probeThreads.add(thread);
     Executor unlessClosed = task -> Tasks.tryExecute(thread, task);
-    timers.add(threads.timers().every(PROBE_INTERVAL, unlessClosed, () -> run(store, probe)));
+    timers.add(threads.timers().every(interval, unlessClosed, probe));
   }
 
   private static void run(StoreHealth store, StoreHealth.Operation<IOException> probe) {

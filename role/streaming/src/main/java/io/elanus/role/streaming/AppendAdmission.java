@@ -2,6 +2,7 @@ package io.elanus.role.streaming;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.fs.DiskBudget;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
@@ -37,6 +38,7 @@ final class AppendAdmission {
   private static final Duration MAX_WAIT = Duration.ofSeconds(60);
 
   private final WalMemory memory;
+  private final DiskBudget disk;
   private final Reservation smallAppends;
   private final ChannelTail tail;
   private final PChannelSequencer sequencer;
@@ -44,8 +46,13 @@ final class AppendAdmission {
   private final Scheduler scheduler;
 
   AppendAdmission(
-      WalMemory memory, ChannelTail tail, PChannelSequencer sequencer, Threads threads) {
+      WalMemory memory,
+      DiskBudget disk,
+      ChannelTail tail,
+      PChannelSequencer sequencer,
+      Threads threads) {
     this.memory = memory;
+    this.disk = disk;
     this.smallAppends = memory.budget().pool(MemoryUse.WAL).open("small appends");
     this.tail = tail;
     this.sequencer = sequencer;
@@ -53,8 +60,9 @@ final class AppendAdmission {
     this.scheduler = Scheduler.on(threads, Runnable::run);
   }
 
-  /// Appends once admitted. Fails with the retriable `RATE_LIMIT` shortly before the deadline, and
-  /// with `MEMORY_LIMIT_EXCEEDED` if the append can never fit. Nothing is written in either case.
+  /// Appends once admitted. Fails with the retriable `RATE_LIMIT` shortly before the deadline, with
+  /// `MEMORY_LIMIT_EXCEEDED` if the append can never fit, and with `DISK_LIMIT_EXCEEDED` if it has
+  /// rows for which the disk has no room. Nothing is written in these cases.
   CompletableFuture<AppendResponse> append(CallContext context, AppendRequest request) {
     long bytes = request.messages().stream().mapToLong(WalMessage::heapBytes).sum();
     if (bytes > memory.maxAppendBytes()) {
@@ -66,6 +74,11 @@ final class AppendAdmission {
                       Math.ceilDiv(bytes, 1 << 20),
                       memory.maxAppendBytes() >> 20,
                       MemoryBudget.SETTING)));
+    }
+    try {
+      claimDisk(request);
+    } catch (DbException e) {
+      return CompletableFuture.failedFuture(e);
     }
     if (bytes <= SMALL_BYTES && !(hasInsert(request) && isBacklogged(request))) {
       smallAppends.force(bytes);
@@ -93,12 +106,25 @@ final class AppendAdmission {
             .flatMap(request -> request.messages().stream())
             .mapToLong(WalMessage::heapBytes)
             .sum();
+    try {
+      requests.forEach(this::claimDisk);
+    } catch (DbException e) {
+      return CompletableFuture.failedFuture(e);
+    }
     Waiter waiter = new Waiter(context, requests, bytes);
     waiter.poll();
     return waiter.admitted.thenCompose(permit ->
         Futures.allOf(requests, request -> sequencer.append(context, request))
             .whenComplete((_, _) -> permit.close())
             .thenApply(_ -> Done.INSTANCE));
+  }
+
+  private void claimDisk(AppendRequest request) {
+    for (WalMessage message : request.messages()) {
+      if (message.body() instanceof Message.Insert insert) {
+        disk.claimForRows(insert.rows().sizeBytes());
+      }
+    }
   }
 
   private static DbException rateLimited(AppendRequest request) {

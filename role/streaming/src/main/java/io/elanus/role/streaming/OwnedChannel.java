@@ -68,7 +68,9 @@ final class OwnedChannel {
                 new SequencerDeps.Channel(log, state, tail),
                 node.sequencerServices(),
                 node.config().sequencer()));
-    this.admission = new AppendAdmission(node.memory(), tail, sequencer, threads);
+    this.admission =
+        new AppendAdmission(
+            node.memory(), node.deps().storage().objects().disk(), tail, sequencer, threads);
     this.scanner = new LogScanner(log, sequencer.watch(), node.memory().logReads(), threads);
     MessageId storedPosition = recovered.stored().state().position();
     this.checkpointer =

@@ -1,5 +1,6 @@
 package io.elanus.engine.storage.object;
 
+import io.elanus.base.fs.DiskBudget;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
@@ -10,14 +11,22 @@ import java.nio.channels.WritableByteChannel;
 /// Not thread-safe.
 public final class CloseShieldChannel implements WritableByteChannel {
   private final WritableByteChannel file;
+  private final DiskBudget disk;
 
   public CloseShieldChannel(WritableByteChannel file) {
+    this(file, DiskBudget.UNLIMITED);
+  }
+
+  /// Creates a channel that claims the space for each write from `disk`.
+  CloseShieldChannel(WritableByteChannel file, DiskBudget disk) {
+    this.disk = disk;
     this.file = file;
   }
 
   @Override
   public int write(ByteBuffer source) throws IOException {
     int length = source.remaining();
+    disk.claimForFile(length);
     while (source.hasRemaining()) {
       file.write(source);
     }

@@ -2,6 +2,7 @@ package io.elanus.engine.storage.object;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.fs.DiskBudget;
 import io.elanus.base.fs.LocalDirectory;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -53,6 +54,7 @@ public final class LocalObjectStore implements ObjectStore {
 
   private final Path root;
   private final TempFiles temp;
+  private final DiskBudget disk = new DiskBudget();
   private final DirectorySync sync;
   private final ReadWriteLock directoryLock = new ReentrantReadWriteLock();
 
@@ -133,7 +135,9 @@ public final class LocalObjectStore implements ObjectStore {
     Path file = temp.next();
     try (FileChannel out =
         FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-      writer.writeTo(new CloseShieldChannel(out));
+      // Space cannot be freed without these objects.
+      boolean isExempt = key.equals(ObjectKeys.IDENTITY) || key.startsWith("deltas/");
+      writer.writeTo(new CloseShieldChannel(out, isExempt ? DiskBudget.UNLIMITED : disk));
       out.force(true);
       return file;
     } catch (IOException e) {
@@ -486,6 +490,11 @@ public final class LocalObjectStore implements ObjectStore {
       }
       throw ioFailed("reading size of object " + key, e);
     }
+  }
+
+  @Override
+  public DiskBudget disk() {
+    return disk;
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.elanus.engine.storage.object;
 
 import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.fs.DiskBudget;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -25,6 +26,11 @@ import java.util.function.Consumer;
 ///
 /// Thread-safe. Calls block on I/O, so they must not run on a non-blocking event loop.
 public interface ObjectStore extends ObjectReader, AutoCloseable {
+  /// Returns the budget of the local disk that holds the objects, which the embedded WAL shares.
+  default DiskBudget disk() {
+    return DiskBudget.UNLIMITED;
+  }
+
   /// Creates or replaces an object.
   ///
   /// @param content a buffer whose remaining bytes are stored; its position is left unchanged

@@ -2,6 +2,7 @@ package io.elanus.role.coord.replication;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.fs.DiskBudget;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.ExponentialBackoff;
@@ -70,6 +71,10 @@ final class Link implements LogSession.Owner {
   private final PeerClient peer;
   private final LinkHealth health;
   private final Calls lifetime;
+
+  /// A new link is STALLED until it has connected.
+  private final Deadline startGrace;
+
   private Target target;
   private Deadline drainDeadline = Deadline.NONE;
   private long epoch;
@@ -99,6 +104,7 @@ final class Link implements LogSession.Owner {
     this.peer = new PeerClient(deps, target.cluster(), deps.state().config());
     this.health = new LinkHealth(deps, id());
     this.lifetime = new Calls(shared.loop());
+    this.startGrace = Deadline.after(deps.clock(), HEARTBEAT_TIMEOUT);
     this.epochCalls = new Calls(shared.loop());
   }
 
@@ -430,11 +436,20 @@ final class Link implements LogSession.Owner {
       drainDeadline = Deadline.after(deps.clock(), MAX_DRAIN);
     }
     long limitMb = shared.config().maxRetainedMb();
-    if (ended == null && logs.stream().mapToLong(LogFollower::lagBytes).sum() >> 20 >= limitMb) {
+    long lagBytes = logs.stream().mapToLong(LogFollower::lagBytes).sum();
+    if (ended == null && lagBytes >> 20 >= limitMb) {
       end(
           "the secondary is more than "
               + limitMb
               + " MB behind (elanus.replication.maxRetainedSize), so its WAL is no longer retained");
+    } else if (ended == null
+        && health.state() == LinkState.STALLED
+        && deps.objects().disk().isExhaustedBy(lagBytes)
+        && startGrace.hasPassed(deps.clock())) {
+      end(
+          "the WAL that was retained for the secondary has filled the disk ("
+              + DiskBudget.SETTING
+              + ")");
     } else if (drainDeadline.hasPassed(deps.clock())) {
       end(DRAINED);
     }

@@ -1,0 +1,113 @@
+package io.elanus.server.node;
+
+import io.elanus.base.fs.DiskBudget;
+import io.elanus.base.random.Rng;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Measures the free space of a data directory for its [DiskBudget], and maintains the *ballast*: a
+/// file that holds space against other programs. Half of it is released while a running server
+/// finds the disk full, and the rest for a start.
+///
+/// Thread-safe. Methods block.
+final class DiskSpace implements AutoCloseable {
+  static final Duration INTERVAL = Duration.ofMillis(500);
+
+  private static final Logger log = LoggerFactory.getLogger(DiskSpace.class);
+  private static final int MB = 1 << 20;
+  private static final long BALLAST_BYTES = 16L * MB;
+  private static final long STARTUP_BYTES = 8L * MB;
+
+  /// With more free space there is time to write the ballast later, so most servers never do.
+  private static final long AMPLE_BYTES = 8L << 30;
+
+  private final DataDirectory directory;
+  private final long configuredBytes;
+  private final Rng rng;
+
+  /// Makes room for opening the stores.
+  ///
+  /// @param minFreeMb the watermark, or 0 to derive it from the size of the disk
+  DiskSpace(DataDirectory directory, int minFreeMb, Rng rng) {
+    this.directory = directory;
+    this.configuredBytes = (long) minFreeMb * MB;
+    this.rng = rng;
+    adjustBallast(STARTUP_BYTES, /* keptBytes= */ 0, /* growAboveBytes= */ AMPLE_BYTES);
+  }
+
+  /// Updates `budget` from the fullest file system, since each store may be a mount of its own.
+  void measure(DiskBudget budget) {
+    Stream.of(directory.meta(), directory.wal(), directory.objects())
+        .map(this::usageOf)
+        .flatMap(Optional::stream)
+        .min(Comparator.comparingLong(usage -> usage.freeBytes() - usage.watermarkBytes()))
+        .ifPresent(usage -> budget.update(usage.freeBytes(), usage.watermarkBytes()));
+  }
+
+  /// Releases or restores the ballast of a running server.
+  void maintainBallast() {
+    usageOf(directory.root())
+        .ifPresent(usage -> adjustBallast(MB, STARTUP_BYTES, usage.watermarkBytes()));
+  }
+
+  private record Usage(long freeBytes, long watermarkBytes) {}
+
+  /// Returns nothing for a file system that does not report its size.
+  private Optional<Usage> usageOf(Path path) {
+    long sizeBytes = path.toFile().getTotalSpace();
+    long watermarkBytes =
+        configuredBytes > 0 ? configuredBytes : Math.clamp(sizeBytes / 50, 16L * MB, 1024L * MB);
+    return sizeBytes <= 0
+        ? Optional.empty()
+        : Optional.of(new Usage(path.toFile().getUsableSpace(), watermarkBytes));
+  }
+
+  /// Shrinks the ballast, down to `keptBytes`, until `wantedBytes` are free, or lets it grow into
+  /// the free space above `growAboveBytes`.
+  private synchronized void adjustBallast(long wantedBytes, long keptBytes, long growAboveBytes) {
+    Path path = directory.root().resolve(DataDirectory.BALLAST);
+    long size = path.toFile().length();
+    long free = directory.root().toFile().getUsableSpace();
+    long target = size;
+    if (free < wantedBytes) {
+      target = Math.min(size, Math.max(keptBytes, size - (wantedBytes - free)));
+    } else if (free > growAboveBytes && free < AMPLE_BYTES) {
+      target = Math.min(BALLAST_BYTES, size + free - growAboveBytes);
+    }
+    if (target == size) {
+      return;
+    }
+    try (FileChannel file =
+        FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+      file.truncate(target);
+      ByteBuffer block = ByteBuffer.allocate(64 << 10);
+      while (size < target) {
+        // A file system that compresses would allocate nothing for zeros.
+        block.clear();
+        while (block.hasRemaining()) {
+          block.putLong(rng.nextLong());
+        }
+        size +=
+            file.write(block.flip().limit((int) Math.min(block.capacity(), target - size)), size);
+      }
+      file.force(true); // Freed blocks become available only after a commit.
+    } catch (IOException e) {
+      log.atDebug().setCause(e).log("cannot resize the ballast");
+    }
+  }
+
+  /// Takes back the space that the closed stores have released, for the next start.
+  @Override
+  public void close() {
+    adjustBallast(/* wantedBytes= */ 0, /* keptBytes= */ 0, /* growAboveBytes= */ 0);
+  }
+}
