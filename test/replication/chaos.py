@@ -211,7 +211,6 @@ class Run:
         promoted.replication("promote", "--yes")
         self.primary, self.secondary = promoted, former
         result = self.workload.adopt(promoted)
-        self.heal()
         if is_killed:
             start_all(former)
         self.check_fencing(former, promoted)
@@ -220,11 +219,19 @@ class Run:
         return result
 
     def check_fencing(self, former, promoted):
-        """Writes to the former primary, which still has its link, and requires that nothing reaches the promoted one."""
+        """Writes to the former primary while it is cut off. Once it is not, it must reject writes and send none."""
         retry_until(f"{former.name} to accept DDL", lambda: former.client().create(STRAY) or True, RECOVERY_SECONDS)
         retry_until(f"{former.name} to accept rows", lambda: former.client().upsert(LEDGER, STRAY_KEYS, 1) or True, RECOVERY_SECONDS)
+        self.heal()
         retry_until(f"{former.name} to notice the promotion", lambda: (former.link(promoted) or {}).get("state") == "NEEDS_RESYNC")
         former.replication("status", expect=1)
+        try:
+            former.client().upsert(LEDGER, STRAY_KEYS, 2)
+        except Exception as error:
+            if "force promoted" not in str(error):
+                raise
+        else:
+            raise Failure(f"the former primary {former.name} accepts writes after it has noticed the promotion")
         if STRAY in promoted.client().collections() or promoted.client().query(LEDGER, STRAY_KEYS):
             raise Failure(f"the former primary {former.name} wrote into the promoted {promoted.name}")
         for worker in self.workload.workers:

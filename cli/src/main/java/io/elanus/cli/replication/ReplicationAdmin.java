@@ -158,7 +158,7 @@ public final class ReplicationAdmin {
             + source
             + " has acknowledged but not replicated, and does not stop "
             + source
-            + " from accepting more.");
+            + " from accepting more until it can reach this cluster.");
     if (!confirmed) {
       out.accept(
           "If "

@@ -29,7 +29,7 @@ import java.util.stream.Stream;
 /// 1. Secondaries are added to a primary that has data and keeps receiving writes.
 /// 2. The primary role is switched over at random times. No acknowledged write may be lost.
 /// 3. The primary is cut off amid DDL, and a secondary is force promoted.
-/// 4. The former primary returns and keeps writing. Then it and all others are resynced.
+/// 4. The former primary returns and must reject writes. Then it and all others are resynced.
 ///
 /// After phases 1, 2 and 4 the faults end. Every link must then recover, verification must agree
 /// while writes continue, and every site must match the model.
@@ -183,9 +183,18 @@ final class ReplicationSimulation {
     require("reading the promoted cluster", () -> workload.adopt(promoted));
     require("writing to every collection", () -> workload.checkUsable(promoted));
     require("retrying an import", () -> workload.checkImportRetry(promoted));
-    require("writing to the former primary", () -> workload.writeUnreplicated(former));
     require(
         "the former primary's report", () -> awaitState(former, promoted, LinkState.NEEDS_RESYNC));
+    require(
+        "writing to the former primary",
+        () ->
+            workload
+                .writeUnreplicated(former)
+                .handle((_, failure) -> {
+                  violations.check(
+                      Checker.PROGRESS, failure != null, "the former primary accepts writes");
+                  return true;
+                }));
     require("the promoted cluster's rows", () -> workload.checkRows(promoted));
   }
 

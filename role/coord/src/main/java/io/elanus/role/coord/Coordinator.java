@@ -161,7 +161,8 @@ public final class Coordinator implements AutoCloseable {
                 dataCoord.transfer(),
                 importCoord,
                 dataCoord.scrubber()),
-            options.replication());
+            options.replication(),
+            rootCoord::invalidateProxyCaches);
     importCoord.attach(
         new ImportLog(broadcaster, router, rootCoord.catalog(), replicator::retainedFrom));
     replicator.register(callbacks);

@@ -142,6 +142,24 @@ class FailoverIT {
   }
 
   @Test
+  void formerPrimaryRejectsWritesUntilThePromotedClusterIsRemoved() {
+    west.promote();
+    east.awaitLink(west, LinkState.NEEDS_RESYNC);
+
+    east.assertRejectsWrites("a");
+    assertThatThrownBy(() -> east.delete("a", 1)).hasMessageContaining("west was force promoted");
+    assertThatThrownBy(() -> east.create("b", 2)).hasMessageContaining("west was force promoted");
+    west.stop();
+    east.restart();
+    east.assertRejectsWrites("a");
+    assertThat(east.keys("a")).containsExactly(1L, 2L);
+
+    assertThat(east.admin(admin -> admin.remove("west"))).isTrue();
+    east.insert("a", 3);
+    assertThat(east.keys("a")).containsExactly(1L, 2L, 3L);
+  }
+
+  @Test
   void primaryThatLostItsDataDoesNotOverwriteTheSecondary(@TempDir Path empty) {
     east.stop();
     try (Site wiped = new Site("east", empty, Map.of())) {

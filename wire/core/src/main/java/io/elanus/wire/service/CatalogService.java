@@ -173,11 +173,13 @@ public interface CatalogService {
   /// @param databaseQuotas the force-deny and disk quota properties of its database
   /// @param writeDenial why the coordinator has no room for more of its segments, or null. Caches
   ///   are invalidated when it appears, but not when it ends.
+  /// @param fence why the whole cluster rejects writes, or null; cached like `writeDenial`
   record CollectionView(
       CollectionMeta meta,
       List<String> aliases,
       Map<String, String> databaseQuotas,
-      @Nullable String writeDenial) {
+      @Nullable String writeDenial,
+      @Nullable String fence) {
     public CollectionView {
       aliases = List.copyOf(aliases);
     }

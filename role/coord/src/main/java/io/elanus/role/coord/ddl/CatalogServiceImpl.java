@@ -35,6 +35,7 @@ final class CatalogServiceImpl implements CatalogService {
   private final Catalog catalog;
   private final DdlRunner runner;
   private final BooleanSupplier serving;
+  private final Supplier<@Nullable String> fence;
   private final DatabaseDdl databases;
   private final CollectionDdl collections;
   private final AlterCollectionDdl alterations;
@@ -65,7 +66,13 @@ final class CatalogServiceImpl implements CatalogService {
       SnapshotDdl.Services snapshotServices) {}
 
   CatalogServiceImpl(
-      Catalog catalog, DdlRunner runner, Deps deps, CoordConfig config, BooleanSupplier serving) {
+      Catalog catalog,
+      DdlRunner runner,
+      Deps deps,
+      CoordConfig config,
+      BooleanSupplier serving,
+      Supplier<@Nullable String> fence) {
+    this.fence = fence;
     this.catalog = catalog;
     this.runner = runner;
     this.serving = serving;
@@ -103,6 +110,7 @@ final class CatalogServiceImpl implements CatalogService {
     try {
       // Verify early as well: imports and snapshots use their collection before locking it.
       runner.verifyBindings(context.caller());
+      rejectIfFenced(request);
     } catch (DbException e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -143,6 +151,24 @@ final class CatalogServiceImpl implements CatalogService {
     };
   }
 
+  /// A former primary accepts only what is needed to save its unreplicated writes and to rejoin.
+  private void rejectIfFenced(DdlRequest request) {
+    String reason =
+        switch (request) {
+          case DdlRequest.AlterReplication _,
+              DdlRequest.Load _,
+              DdlRequest.Release _,
+              DdlRequest.FlushAll _,
+              DdlRequest.CreateSnapshot _,
+              DdlRequest.DropSnapshot _ ->
+              null;
+          default -> fence.get();
+        };
+    if (reason != null) {
+      throw DbException.withExactMessage(ErrorCode.UNEXPECTED, reason);
+    }
+  }
+
   private CompletableFuture<DdlResponse> flushAll(
       CallContext context, DdlRequest.FlushAll request) {
     return runner.run(
@@ -174,7 +200,8 @@ final class CatalogServiceImpl implements CatalogService {
         meta,
         catalog.aliasesOf(meta.id()),
         database == null ? Map.of() : PropertyKeys.databaseQuotas(database.properties()),
-        runner.budget().segmentDenial(meta.id()));
+        runner.budget().segmentDenial(meta.id()),
+        fence.get());
   }
 
   @Override

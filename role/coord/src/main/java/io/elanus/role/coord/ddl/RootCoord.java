@@ -112,6 +112,11 @@ public final class RootCoord {
     }
   }
 
+  /// Makes all proxies look everything up again. Completes when they have confirmed.
+  public CompletableFuture<Void> invalidateProxyCaches() {
+    return Objects.requireNonNull(invalidator).invalidateEverything();
+  }
+
   /// Returns a future that completes when all proxies have dropped what they cached under earlier
   /// coordinators. A predecessor may have crashed between committing a change and invalidating
   /// caches. No DDL may respond before then, because its response could acknowledge that change
@@ -192,7 +197,8 @@ public final class RootCoord {
                 tso,
                 deps.runtime().clock())),
         deps.config(),
-        this::isServing);
+        this::isServing,
+        replicator::fence);
   }
 
   private boolean isServing() {

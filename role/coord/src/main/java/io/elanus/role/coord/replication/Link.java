@@ -24,6 +24,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +35,7 @@ import org.jspecify.annotations.Nullable;
 /// | follows this cluster in the link's epoch | starts a [LogSession] |
 /// | has no data, or an incomplete copy | runs an [InitialCopy] |
 /// | is unreachable or is not the configured cluster | is STALLED and asks again |
+/// | was promoted in its place | fences this cluster and reports NEEDS_RESYNC |
 /// | has other data | reports NEEDS_RESYNC and asks again |
 ///
 /// The link *ends*, and stops retaining the log, when it exceeds the retention limit (rule X-05) or
@@ -58,13 +60,15 @@ final class Link implements LogSession.Owner {
   private static final String DRAINED = "the link has left the topology";
 
   /// The services that all links share. `onRetentionChanged` runs when [#retainedFrom] has changed.
+  /// `announceFence` completes when no proxy accepts writes any more.
   record Shared(
       ReplicationDeps deps,
       DataLoop loop,
       SyncPoints syncPoints,
       ProgressStore store,
       ReplicationConfig config,
-      Runnable onRetentionChanged) {}
+      Runnable onRetentionChanged,
+      Supplier<CompletableFuture<Void>> announceFence) {}
 
   private final Shared shared;
   private final ReplicationDeps deps;
@@ -97,6 +101,11 @@ final class Link implements LogSession.Owner {
   private boolean saving;
   private boolean beating;
 
+  /// Whether the secondary was force promoted in place of this cluster.
+  private boolean superseded;
+
+  private boolean isFenceAnnounced;
+
   Link(Shared shared, Target target) {
     this.shared = shared;
     this.deps = shared.deps();
@@ -111,6 +120,7 @@ final class Link implements LogSession.Owner {
   void start() {
     LinkProgress progress = shared.store().of(target);
     ended = progress.ended();
+    superseded = progress.superseded();
     if (ended != null) {
       reportEnd(ended);
     } else if (progress.epoch() != 0 && progress.channels().size() != deps.pchannels().size()) {
@@ -276,6 +286,8 @@ final class Link implements LogSession.Owner {
       resume(remote);
     } else if (target.draining()) {
       end(DRAINED);
+    } else if (deps.clusterId().equals(remote.state().promotedFrom()) && !isFenceAnnounced) {
+      fence();
     } else if (isSwitchingOver(remote)) {
       reconnect(
           LinkState.STALLED,
@@ -287,6 +299,20 @@ final class Link implements LogSession.Owner {
     } else {
       reconnect(LinkState.NEEDS_RESYNC, obstacle);
     }
+  }
+
+  /// Makes this cluster reject writes, also after a restart, before the link reports the promotion.
+  private void fence() {
+    superseded = true;
+    lifetime
+        .retrying(Calls.TIMEOUT, _ -> shared.store().save(id(), progress()))
+        .thenCompose(_ ->
+            lifetime.retrying(
+                Calls.TIMEOUT, _ -> shared.announceFence().get().thenApply(_ -> true)))
+        .thenRun(() -> {
+          isFenceAnnounced = true;
+          connect();
+        });
   }
 
   private void resume(ClusterState remote) {
@@ -361,6 +387,8 @@ final class Link implements LogSession.Owner {
   // The initial copy.
 
   private void startCopy() {
+    superseded = false;
+    isFenceAnnounced = false;
     lifetime
         .retrying(Calls.TIMEOUT, _ -> deps.timestamp(2))
         .thenCompose(now -> ended == null ? copy(now.value()) : Calls.done())
@@ -473,7 +501,7 @@ final class Link implements LogSession.Owner {
 
   private LinkProgress progress() {
     return new LinkProgress(
-        target.id(), epoch, logs.stream().map(LogFollower::position).toList(), ended);
+        target.id(), epoch, logs.stream().map(LogFollower::position).toList(), ended, superseded);
   }
 
   private void heartbeat() {

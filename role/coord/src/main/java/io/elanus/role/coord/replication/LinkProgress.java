@@ -13,7 +13,9 @@ import org.jspecify.annotations.Nullable;
 /// @param epoch the link's epoch, or 0 until an initial copy has been transferred
 /// @param channels one per PChannel, or empty if `epoch` is 0
 /// @param ended why the link no longer sends or retains the log; null while it does
-record LinkProgress(long linkId, long epoch, List<Position> channels, @Nullable String ended) {
+/// @param superseded whether the secondary was force promoted in place of this cluster
+record LinkProgress(
+    long linkId, long epoch, List<Position> channels, @Nullable String ended, boolean superseded) {
   /// The progress in the log of one PChannel.
   ///
   /// @param next the first position that the secondary has not confirmed
@@ -33,7 +35,7 @@ record LinkProgress(long linkId, long epoch, List<Position> channels, @Nullable 
 
   /// Returns the progress of a link that needs an initial copy.
   static LinkProgress uncopied(long linkId) {
-    return new LinkProgress(linkId, /* epoch= */ 0, List.of(), null);
+    return new LinkProgress(linkId, /* epoch= */ 0, List.of(), null, /* superseded= */ false);
   }
 
   /// Returns the progress of a link for which none is stored.
@@ -44,6 +46,7 @@ record LinkProgress(long linkId, long epoch, List<Position> channels, @Nullable 
             target.id(),
             target.id(),
             target.starts().stream().map(Position::startingAt).toList(),
-            null);
+            null,
+            /* superseded= */ false);
   }
 }

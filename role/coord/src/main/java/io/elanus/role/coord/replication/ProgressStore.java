@@ -9,7 +9,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 
 /// Keeps each [LinkProgress] under `replication/progress/<target>` in the metadata store, as JSON.
 ///
-/// Confined to the replication loop, once [#load] has completed.
+/// Confined to the replication loop, once [#load] has completed. [#of] is thread-safe.
 final class ProgressStore {
   private static final String PREFIX = "replication/progress/";
 

@@ -88,7 +88,11 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
   private @Nullable Meter silenceGauge;
   private boolean running;
 
-  public Replicator(ReplicationDeps deps, ReplicationConfig config) {
+  /// Creates a replicator, which calls `invalidateProxies` to make all proxies see its [#fence].
+  public Replicator(
+      ReplicationDeps deps,
+      ReplicationConfig config,
+      Supplier<CompletableFuture<Void>> invalidateProxies) {
     this.deps = deps;
     this.loop =
         DataLoop.of(
@@ -101,7 +105,8 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
             syncPoints,
             new ProgressStore(deps.context().store()),
             config,
-            this::updateRetention);
+            this::updateRetention,
+            invalidateProxies);
     this.receiver = new CopyReceiver(deps);
     this.verifier = new Verifier(deps, loop, syncPoints);
     this.checks = new TopologyChecks(deps, loop, links::get);
@@ -110,6 +115,18 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
   /// Registers the ack callback of the SyncPoint message.
   public void register(AckCallbacks registry) {
     registry.on(Message.SyncPoint.class, shared.syncPoints()::onAcked);
+  }
+
+  /// Returns why this cluster must reject writes although it has the primary role, or null: one of
+  /// its secondaries has been force promoted in its place (rule X-04).
+  public @Nullable String fence() {
+    for (Target target : deps.state().targets()) {
+      if (!target.draining() && shared.store().of(target).superseded()) {
+        return "cluster is not primary, cannot write: %s was force promoted in its place; write to %1$s and resync this cluster from it, or separate them with 'elanus replication remove --target %1$s'"
+            .formatted(target.cluster().id());
+      }
+    }
+    return null;
   }
 
   public TopologyChecks checks() {

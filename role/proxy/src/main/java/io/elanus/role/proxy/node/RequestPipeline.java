@@ -148,17 +148,21 @@ final class RequestPipeline {
   }
 
   /// Fails with MEMORY_LIMIT_EXCEEDED if the coordinator has no room for more segments of the
-  /// collection. A cached denial may be outdated, so it is looked up again.
+  /// collection, and like a secondary if the cluster is fenced. A cached denial may be outdated, so
+  /// it is looked up again.
   private CompletableFuture<CatalogService.CollectionView> findWritableCollection(
       CallContext context, QuotaRequest quota) {
     return findCollection(context, quota)
         .thenCompose(cached -> {
-          if (cached.writeDenial() == null) {
+          if (cached.writeDenial() == null && cached.fence() == null) {
             return CompletableFuture.completedFuture(cached);
           }
           deps.caches().collections().invalidate(quota.database(), List.of(), cached.meta().id());
           return findCollection(context, quota)
               .thenApply(current -> {
+                if (current.fence() != null) {
+                  throw DbException.withExactMessage(ErrorCode.UNEXPECTED, current.fence());
+                }
                 String denial = current.writeDenial();
                 if (denial != null) {
                   throw DbException.withMessageSuffix(ErrorCode.MEMORY_LIMIT_EXCEEDED, denial);

@@ -43,7 +43,8 @@ class CollectionCacheTest {
         FakeCluster.collection(version, /* shards= */ 1),
         List.of("alias"),
         Map.of(),
-        /* writeDenial= */ null);
+        /* writeDenial= */ null,
+        /* fence= */ null);
   }
 
   @Test

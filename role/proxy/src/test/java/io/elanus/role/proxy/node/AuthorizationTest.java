@@ -149,7 +149,8 @@ final class AuthorizationTest {
       return found == null
           ? CompletableFuture.failedFuture(DbException.of(ErrorCode.COLLECTION_NOT_FOUND))
           : CompletableFuture.completedFuture(
-              new CollectionView(found, List.of(), Map.of(), /* writeDenial= */ null));
+              new CollectionView(
+                  found, List.of(), Map.of(), /* writeDenial= */ null, /* fence= */ null));
     }
 
     @Override

@@ -478,7 +478,7 @@ public final class FakeCluster {
                 request.name()));
       }
       return CompletableFuture.completedFuture(
-          new CollectionView(meta, List.of(), Map.of(), writeDenial));
+          new CollectionView(meta, List.of(), Map.of(), writeDenial, /* fence= */ null));
     }
 
     @Override

@@ -104,7 +104,8 @@ class QuotaManagerTest {
                             collection,
                             List.of(),
                             PropertyKeys.databaseQuotas(databaseProperties),
-                            /* writeDenial= */ null)),
+                            /* writeDenial= */ null,
+                            /* fence= */ null)),
             () -> CompletableFuture.completedFuture("done"))
         .join();
   }
