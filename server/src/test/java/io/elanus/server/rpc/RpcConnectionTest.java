@@ -25,6 +25,7 @@ import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.DelegatorService;
+import io.elanus.wire.service.OutputLimit;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
@@ -313,7 +314,8 @@ class RpcConnectionTest {
         (node, context) ->
             node.fetch(
                 context,
-                new QueryNodeService.FetchRows(new QueryNodeService.RowRef[0], List.of(), null)));
+                new QueryNodeService.FetchRows(
+                    new QueryNodeService.RowRef[0], List.of(), OutputLimit.LARGEST)));
   }
 
   @Test
