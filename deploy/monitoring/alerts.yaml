@@ -56,6 +56,16 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The orphan scan deletes nothing, because the metadata may have lost data. See the recovery guide."
+      - alert: ElanusDataDamaged
+        expr: elanus_scrub_damaged_files > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Stored files are corrupt or missing. Run elanus verify."
+      - alert: ElanusClockStepped
+        expr: elanus_clock_step_seconds > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The clock of {{ $labels.instance }} has stepped forward. Correct it before the process follows it."
       - alert: ElanusTasksFailing
         expr: sum by (job, task_type) (increase(elanus_datanode_tasks_total{status="fail",task_type=~"index|compaction|match"}[15m])) > 5
         for: 5m

@@ -78,6 +78,23 @@ tests:
             exp_annotations: {summary: "a cannot flush segments, so its WAL grows."}
   - interval: 1m
     input_series:
+      - {series: 'elanus_scrub_damaged_files{job="elanus"}', values: 0x10 1x5}
+      - {series: 'elanus_clock_step_seconds{job="elanus",instance="a"}', values: 0x10 3600x5}
+    alert_rule_test:
+      - {alertname: ElanusDataDamaged, eval_time: 10m, exp_alerts: []}
+      - {alertname: ElanusClockStepped, eval_time: 10m, exp_alerts: []}
+      - alertname: ElanusDataDamaged
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: elanus}
+            exp_annotations: {summary: "Stored files are corrupt or missing. Run elanus verify."}
+      - alertname: ElanusClockStepped
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: elanus, instance: a}
+            exp_annotations: {summary: "The clock of a has stepped forward. Correct it before the process follows it."}
+  - interval: 1m
+    input_series:
       - {series: 'elanus_gc_held_orphans{job="elanus"}', values: 0x10 3x20}
     alert_rule_test:
       - {alertname: ElanusOrphansHeld, eval_time: 10m, exp_alerts: []}

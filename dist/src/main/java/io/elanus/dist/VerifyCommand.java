@@ -117,7 +117,7 @@ final class VerifyCommand implements Command {
       terminal
           .out()
           .println(
-              "Put intact copies of the files back, restore a backup, or stop a standalone server and run 'elanus repair'; see docs/guides/recovery.md.");
+              "Put intact copies of the files back, restore a backup, or stop a standalone server and run 'elanus repair'; see docs/guides/damage.md.");
     }
     return isIntact;
   }

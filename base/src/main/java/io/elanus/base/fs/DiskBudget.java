@@ -4,11 +4,11 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import java.io.IOException;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// Keeps data from taking the last free space of a disk, which deletes, DDL and recovery need.
-/// Inserts stop at the *watermark*. Flushes and background tasks stop at half of it, because they
-/// free the WAL and deleted rows.
+/// Inserts stop at the *watermark*. Work that can free space may go below it.
 ///
 /// The owner measures the disk periodically. In between, the claims are subtracted from the last
 /// measurement.
@@ -21,36 +21,68 @@ public final class DiskBudget {
   /// The budget of a store that is remote or in memory. It must not be updated.
   public static final DiskBudget UNLIMITED = new DiskBudget();
 
+  /// The space that even a flush leaves to the WAL and the metadata.
+  private static final long FLUSH_FLOOR_BYTES = 4 << 20;
+
+  /// The number of measurements after which a rejected write is forgotten.
+  private static final int MAX_REJECTION_AGE = 60;
+
   private final AtomicLong freeBytes = new AtomicLong(Long.MAX_VALUE);
   private volatile long watermarkBytes;
 
-  /// The size of the last write that was rejected, until there is room for it or another one
-  /// succeeds.
+  /// The size of the last rejected write, until there is room for it or another one succeeds.
   private volatile long wantedBytes;
+
+  private final AtomicInteger updatesSinceRejection = new AtomicInteger();
+
+  /// Claims the space for one file, part by part. Fails like a write to a full disk.
+  @FunctionalInterface
+  public interface FileClaim {
+    void grow(long bytes) throws IOException;
+  }
 
   /// Records a measurement. Before the first one, every claim succeeds.
   public void update(long usableBytes, long newWatermarkBytes) {
     watermarkBytes = newWatermarkBytes;
     freeBytes.set(usableBytes);
-    if (!isExhausted()) {
+    if (!isExhausted() || updatesSinceRejection.incrementAndGet() > MAX_REJECTION_AGE) {
       wantedBytes = 0;
     }
   }
 
   /// Claims space for new rows. Throws DISK_LIMIT_EXCEEDED if they would go below the watermark.
-  public void claimForRows(long bytes) {
-    boolean isGranted = tryClaim(bytes, watermarkBytes);
+  ///
+  /// @param isReplicated halves the watermark, so that a secondary with the same disk as its
+  ///   primary still gets to the drop that follows these rows
+  public void claimForRows(long bytes, boolean isReplicated) {
+    boolean isGranted = tryClaim(bytes, isReplicated ? watermarkBytes / 2 : watermarkBytes);
     wantedBytes = isGranted ? 0 : bytes;
     if (!isGranted) {
+      updatesSinceRejection.set(0);
       throw DbException.withMessageSuffix(ErrorCode.DISK_LIMIT_EXCEEDED, shortage());
     }
   }
 
-  /// Claims space for a part of a segment, an index or a copy. Fails like a write to a full disk.
-  public void claimForFile(long bytes) throws IOException {
-    if (!tryClaim(bytes, watermarkBytes / 2)) {
-      throw new IOException(shortage());
-    }
+  /// Returns the claim of a flush, which frees the WAL and which some DDL waits for.
+  public FileClaim forFlush() {
+    return claimAbove(Math.min(FLUSH_FLOOR_BYTES, watermarkBytes / 2));
+  }
+
+  /// Returns the claim of a background task. It stops short of the watermark, so that a file which
+  /// cannot fit does not interrupt inserts. If they have all but stopped already, it may use half
+  /// of the watermark, because a compaction frees deleted rows.
+  public FileClaim forTask() {
+    long watermark = watermarkBytes;
+    return claimAbove(
+        freeBytes.get() > watermark + watermark / 4 ? watermark + watermark / 8 : watermark / 2);
+  }
+
+  private FileClaim claimAbove(long floorBytes) {
+    return bytes -> {
+      if (!tryClaim(bytes, floorBytes)) {
+        throw new IOException(shortage());
+      }
+    };
   }
 
   private boolean tryClaim(long bytes, long floorBytes) {
@@ -67,8 +99,8 @@ public final class DiskBudget {
   /// moment.
   public boolean isExhaustedBy(long bytes) {
     return isExhausted()
-        && freeBytes.get() + bytes >= watermarkBytes + watermarkBytes / 4
-        && bytes >= Math.max(wantedBytes, watermarkBytes / 4);
+        && bytes >= watermarkBytes / 4
+        && freeBytes.get() + bytes - wantedBytes >= watermarkBytes;
   }
 
   /// Describes the shortage while rows are being rejected.

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /// A clock that follows a forward step of the wall clock only after the step has lasted for a
 /// *probation*. Until then it advances with the monotonic clock, so a step that is corrected in
-/// time never reaches the timestamps, which cannot go back (rule T-07).
+/// time never reaches the timestamps, which cannot go back (rule T-05).
 ///
 /// It follows at once a backward step, the correction of one, and the time for which the machine
 /// was suspended.
@@ -91,7 +91,7 @@ public final class SteadyClock implements Clock {
     return current == null
         ? Optional.empty()
         : Optional.of(
-            "the system clock has stepped forward by %d s; unless it is corrected, the server follows it in %d s, and rows expire accordingly"
+            "the system clock has stepped forward by %d s; unless it is corrected, the server follows it in %d s or at a restart, and rows expire accordingly"
                 .formatted(
                     Math.round(aheadMs / 1000.0),
                     (current.sinceMs() + probationMs - monotonicMs()) / 1000));

@@ -156,9 +156,9 @@ public final class ReplicationAdmin {
     out.accept(
         "A force promotion LOSES the writes that "
             + source
-            + " has acknowledged but not replicated, and does not stop "
+            + " has acknowledged but not replicated. "
             + source
-            + " from accepting more until it can reach this cluster.");
+            + " accepts more until it reaches this cluster, and then REJECTS all writes. For a drill, use 'elanus replication remove' instead.");
     if (!confirmed) {
       out.accept(
           "If "

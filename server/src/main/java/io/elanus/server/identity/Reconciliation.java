@@ -18,6 +18,7 @@ import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.balance.ChannelAssignment;
+import io.elanus.role.coord.broadcast.LostCopies;
 import io.elanus.role.coord.catalog.CatalogKeys;
 import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.role.coord.segment.SegmentChange;
@@ -30,6 +31,8 @@ import io.elanus.role.streaming.shard.ShardState;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.PartitionMeta;
+import io.elanus.wire.meta.ReplicateCheckpoint;
+import io.elanus.wire.meta.ReplicationState;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
 import io.elanus.wire.service.StreamingService.UnflushedSegment;
 import java.nio.charset.StandardCharsets;
@@ -150,6 +153,8 @@ public final class Reconciliation {
                   : restart(store, vchannel, collection, walLog.lastId().next())));
       ChannelState.Snapshot base = replayed == null ? stored.state() : replayed;
       raise(Tso.TIMESTAMP_KEY, base.lastTick().value() + 1);
+      LostCopies.markUnappended(
+          meta, each -> each.pchannel().equals(pchannel) && !intact.containsKey(each));
       store
           .saveState(
               new ChannelState.Snapshot(
@@ -157,8 +162,12 @@ public final class Reconciliation {
                   base.lastTick(),
                   base.channelBytes(),
                   shards,
-                  /* broadcasts= */ List.of(),
-                  base.source(),
+                  base.broadcasts().stream()
+                      .filter(each -> intact.containsKey(each.vchannel()))
+                      .toList(),
+                  replayed != null && intact.size() == catalog.size()
+                      ? base.source()
+                      : sourceAfterLoss(),
                   /* writers= */ List.of(),
                   base.logBytes(),
                   base.salvage()))
@@ -251,6 +260,19 @@ public final class Reconciliation {
         /* growing= */ List.of(),
         /* sealed= */ List.of(),
         /* lastMessage= */ null);
+  }
+
+  /// Takes the replication role from the catalog, because the channel's state may predate a change.
+  /// A secondary leaves its epoch, so that its link asks for a resync instead of skipping the gap.
+  private @Nullable ReplicateCheckpoint sourceAfterLoss() {
+    String source =
+        get(CatalogKeys.REPLICATION_STATE, ReplicationState.class)
+            .orElse(ReplicationState.NONE)
+            .source();
+    return source == null
+        ? null
+        : new ReplicateCheckpoint(
+            source, /* pchannel= */ "", /* epoch= */ 0, MessageId.NONE, HybridTs.ZERO);
   }
 
   private ChannelCheckpoint checkpointOf(VChannel vchannel, CollectionMeta collection) {

@@ -19,6 +19,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// Compares the identity in the metadata store with those of the WAL and the object store. It
@@ -93,14 +94,31 @@ public final class StoreCheck {
         others.stream()
             .filter(each ->
                 result.record().isAdopted()
-                    && result
-                        .witnessed()
-                        .getOrDefault(each, StoreIdentity.CORRUPT)
-                        .equals(StoreIdentity.CORRUPT))
+                    && isLost(result.witnessed().get(each), result.record()))
             .findFirst();
     lost.ifPresent(others::remove);
     verify(others).join();
     return lost;
+  }
+
+  /// An identity has no checksum, but two real ones hardly ever differ in just one character.
+  private static boolean isLost(@Nullable StoreIdentity witnessed, IdentityRecord record) {
+    if (witnessed == null || witnessed.equals(StoreIdentity.CORRUPT)) {
+      return true;
+    }
+    if (witnessed.id() == record.id()
+        && witnessed.generation() >= record.confirmed()
+        && witnessed.generation() <= record.generation()) {
+      return false;
+    }
+    String found = witnessed.toString();
+    String expected = record.identity().toString();
+    return expected.startsWith(found)
+        || (found.length() == expected.length()
+            && IntStream.range(0, found.length())
+                    .filter(i -> found.charAt(i) != expected.charAt(i))
+                    .count()
+                == 1);
   }
 
   /// Returns the identity of the metadata. Blocks.

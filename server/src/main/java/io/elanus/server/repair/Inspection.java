@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.StoreIdentity;
+import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.loop.Threads;
@@ -32,6 +33,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import org.slf4j.LoggerFactory;
@@ -114,10 +116,18 @@ public final class Inspection {
 
   private void verifyLogs(MetaStore meta) throws IOException {
     for (PChannel pchannel : catalog.pchannels()) {
-      MessageId highWater =
-          new RecoveryStore(meta, pchannel, /* term= */ 0).read().join().state().position();
-      LogSalvage log = LogSalvage.scan(directory.wal(), pchannel, highWater);
-      if (!log.problems().isEmpty()) {
+      RecoveryStore.Checkpoint stored =
+          new RecoveryStore(meta, pchannel, /* term= */ 0).read().join();
+      Set<VChannel> shards = catalog.shardsOf(pchannel).keySet();
+      long highWater =
+          stored.flushPoints().values().stream()
+              .filter(point -> shards.contains(point.vchannel()))
+              .mapToLong(point -> point.position().value() - 1)
+              .reduce(stored.state().position().value(), Math::max);
+      LogSalvage log = LogSalvage.scan(directory.wal(), pchannel, new MessageId(highWater));
+      // A channel is assigned before its log is created.
+      boolean isUnused = highWater < 0 && shards.isEmpty() && log.isAbsent();
+      if (!log.problems().isEmpty() && !isUnused) {
         damagedLogs.put(pchannel, log);
         problems.addAll(log.problems());
       }

@@ -29,6 +29,7 @@ import io.elanus.server.identity.StoreCheck.Witness;
 import io.elanus.server.node.DataDirectory;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.FileResourceMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.StreamingService.UnflushedSegment;
@@ -107,19 +108,27 @@ public final class Repair {
     boolean hadWal = Files.exists(found.directory.wal());
     try (Threads threads = Inspection.newThreads()) {
       Repair repair = new Repair(found, threads);
-      repair.plan();
-      if (confirm.test(List.copyOf(repair.consequences))) {
-        return Optional.of(repair.apply());
+      boolean isConfirmed = false;
+      try {
+        repair.plan();
+        isConfirmed = confirm.test(List.copyOf(repair.consequences));
+      } finally {
+        if (!isConfirmed) {
+          repair.discardPlan(hadWal);
+        }
       }
-      LocalDirectory.deleteTree(repair.staging);
-      if (!hadWal) {
-        // It would be in the way of an operator who moves the original back.
-        Files.deleteIfExists(found.directory.wal().resolve(ObjectKeys.QUARANTINE));
-        Files.deleteIfExists(found.directory.wal());
-      }
-      return Optional.empty();
+      return isConfirmed ? Optional.of(repair.apply()) : Optional.empty();
     } catch (DbException | CompletionException e) {
       throw new IOException(Futures.unwrap(e).getMessage(), e);
+    }
+  }
+
+  private void discardPlan(boolean hadWal) throws IOException {
+    LocalDirectory.deleteTree(staging);
+    if (!hadWal) {
+      // It would be in the way of an operator who moves the original back.
+      Files.deleteIfExists(directory.wal().resolve(ObjectKeys.QUARANTINE));
+      Files.deleteIfExists(directory.wal());
     }
   }
 
@@ -143,6 +152,7 @@ public final class Repair {
   }
 
   private void plan() throws IOException {
+    Files.deleteIfExists(directory.root().resolve(DataDirectory.BALLAST));
     for (DataFile file : found.damagedFiles) {
       String action =
           switch (file.format()) {
@@ -279,8 +289,25 @@ public final class Repair {
                       DataFile.timeOf(restart.flushedTo()),
                       rows));
           losesDeletes = true;
+          warnOfFlushedDeletes(restart);
         }
       }
+    }
+  }
+
+  /// The delete of an upsert can be flushed before its row.
+  private void warnOfFlushedDeletes(Reconciliation.Restart restart) {
+    long deletes =
+        found.catalog.deltas().values().stream()
+            .filter(each ->
+                each.vchannel().equals(restart.vchannel())
+                    && each.maxTs().isAfter(restart.flushedTo()))
+            .mapToLong(DeltaLogMeta::entries)
+            .sum();
+    if (deletes > 0) {
+      consequences.add(
+          "WARNING: up to %d keys that were upserted in that time lose their earlier version too."
+              .formatted(deletes));
     }
   }
 

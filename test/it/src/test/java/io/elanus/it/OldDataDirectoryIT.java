@@ -8,6 +8,8 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.elanus.it.support.RestClient;
 import io.elanus.server.embedded.Elanus;
+import io.elanus.server.node.DataDirectory;
+import io.elanus.server.repair.Inspection;
 import io.elanus.wire.proto.newer.RestoreSnapshotRequest;
 import io.elanus.wire.proto.newer.RestoreSnapshotResponse;
 import io.elanus.wire.proto.newer.SnapshotsGrpc;
@@ -76,6 +78,9 @@ class OldDataDirectoryIT {
   @MethodSource("fixtures")
   void returnsRecordedResultsAfterUpgrade(Path fixture, @TempDir Path data) throws Exception {
     unzip(fixture, data);
+    try (DataDirectory directory = DataDirectory.open(data)) {
+      assertThat(Inspection.run(directory, (_, _) -> {}).problems()).isEmpty();
+    }
     try (Elanus db = start(data, /* authorization= */ true)) {
       replayReads(fixture, db);
     }

@@ -191,8 +191,9 @@ final class ReplicationSimulation {
             workload
                 .writeUnreplicated(former)
                 .handle((_, failure) -> {
-                  violations.check(
-                      Checker.PROGRESS, failure != null, "the former primary accepts writes");
+                  if (failure == null) {
+                    violations.report(Checker.REPLICATED_ROWS, "the former primary accepts writes");
+                  }
                   return true;
                 }));
     require("the promoted cluster's rows", () -> workload.checkRows(promoted));

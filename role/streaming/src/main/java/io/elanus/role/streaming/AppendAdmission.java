@@ -122,7 +122,7 @@ final class AppendAdmission {
   private void claimDisk(AppendRequest request) {
     for (WalMessage message : request.messages()) {
       if (message.body() instanceof Message.Insert insert) {
-        disk.claimForRows(insert.rows().sizeBytes());
+        disk.claimForRows(insert.rows().sizeBytes(), message.header().replicate() != null);
       }
     }
   }

@@ -37,7 +37,7 @@ record ChannelDeps(
                 .threads()
                 .pool("streaming/flush", WalMemory.MAX_CONCURRENT_IO, WalMemory.MAX_CONCURRENT_IO),
             process.rng().split("streaming/flush"),
-            deps.storage().objects(),
+            deps.storage().objects().forFlushes(),
             new FlusherDeps.Coordinator(
                 deps.coordinator().dataCoord(),
                 deps.coordinator().tso(),

@@ -7,7 +7,9 @@ import io.elanus.it.support.SdkCalls;
 import io.elanus.it.support.ServerProcess;
 import io.milvus.v2.client.MilvusClientV2;
 import io.milvus.v2.exception.MilvusClientException;
+import io.milvus.v2.service.collection.request.DropCollectionReq;
 import io.milvus.v2.service.utility.request.FlushReq;
+import io.milvus.v2.service.vector.request.DeleteReq;
 import io.milvus.v2.service.vector.request.InsertReq;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -53,7 +55,11 @@ class FullDiskIT {
         assertRowsPresent(client.client(), acknowledged);
         server.kill();
       }
-      assertStartupFailsOrRowsPresent(small, disk, acknowledged);
+      small.fill();
+      try (ServerProcess server = start(small, disk);
+          SdkCalls.CloseableClient client = SdkCalls.open(server.uri())) {
+        assertRowsPresent(client.client(), acknowledged);
+      }
       small.freeSpace();
       try (ServerProcess server = start(small, disk);
           SdkCalls.CloseableClient client = SdkCalls.open(server.uri())) {
@@ -63,6 +69,34 @@ class FullDiskIT {
         assertThat(SdkCalls.count(client.client(), NAME, "id == 1000000")).isEqualTo(1);
         assertRowsPresent(client.client(), acknowledged);
         assertThat(server.stop()).isIn(0, ServerProcess.SIGTERM_EXIT_CODE);
+      }
+    }
+  }
+
+  @Test
+  void dropFreesAFullDiskAndWritesResume() throws Exception {
+    Path disk = Files.createDirectory(directory.resolve("disk"));
+    List<String> options =
+        List.of(
+            "-Dset.dataCoord.gc.dropTolerance=0", "-Dset.streaming.walRecovery.persistInterval=1");
+    try (SmallDisk small = SmallDisk.mount(disk, DISK_MIB / 2).orElseThrow();
+        ServerProcess server = ServerProcess.start(disk.resolve("data"), options, small.wrapper());
+        SdkCalls.CloseableClient client = SdkCalls.open(server.uri())) {
+      SdkCalls.createAndLoadCollection(client.client(), NAME, DIM);
+      long acknowledged = insertUntilFull(client.client());
+
+      client.client().delete(DeleteReq.builder().collectionName(NAME).filter("id < 10").build());
+      assertThat(SdkCalls.count(client.client(), NAME, "")).isEqualTo(acknowledged - 10);
+      client.client().dropCollection(DropCollectionReq.builder().collectionName(NAME).build());
+
+      SdkCalls.createAndLoadCollection(client.client(), NAME, DIM);
+      for (long inserted = 0; inserted < acknowledged / 2; ) {
+        try {
+          insert(client.client(), inserted, BATCH);
+          inserted += BATCH;
+        } catch (MilvusClientException e) {
+          assertThat(e.getMessage()).contains("elanus.disk.minFreeMb");
+        }
       }
     }
   }
@@ -102,16 +136,5 @@ class FullDiskIT {
     assertThat(SdkCalls.count(client, NAME, "id < " + acknowledged)).isEqualTo(acknowledged);
     assertThat(SdkCalls.count(client, NAME, "id >= " + acknowledged + " and id < 1000000"))
         .isIn(0L, (long) BATCH);
-  }
-
-  /// Restarts on the full disk. Startup may fail, but if it succeeds, all rows must be present.
-  private static void assertStartupFailsOrRowsPresent(
-      SmallDisk small, Path disk, long acknowledged) {
-    try (ServerProcess server = start(small, disk);
-        SdkCalls.CloseableClient client = SdkCalls.open(server.uri())) {
-      assertRowsPresent(client.client(), acknowledged);
-    } catch (IOException rejected) {
-      assertThat(rejected.getMessage()).containsIgnoringCase("space");
-    }
   }
 }

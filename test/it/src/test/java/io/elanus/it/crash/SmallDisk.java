@@ -65,6 +65,11 @@ final class SmallDisk implements AutoCloseable {
     run("dd", "if=/dev/zero", "of=" + directory.resolve("ballast"), "bs=1M", "count=" + mib);
   }
 
+  /// Extends the ballast file over all free space.
+  void fill() throws IOException, InterruptedException {
+    run("sh", "-c", "! cat /dev/zero >>\"$0\"", directory.resolve("ballast").toString());
+  }
+
   /// Deletes the ballast file of [#reserveSpace].
   void freeSpace() throws IOException, InterruptedException {
     run("rm", directory.resolve("ballast").toString());

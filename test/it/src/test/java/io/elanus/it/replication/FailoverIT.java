@@ -12,11 +12,15 @@ import io.elanus.wire.service.ReplicationRequest.Resync;
 import io.elanus.wire.service.ReplicationResponse.LinkState;
 import io.elanus.wire.service.ReplicationResponse.ResyncPlan;
 import io.elanus.wire.service.ReplicationResponse.Unreplicated;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -29,8 +33,10 @@ import org.junit.jupiter.api.io.TempDir;
 class FailoverIT {
   private final Site east;
   private final Site west;
+  private final Path eastSegments;
 
   FailoverIT(@TempDir Path directory) {
+    eastSegments = directory.resolve("east/objects/segments");
     east =
         new Site(
             "east", directory.resolve("east"), Map.of("elanus.replication.maxRetainedSize", "1"));
@@ -157,6 +163,38 @@ class FailoverIT {
     assertThat(east.admin(admin -> admin.remove("west"))).isTrue();
     east.insert("a", 3);
     assertThat(east.keys("a")).containsExactly(1L, 2L, 3L);
+  }
+
+  @Test
+  void resyncFromADamagedPrimaryDiscardsNothing() throws IOException {
+    east.flush("a");
+    east.assertAgreesWith(west);
+    east.stop();
+    try (Stream<Path> files = Files.walk(eastSegments)) {
+      Files.writeString(
+          files.filter(file -> file.endsWith("compound")).findAny().orElseThrow(),
+          "x",
+          StandardOpenOption.WRITE);
+    }
+    east.restart();
+
+    assertThatThrownBy(() -> east.resync(west)).hasMessageContaining("failed verification");
+
+    assertThat(west.keys("a")).containsExactly(1L, 2L);
+  }
+
+  @Test
+  void formerPrimaryIsFencedAlthoughItsLinkHasEnded() {
+    west.stop();
+    east.createWithRandomRows("big", /* dim= */ 4096, /* count= */ 100);
+    east.awaitLink(west, LinkState.NEEDS_RESYNC);
+    west.restart();
+    west.promote();
+    east.restart();
+
+    String delete = "{'collectionName':'a','filter':'id < 0'}";
+    Site.await(
+        () -> east.rest().post("entities/delete", delete).toString().contains("force promoted"));
   }
 
   @Test

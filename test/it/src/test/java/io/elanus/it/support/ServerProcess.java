@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /// A standalone server in a child JVM, for tests that need to kill it.
@@ -99,12 +100,17 @@ public final class ServerProcess implements AutoCloseable {
     kill();
   }
 
-  /// Entry point of the child JVM. Serves until the process is terminated.
+  /// Entry point of the child JVM. Serves until the process is terminated. The flag
+  /// `-Dset.KEY=VALUE` changes a setting.
   public static void main(String[] args) throws Exception {
-    StandaloneNode node =
-        StandaloneNode.start(
-            Path.of(args[0]),
-            Settings.of(Map.of("proxy.port", "0", "common.http.managementPort", "-1")));
+    Map<String, String> settings =
+        new TreeMap<>(Map.of("proxy.port", "0", "common.http.managementPort", "-1"));
+    for (String name : System.getProperties().stringPropertyNames()) {
+      if (name.startsWith("set.")) {
+        settings.put(name.substring("set.".length()), System.getProperty(name));
+      }
+    }
+    StandaloneNode node = StandaloneNode.start(Path.of(args[0]), Settings.of(settings));
     Runtime.getRuntime().addShutdownHook(new Thread(node::close));
     System.out.println("ready " + node.port());
     System.out.flush();

@@ -18,7 +18,6 @@ import io.elanus.wire.meta.ResourceGroupMeta;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -182,11 +181,6 @@ public interface CatalogService {
       @Nullable String fence) {
     public CollectionView {
       aliases = List.copyOf(aliases);
-    }
-
-    @Override
-    public Map<String, String> databaseQuotas() {
-      return Objects.requireNonNull(databaseQuotas);
     }
   }
 

@@ -16,6 +16,7 @@ import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.TreeSet;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /// Verifies every record of a closed log without changing it, and copies its *intact suffix*: the
 /// records after the last gap, with their positions.
@@ -50,7 +51,7 @@ public final class LogSalvage {
     this.lastDurable = highWater;
   }
 
-  /// Scans the log of `pchannel`, which has been opened before, in the WAL directory `root`.
+  /// Scans the log of `pchannel` in the WAL directory `root`.
   ///
   /// @param highWater the last position that a checkpoint refers to, or [MessageId#NONE]
   /// @throws IOException if a file is inaccessible for a reason other than damage
@@ -74,10 +75,26 @@ public final class LogSalvage {
     return List.copyOf(problems);
   }
 
+  /// Returns whether there is no trace of any record, as before a log is first opened.
+  public boolean isAbsent() {
+    return bases.isEmpty() && lastDurable < 0;
+  }
+
+  private static @Nullable DurableMark openMark(FileDirectory files) throws IOException {
+    try {
+      return DurableMark.open(files);
+    } catch (IOException e) {
+      if (LocalDirectory.isMediumError(e)) {
+        return null;
+      }
+      throw e;
+    }
+  }
+
   private void scanFiles(FileDirectory files) throws IOException {
     List<String> names = files.listFiles();
     names.stream().map(LogSegment::baseOf).filter(base -> base >= 0).forEach(bases::add);
-    DurableMark mark = names.contains(DurableMark.NAME) ? DurableMark.open(files) : null;
+    DurableMark mark = names.contains(DurableMark.NAME) ? openMark(files) : null;
     if (mark == null) {
       problems.add(files.pathOf(DurableMark.NAME) + " is missing or corrupt");
       restartAt(bases.isEmpty() ? lastDurable + LOST_END_GAP : bases.first());

@@ -11,7 +11,6 @@ import io.elanus.engine.index.vector.spi.IndexFileReader;
 import io.elanus.engine.segment.format.SegmentManifest.FileEntry;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.storage.object.ObjectVerifier;
-import io.elanus.server.rpc.GoldenFile.Format;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.IntBuffer;

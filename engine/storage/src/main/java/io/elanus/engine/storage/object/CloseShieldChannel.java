@@ -11,22 +11,22 @@ import java.nio.channels.WritableByteChannel;
 /// Not thread-safe.
 public final class CloseShieldChannel implements WritableByteChannel {
   private final WritableByteChannel file;
-  private final DiskBudget disk;
+  private final DiskBudget.FileClaim claim;
 
   public CloseShieldChannel(WritableByteChannel file) {
-    this(file, DiskBudget.UNLIMITED);
+    this(file, _ -> {});
   }
 
-  /// Creates a channel that claims the space for each write from `disk`.
-  CloseShieldChannel(WritableByteChannel file, DiskBudget disk) {
-    this.disk = disk;
+  /// Creates a channel that grows `claim` before each write.
+  CloseShieldChannel(WritableByteChannel file, DiskBudget.FileClaim claim) {
+    this.claim = claim;
     this.file = file;
   }
 
   @Override
   public int write(ByteBuffer source) throws IOException {
     int length = source.remaining();
-    disk.claimForFile(length);
+    claim.grow(length);
     while (source.hasRemaining()) {
       file.write(source);
     }

@@ -54,9 +54,10 @@ public final class LocalObjectStore implements ObjectStore {
 
   private final Path root;
   private final TempFiles temp;
-  private final DiskBudget disk = new DiskBudget();
+  private final DiskBudget disk;
+  private final boolean isForFlushes;
   private final DirectorySync sync;
-  private final ReadWriteLock directoryLock = new ReentrantReadWriteLock();
+  private final ReadWriteLock directoryLock;
 
   /// Opens the store in `root`, creating the directory if necessary. Throws IO_FAILED on failure.
   public LocalObjectStore(Path root) {
@@ -65,6 +66,9 @@ public final class LocalObjectStore implements ObjectStore {
 
   LocalObjectStore(Path root, DirectorySync sync) {
     this.sync = sync;
+    this.disk = new DiskBudget();
+    this.isForFlushes = false;
+    this.directoryLock = new ReentrantReadWriteLock();
     this.root = root;
     Path directory = root.resolve(ObjectKeys.TEMP_DIRECTORY);
     try {
@@ -73,6 +77,20 @@ public final class LocalObjectStore implements ObjectStore {
     } catch (IOException e) {
       throw ioFailed("cannot open object store in " + root, e);
     }
+  }
+
+  private LocalObjectStore(LocalObjectStore store) {
+    this.root = store.root;
+    this.temp = store.temp;
+    this.sync = store.sync;
+    this.disk = store.disk;
+    this.directoryLock = store.directoryLock;
+    this.isForFlushes = true;
+  }
+
+  @Override
+  public ObjectStore forFlushes() {
+    return new LocalObjectStore(this);
   }
 
   private static DbException ioFailed(String operation, IOException cause) {
@@ -137,7 +155,9 @@ public final class LocalObjectStore implements ObjectStore {
         FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
       // Space cannot be freed without these objects.
       boolean isExempt = key.equals(ObjectKeys.IDENTITY) || key.startsWith("deltas/");
-      writer.writeTo(new CloseShieldChannel(out, isExempt ? DiskBudget.UNLIMITED : disk));
+      DiskBudget budget = isExempt ? DiskBudget.UNLIMITED : disk;
+      writer.writeTo(
+          new CloseShieldChannel(out, isForFlushes ? budget.forFlush() : budget.forTask()));
       out.force(true);
       return file;
     } catch (IOException e) {

@@ -151,11 +151,13 @@ final class CatalogServiceImpl implements CatalogService {
     };
   }
 
-  /// A former primary accepts only what is needed to save its unreplicated writes and to rejoin.
+  /// A former primary accepts only what is needed to save its unreplicated writes, to protect them
+  /// and to rejoin.
   private void rejectIfFenced(DdlRequest request) {
     String reason =
         switch (request) {
           case DdlRequest.AlterReplication _,
+              DdlRequest.Access _,
               DdlRequest.Load _,
               DdlRequest.Release _,
               DdlRequest.FlushAll _,

@@ -57,6 +57,11 @@ final class Link implements LogSession.Owner {
   private static final ExponentialBackoff RECOPY =
       new ExponentialBackoff(Duration.ofSeconds(1), Duration.ofMinutes(1));
 
+  /// How long the log that is retained for a stuck secondary may keep inserts from the disk.
+  private static final Duration MAX_DISK_EXHAUSTION = Duration.ofSeconds(10);
+
+  private static final Duration PROMOTION_CHECK_INTERVAL = Duration.ofSeconds(10);
+
   private static final String DRAINED = "the link has left the topology";
 
   /// The services that all links share. `onRetentionChanged` runs when [#retainedFrom] has changed.
@@ -76,8 +81,8 @@ final class Link implements LogSession.Owner {
   private final LinkHealth health;
   private final Calls lifetime;
 
-  /// A new link is STALLED until it has connected.
-  private final Deadline startGrace;
+  /// When the link ends if it stays stuck on a disk that its log has filled.
+  private Deadline diskDeadline;
 
   private Target target;
   private Deadline drainDeadline = Deadline.NONE;
@@ -113,7 +118,7 @@ final class Link implements LogSession.Owner {
     this.peer = new PeerClient(deps, target.cluster(), deps.state().config());
     this.health = new LinkHealth(deps, id());
     this.lifetime = new Calls(shared.loop());
-    this.startGrace = Deadline.after(deps.clock(), HEARTBEAT_TIMEOUT);
+    this.diskDeadline = Deadline.after(deps.clock(), MAX_DISK_EXHAUSTION);
     this.epochCalls = new Calls(shared.loop());
   }
 
@@ -286,7 +291,7 @@ final class Link implements LogSession.Owner {
       resume(remote);
     } else if (target.draining()) {
       end(DRAINED);
-    } else if (deps.clusterId().equals(remote.state().promotedFrom()) && !isFenceAnnounced) {
+    } else if (needsFence(remote)) {
       fence();
     } else if (isSwitchingOver(remote)) {
       reconnect(
@@ -301,11 +306,41 @@ final class Link implements LogSession.Owner {
     }
   }
 
+  /// A secondary that never had a complete copy cannot take this cluster's place.
+  private boolean needsFence(ClusterState remote) {
+    return !isFenceAnnounced
+        && shared.store().of(target).epoch() != 0
+        && remote.id().equals(id())
+        && deps.clusterId().equals(remote.state().promotedFrom());
+  }
+
+  /// Keeps asking the secondary of an ended link, which may have been promoted during the outage
+  /// that ended it.
+  private void watchForPromotion() {
+    if (target.draining() || superseded) {
+      return;
+    }
+    PeerClient probe = new PeerClient(deps, target.cluster(), deps.state().config());
+    lifetime
+        .once(HEARTBEAT_TIMEOUT, context -> probe.call(context, new Describe(), ClusterState.class))
+        .whenComplete((remote, failure) -> {
+          probe.close();
+          if (failure == null && needsFence(remote)) {
+            fence();
+          } else {
+            lifetime.schedule(PROMOTION_CHECK_INTERVAL, this::watchForPromotion);
+          }
+        });
+  }
+
   /// Makes this cluster reject writes, also after a restart, before the link reports the promotion.
   private void fence() {
     superseded = true;
+    LinkProgress stored = shared.store().of(target);
+    LinkProgress fenced =
+        new LinkProgress(stored.linkId(), stored.epoch(), stored.channels(), ended, superseded);
     lifetime
-        .retrying(Calls.TIMEOUT, _ -> shared.store().save(id(), progress()))
+        .retrying(Calls.TIMEOUT, _ -> shared.store().save(id(), fenced))
         .thenCompose(_ ->
             lifetime.retrying(
                 Calls.TIMEOUT, _ -> shared.announceFence().get().thenApply(_ -> true)))
@@ -470,10 +505,7 @@ final class Link implements LogSession.Owner {
           "the secondary is more than "
               + limitMb
               + " MB behind (elanus.replication.maxRetainedSize), so its WAL is no longer retained");
-    } else if (ended == null
-        && health.state() == LinkState.STALLED
-        && deps.objects().disk().isExhaustedBy(lagBytes)
-        && startGrace.hasPassed(deps.clock())) {
+    } else if (ended == null && keepsDiskFull(lagBytes)) {
       end(
           "the WAL that was retained for the secondary has filled the disk ("
               + DiskBudget.SETTING
@@ -497,6 +529,18 @@ final class Link implements LogSession.Owner {
     heartbeat();
     health.remind();
     lifetime.schedule(HEARTBEAT_INTERVAL, this::tick);
+  }
+
+  /// A draining or superseded link is spared, because its log has writes that the new primary
+  /// lacks.
+  private boolean keepsDiskFull(long lagBytes) {
+    if (!health.isUnhealthy()
+        || target.draining()
+        || superseded
+        || !deps.objects().disk().isExhaustedBy(lagBytes)) {
+      diskDeadline = Deadline.after(deps.clock(), MAX_DISK_EXHAUSTION);
+    }
+    return diskDeadline.hasPassed(deps.clock());
   }
 
   private LinkProgress progress() {
@@ -554,6 +598,7 @@ final class Link implements LogSession.Owner {
       health.close();
     } else {
       health.set(reason.equals(DRAINED) ? LinkState.DRAINING : LinkState.NEEDS_RESYNC, reason);
+      watchForPromotion();
     }
   }
 
@@ -574,6 +619,7 @@ final class Link implements LogSession.Owner {
   public void onSent(long bytes) {
     failures = 0;
     health.recordSent(bytes);
+    diskDeadline = Deadline.after(deps.clock(), MAX_DISK_EXHAUSTION);
     reportProgress();
   }
 

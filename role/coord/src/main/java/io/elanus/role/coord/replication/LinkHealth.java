@@ -99,7 +99,7 @@ final class LinkHealth {
     }
   }
 
-  private boolean isUnhealthy() {
+  boolean isUnhealthy() {
     return state == LinkState.STALLED || state == LinkState.NEEDS_RESYNC;
   }
 

@@ -373,7 +373,16 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
 
   // Resync.
 
+  /// Plans twice, because either cluster can change its role while this one's data is verified.
   private CompletableFuture<ResyncPlan> resync(Calls calls, Resync request) {
+    CompletableFuture<ResyncPlan> plan = resync(calls, request, /* discards= */ false);
+    return request.apply()
+        ? plan.thenCompose(_ -> verifySource(calls))
+            .thenCompose(_ -> resync(calls, request, /* discards= */ true))
+        : plan;
+  }
+
+  private CompletableFuture<ResyncPlan> resync(Calls calls, Resync request, boolean discards) {
     requirePrimary();
     ReplicateConfig topology = request.topology().withTokensOf(deps.state().config());
     deps.rules().check(deps.state().config(), topology);
@@ -392,9 +401,7 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
             .describe(calls, peer, target, topology)
             .thenCompose(remote -> plan(calls, peer, remote));
     return plan.thenAccept(found -> checkConfirmed(request, found))
-        .thenCompose(_ -> request.apply() ? verifySource(calls) : Calls.done())
-        .thenCompose(
-            _ -> request.apply() ? discard(calls, peer, target.id(), topology) : Calls.done())
+        .thenCompose(_ -> discards ? discard(calls, peer, target.id(), topology) : Calls.done())
         .thenCompose(_ -> plan)
         .whenComplete((_, _) -> peer.close());
   }
@@ -410,7 +417,7 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
                   ErrorCode.DATA_INTEGRITY,
                   "nothing was discarded, because the primary's data failed verification: "
                       + file.problem()
-                      + "; promote a secondary, or see 'elanus verify'");
+                      + "; if 'elanus verify' confirms damage, promote a secondary instead");
             }
           }
         });

@@ -12,6 +12,7 @@ import io.elanus.role.coord.context.FencedStore;
 import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.DataCoordConfig;
 import io.elanus.role.coord.segment.SchedulerDeps;
+import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.role.coord.task.CallOutcome;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.codec.WireJson;
@@ -66,6 +67,7 @@ public final class Scrubber {
   private static final long MIN_FILE_BYTES = 256 << 10;
 
   private static final int MAX_REPORTED = 1000;
+  private static final int MAX_SUSPECTS = 2;
 
   /// Stands for the owner of the file resources.
   private static final CollectionId NO_COLLECTION = new CollectionId(-1);
@@ -204,6 +206,9 @@ public final class Scrubber {
 
   /// Verifies the file of `collection` that `error`, the message of a failed load, names.
   public void suspect(CollectionId collection, String error) {
+    if (suspects.size() >= MAX_SUSPECTS || findings.size() >= MAX_REPORTED) {
+      return;
+    }
     for (DataFile file : filesOf(collection).values()) {
       if (error.contains(file.path())
           && !findings.containsKey(file.path())
@@ -264,8 +269,7 @@ public final class Scrubber {
   private void onFailure(Finding finding) {
     DataFile file = finding.file();
     // Garbage collection may have deleted the file since it was listed.
-    if (finding.error().code() == ErrorCode.CANCELED
-        || !filesOf(finding.collection()).containsKey(file.path())) {
+    if (finding.error().code() == ErrorCode.CANCELED || !isReferenced(finding)) {
       return;
     }
     // An outage of the store must not hide known damage.
@@ -279,10 +283,24 @@ public final class Scrubber {
       rebuildIndex.accept(Objects.requireNonNull(file.segment()), file.path());
     } else if (!isPruning) {
       isPruning = true;
+      // Findings are kept only in memory, so a successor has to find them again.
+      store.delete(LAST_PASS_KEY);
       loop.scheduler()
           .poll(PRUNE_INTERVAL, this::prune, () -> false)
           .thenRun(() -> isPruning = false);
     }
+  }
+
+  private boolean isReferenced(Finding finding) {
+    SegmentMeta segment = finding.file().segment();
+    if (segment != null && deps.catalog().collection(finding.collection()) != null) {
+      // Listing the collection for each of many missing segments would stall the loop.
+      SegmentRecord record = deps.segments().of(finding.collection()).record(segment.id());
+      if (record != null && record.isLive() && record.meta().equals(segment)) {
+        return true;
+      }
+    }
+    return filesOf(finding.collection()).containsKey(finding.file().path());
   }
 
   /// Forgets the damage in dropped data, and returns whether none remains.
@@ -357,8 +375,9 @@ public final class Scrubber {
           .addKeyValue("failed", findings.size())
           .log("scrub finished");
       boolean isClean = findings.values().stream().allMatch(Finding::isRebuilt);
-      // Findings are kept only in memory, so a successor has to find them again.
-      store.put(LAST_PASS_KEY, WireJson.write(isClean ? loop.wallMs() : 0));
+      if (isClean) {
+        store.put(LAST_PASS_KEY, WireJson.write(loop.wallMs()));
+      }
       schedulePass(isClean ? config.interval() : MIN_DELAY);
     }
   }

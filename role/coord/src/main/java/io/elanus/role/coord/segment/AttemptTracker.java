@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// | outcome | effect |
 /// | --- | --- |
-/// | store or node unavailable, memory in use | retried indefinitely with backoff |
-/// | crash, timeout, internal error, corrupt input, full disk | counted ([TaskAttempts]) |
+/// | store or node unavailable, memory in use, full disk | retried indefinitely with backoff |
+/// | crash, timeout, internal error, corrupt input | counted ([TaskAttempts]) |
 /// | invalid, or above the memory budget | fails; retried once per start, as settings may differ |
 ///
 /// Confined to the coordinator's data loop.
@@ -138,8 +138,7 @@ public final class AttemptTracker {
   /// Returns whether the task itself may have caused the error, which then uses up an attempt.
   private static boolean isCounted(DbException error) {
     return switch (error.code()) {
-      case UNEXPECTED, SERVICE_INTERNAL, DATA_INTEGRITY, DISK_LIMIT_EXCEEDED, DEADLINE_EXCEEDED ->
-          true;
+      case UNEXPECTED, SERVICE_INTERNAL, DATA_INTEGRITY, DEADLINE_EXCEEDED -> true;
       default -> false;
     };
   }

@@ -6,6 +6,7 @@ import static io.elanus.role.coord.fixture.DataCoordFixture.SHARD_0;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.DatabaseId;
@@ -69,6 +70,26 @@ class SnapshotDirectoryTest {
     String path = read.contents().segments().getFirst().path();
     assertThat(objects.get(path + "/f100.col")).containsExactly(1, 2, 3);
     assertThat(objects.get(read.contents().deltas().getFirst().path())).containsExactly(4);
+  }
+
+  @Test
+  void replacesACorruptCopyButNeverAnIntactOne() {
+    ObjectVerifier verifier =
+        (format, path, _) -> {
+          if (format == ObjectVerifier.Format.DELTA_LOG && objects.get(path)[0] != 4) {
+            throw DbException.withMessageSuffix(ErrorCode.DATA_INTEGRITY, path);
+          }
+        };
+    SnapshotMeta snapshot = snapshot();
+    objects.put("b/deltas/1/v/5", new byte[] {5});
+    SnapshotDirectory.of(objects, "b").write(verifier, snapshot);
+    objects.put("deltas/1/v/5", new byte[] {6});
+    SnapshotDirectory.of(objects, "b").write(verifier, snapshot);
+
+    assertThat(objects.get("b/deltas/1/v/5")).containsExactly(4);
+    assertThatThrownBy(() -> SnapshotDirectory.of(objects, "c").write(verifier, snapshot))
+        .hasMessageContaining("deltas/1/v/5");
+    assertThat(objects.exists("c/snapshot.json")).isFalse();
   }
 
   @Test

@@ -94,10 +94,12 @@ public final class InsertTask {
   }
 
   /// SDKs resend a rate-limited insert, which would duplicate the rows that other shards accepted.
+  /// So would an application after it has freed a full disk.
   private static DbException toClientError(WalWriter.Write write, DbException error) {
-    return error.code() == ErrorCode.RATE_LIMIT && write.mayBeApplied()
+    boolean isDiskFull = error.code() == ErrorCode.DISK_LIMIT_EXCEEDED;
+    return (isDiskFull || error.code() == ErrorCode.RATE_LIMIT) && write.mayBeApplied()
         ? DbException.withMessageSuffix(
-                ErrorCode.SERVICE_INTERNAL,
+                isDiskFull ? error.code() : ErrorCode.SERVICE_INTERNAL,
                 "some of the rows may have been inserted, read them before retrying: "
                     + error.getMessage())
             .causedBy(error)

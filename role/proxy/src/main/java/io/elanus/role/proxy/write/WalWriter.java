@@ -44,7 +44,8 @@ public final class WalWriter {
           ErrorCode.INCONSISTENT_REQUERY,
           ErrorCode.COLLECTION_SCHEMA_MISMATCH,
           ErrorCode.TOO_MANY_REQUESTS,
-          ErrorCode.RATE_LIMIT);
+          ErrorCode.RATE_LIMIT,
+          ErrorCode.DISK_LIMIT_EXCEEDED);
 
   private final StreamingService streaming;
   private final TsoService tso;

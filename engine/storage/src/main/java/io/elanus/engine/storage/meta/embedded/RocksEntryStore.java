@@ -277,6 +277,8 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
             .setFormatVersion(5);
     return own(new Options())
         .setCreateIfMissing(true)
+        // Preallocating the log and the manifest would take all that is left of a full disk.
+        .setAllowFAllocate(false)
         .setTableFormatConfig(table)
         .setWriteBufferSize(sizes.memtableBytes())
         .setMaxWriteBufferNumber(2)
