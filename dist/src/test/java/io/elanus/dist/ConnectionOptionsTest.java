@@ -141,6 +141,12 @@ class ConnectionOptionsTest {
   }
 
   @Test
+  void tlsToAPlaintextPortPointsToTheScheme() {
+    String secure = uri.replace("http", "https");
+    assertAllFail(1, "cannot reach " + secure + ": it does not use TLS", Map.of(), "--uri", secure);
+  }
+
+  @Test
   void usageErrorsPointToTheHelp() {
     String help = "; see 'elanus COMMAND --help'";
 

@@ -40,7 +40,11 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
@@ -55,6 +59,13 @@ public final class ApiClient implements AutoCloseable {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
   private static final ExponentialBackoff BACKOFF =
       new ExponentialBackoff(Duration.ofMillis(50), Duration.ofSeconds(5));
+  private static final Pattern NOT_TLS =
+      Pattern.compile("not an SSL/TLS record|(?i)unrecognized (SSL message|record version)");
+
+  /// gRPC logs a stack trace for failures that a command reports itself. The field keeps the
+  /// logger, and with it the level, from being collected.
+  private static final Logger CHANNEL_LOG = Logger.getLogger("io.grpc.internal.ManagedChannelImpl");
+
   private static final int MAX_RETRIES = 60;
   private static final int MAX_RESPONSE_BYTES = 1 << 30;
 
@@ -172,6 +183,8 @@ public final class ApiClient implements AutoCloseable {
       String known =
           switch (cause) {
             case UnknownHostException _, UnresolvedAddressException _ -> "unknown host";
+            case SSLException e when NOT_TLS.matcher(String.valueOf(e.getMessage())).find() ->
+                "it does not use TLS; use http://";
             case CertificateException e ->
                 "its certificate was rejected; check --ca and the host name ("
                     + e.getMessage()
@@ -261,6 +274,7 @@ public final class ApiClient implements AutoCloseable {
 
   private synchronized ManagedChannel connection() {
     if (channel == null) {
+      CHANNEL_LOG.setLevel(Level.SEVERE);
       channel =
           Grpc.newChannelBuilder("dns:///" + uri().getAuthority(), credentials())
               .maxInboundMessageSize(MAX_RESPONSE_BYTES)
