@@ -277,8 +277,9 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
             .setFormatVersion(5);
     return own(new Options())
         .setCreateIfMissing(true)
-        // Preallocating the log and the manifest would take all that is left of a full disk.
-        .setAllowFAllocate(false)
+        // With the preallocated log, the default of 4 MB would take all that a start on a full disk
+        // has.
+        .setManifestPreallocationSize(64 << 10)
         .setTableFormatConfig(table)
         .setWriteBufferSize(sizes.memtableBytes())
         .setMaxWriteBufferNumber(2)
