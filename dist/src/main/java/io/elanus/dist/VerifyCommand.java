@@ -58,7 +58,11 @@ final class VerifyCommand implements Command {
     try (DataDirectory directory =
         DataDirectory.openExisting(Path.of(invocation.required("data")))) {
       Inspection found = inspect(directory, terminal);
-      printSummary(terminal, found.fileCount(), found.readBytes(), found.problems().size());
+      printSummary(
+          terminal,
+          "the metadata, the WAL and " + Terminal.count(found.fileCount(), "object"),
+          found.readBytes(),
+          found.problems().size());
       if (found.needsRepair()) {
         terminal.out().println("To keep all data, restore a backup. " + repairAdvice(directory));
       }
@@ -110,7 +114,7 @@ final class VerifyCommand implements Command {
     }
     printSummary(
         terminal,
-        status.path("files").asLong(),
+        Terminal.count(status.path("files").asLong(), "object"),
         status.path("readBytes").asLong(),
         status.path("damagedCount").asLong());
     if (!isIntact) {
@@ -126,13 +130,13 @@ final class VerifyCommand implements Command {
     return client.rest("storage/verify", JsonNodeFactory.instance.objectNode().put("start", start));
   }
 
-  private static void printSummary(Terminal terminal, long files, long bytes, long problems) {
+  private static void printSummary(Terminal terminal, String scope, long bytes, long problems) {
     terminal
         .out()
         .println(
             "Verified %s (%s MB): %s."
                 .formatted(
-                    Terminal.count(files, "object"),
+                    scope,
                     Terminal.number(Math.ceilDiv(bytes, 1 << 20)),
                     problems == 0 ? "no damage" : Terminal.count(problems, "problem")));
   }

@@ -92,7 +92,11 @@ public record CollectionBackup(ApiClient client, String database, String collect
       RestoreSnapshotInfo info =
           call(SnapshotsGrpc.getGetRestoreSnapshotStateMethod(), job).getInfo();
       if (info.getState() == RestoreSnapshotState.RestoreSnapshotFailed) {
-        throw new CommandException(collection + " could not be restored: " + info.getReason());
+        throw new CommandException(
+            collection
+                + " could not be restored: "
+                + info.getReason()
+                + "; drop the empty collection before you try again");
       }
       if (info.getState() == RestoreSnapshotState.RestoreSnapshotCompleted) {
         return collection + " is restored";

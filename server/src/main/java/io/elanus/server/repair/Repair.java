@@ -282,7 +282,7 @@ public final class Repair {
                   .mapToLong(UnflushedSegment::rows)
                   .sum();
           consequences.add(
-              "LOST: all unflushed writes to collection %s (shard %s) since %s: at least %d rows, and any deletes."
+              "LOST: all unflushed writes to collection %s (shard %s) since %s: the %d rows that its last checkpoint counted, all later rows, and all deletes."
                   .formatted(
                       nameOf(Objects.requireNonNull(shards.get(restart.vchannel()))),
                       restart.vchannel(),

@@ -171,7 +171,7 @@ class RepairIT {
       }
     }
     if (announced.contains("unflushed writes to collection default.main")) {
-      assertThat(announced).contains("at least " + ROWS + " rows", "deleted rows may return");
+      assertThat(announced).contains("the " + ROWS + " rows", "deleted rows may return");
       expected.removeAll(range(3 * ROWS, 4 * ROWS));
     }
     if (!name.endsWith(".wal")) {

@@ -66,7 +66,7 @@ final class TargetChecks {
       return null;
     }
     return source.equals(state.source())
-        ? "cluster %s follows %s, but its data belongs to another history of that cluster; if %2$s has lost data, promote %1$s instead"
+        ? "cluster %s follows %s, but its data belongs to another history of that cluster; resync it, or if %2$s has lost data, promote %1$s instead"
             .formatted(id, source)
         : "cluster %s is not empty: it has %s".formatted(id, contents);
   }

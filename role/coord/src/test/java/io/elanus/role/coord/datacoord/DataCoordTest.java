@@ -526,7 +526,7 @@ class DataCoordTest {
     fixture.flushFourSmallSegments();
     fixture.threads.advance(Duration.ofMinutes(5));
 
-    // The node check and the orphan scan remain.
-    assertThat(fixture.threads.manualTimers().armedCount()).isLessThanOrEqualTo(2);
+    // The node check, the orphan scan and the scrub remain.
+    assertThat(fixture.threads.manualTimers().armedCount()).isLessThanOrEqualTo(3);
   }
 }
