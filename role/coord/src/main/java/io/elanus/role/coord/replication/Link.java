@@ -299,6 +299,8 @@ final class Link implements LogSession.Owner {
           "cluster "
               + id()
               + " is still applying a switchover; resync it if the former primary is lost");
+    } else if (isBeingPromoted(remote)) {
+      reconnect(LinkState.STALLED, "cluster " + id() + " is being force promoted");
     } else if (obstacle == null) {
       startCopy();
     } else {
@@ -370,6 +372,13 @@ final class Link implements LogSession.Owner {
             .map(channel -> channel.log().checkpoint())
             .allMatch(
                 checkpoint -> checkpoint != null && checkpoint.follows(deps.clusterId(), epoch));
+  }
+
+  /// The channels of a secondary become primary before its catalog does.
+  private boolean isBeingPromoted(ClusterState remote) {
+    return epoch != 0
+        && remote.state().epoch() == epoch
+        && remote.channels().stream().anyMatch(channel -> channel.log().checkpoint() == null);
   }
 
   /// Returns whether one of the two coordinators has yet to learn of a switchover.
