@@ -457,6 +457,24 @@ class BroadcasterTest {
   }
 
   @Test
+  void onlyLostCopiesWithoutAnAckBecomeUnappended() {
+    BroadcastFixture.Instance first = start();
+    first.send("a", message("7", /* ackSyncUp= */ true));
+    first.threads.pump();
+    List<VChannel> targets =
+        fixture.wal.log().stream().map(copy -> copy.header().vchannel()).toList();
+    first.threads.await(
+        first.broadcaster.ack(CONTEXT, fixture.wal.log().getFirst(), new MessageId(1)));
+
+    LostCopies.markUnappended(fixture.meta, targets.subList(0, 2)::contains);
+
+    BroadcastTask task = ((BroadcastTaskCodec.Unfinished) fixture.tasks().getFirst()).task();
+    assertThat(targets)
+        .map(target -> task.copy(target).appended)
+        .containsExactly(true, false, true);
+  }
+
+  @Test
   void ackSyncUpWaitsForAllConsumersAcrossRestart() {
     BroadcastFixture.Instance first = start();
     CompletableFuture<BroadcastResult> sent = first.send("a", message("7", /* ackSyncUp= */ true));
