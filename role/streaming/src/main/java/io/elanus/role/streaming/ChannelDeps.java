@@ -1,6 +1,7 @@
 package io.elanus.role.streaming;
 
 import io.elanus.base.loop.Threads;
+import io.elanus.engine.storage.object.LocalObjectStore;
 import io.elanus.role.streaming.flush.FlushMetrics;
 import io.elanus.role.streaming.flush.FlusherDeps;
 import io.elanus.role.streaming.memory.WalMemory;
@@ -37,7 +38,7 @@ record ChannelDeps(
                 .threads()
                 .pool("streaming/flush", WalMemory.MAX_CONCURRENT_IO, WalMemory.MAX_CONCURRENT_IO),
             process.rng().split("streaming/flush"),
-            deps.storage().objects().forFlushes(),
+            LocalObjectStore.forFlushes(deps.storage().objects()),
             new FlusherDeps.Coordinator(
                 deps.coordinator().dataCoord(),
                 deps.coordinator().tso(),

@@ -88,9 +88,10 @@ public final class LocalObjectStore implements ObjectStore {
     this.isForFlushes = true;
   }
 
-  @Override
-  public ObjectStore forFlushes() {
-    return new LocalObjectStore(this);
+  /// Returns a view of `store` whose writes are [those of a flush][DiskBudget#forFlush] if it is
+  /// local. The view must not be closed.
+  public static ObjectStore forFlushes(ObjectStore store) {
+    return store instanceof LocalObjectStore local ? new LocalObjectStore(local) : store;
   }
 
   private static DbException ioFailed(String operation, IOException cause) {

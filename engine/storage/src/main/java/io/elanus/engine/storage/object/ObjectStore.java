@@ -31,12 +31,6 @@ public interface ObjectStore extends ObjectReader, AutoCloseable {
     return DiskBudget.UNLIMITED;
   }
 
-  /// Returns a view whose writes are [those of a flush][DiskBudget#forFlush]. It must not be
-  /// closed.
-  default ObjectStore forFlushes() {
-    return this;
-  }
-
   /// Creates or replaces an object.
   ///
   /// @param content a buffer whose remaining bytes are stored; its position is left unchanged
