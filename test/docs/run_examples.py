@@ -8,7 +8,8 @@ Each page runs from top to bottom in an empty directory, against a new server wi
 
 - Python blocks share their variables. A shell block fails if a command fails or prints a REST error.
 - A `text` block that directly follows an example is its expected output.
-- A shell block that starts with `bin/elanus standalone` restarts the server with that command.
+- A shell block that starts with `bin/elanus standalone` or `bin/elanus cluster` restarts the server with that command.
+- A page with the comment `<!-- examples: long -->` runs only if it is named or $LONG is set.
 - A comment `<!-- example: DIRECTIVE -->` before a block can say `stop the server`, `kill the server`,
   `second server`, `exits with 1`, `save as FILE` or `skip, REASON`. Python and curl examples cannot be skipped.
 """
@@ -33,7 +34,7 @@ NOT_EXECUTED_HERE = {"java", "json", "mermaid", "text", "xml", "yaml"}
 
 
 class PageServer(Process):
-    """A standalone server that runs the command of an example."""
+    """A server that runs the command of an example."""
 
     def __init__(self, name):
         super().__init__(None, f"{name}.log")
@@ -80,7 +81,7 @@ def run_block(block, directive, expected, server, second, variables):
         return False
     if block.info in NOT_EXECUTED_HERE:
         return False
-    if block.content.startswith(START):
+    if block.content.startswith((START, "bin/elanus cluster")):
         (second if directive == "second server" else server).restart(block.content)
         return True
     assert directive in ("", "stop the server", "kill the server", "exits with 1"), f"unknown directive '{directive}'"
@@ -118,7 +119,9 @@ def run_page(page):
 
 def main():
     pages = [Path(name).resolve() for name in sys.argv[1:]]
-    pages = pages or [ROOT / "README.md", *sorted((ROOT / "docs/guides").glob("*.md"))]
+    guides = [page for page in sorted((ROOT / "docs/guides").glob("*.md"))
+              if os.environ.get("LONG") or "<!-- examples: long -->" not in page.read_text()]
+    pages = pages or [ROOT / "README.md", *guides]
     if len(pages) == 1:
         run_page(pages[0])
     else:

@@ -21,12 +21,22 @@ import org.apache.commons.cli.ParseException;
 public final class ClientCommands {
   private static final Map<String, Command> COMMANDS =
       Map.of(
-          "import", new ImportCommand(),
-          "search", new SearchCommand(),
-          "collections", new CollectionsCommand(),
-          "export", new ExportCommand(),
-          "migrate", new MigrateCommand(),
-          "replication", new ReplicationCommand());
+          "import",
+          new ImportCommand(),
+          "search",
+          new SearchCommand(),
+          "collections",
+          new CollectionsCommand(),
+          "export",
+          new ExportCommand(),
+          "migrate",
+          new MigrateCommand(),
+          "replication",
+          new ReplicationCommand(),
+          "undrop",
+          new UndropCommand(),
+          "upgrade",
+          new UpgradeCommand());
 
   private static final List<String> COMMON_OPTIONS =
       List.of("uri=", "token=", "ca=", "cert=", "key=", "help");
@@ -100,7 +110,7 @@ public final class ClientCommands {
 
   private static String help(Command command) {
     return command.help()
-        + (command.contactsServer() ? CONNECTION_HELP : "")
+        + CONNECTION_HELP
         + (command.options().contains("db=") ? DATABASE_HELP : "")
         + (command.options().contains("json") ? JSON_HELP : "")
         + "\nExit status: 0 on success, 1 on failure, 2 on a usage error.\n";
@@ -108,9 +118,7 @@ public final class ClientCommands {
 
   private static CommandLine parse(Command command, List<String> args) throws ParseException {
     Options options = new Options();
-    Stream.concat(
-            command.contactsServer() ? COMMON_OPTIONS.stream() : Stream.of("help"),
-            command.options().stream())
+    Stream.concat(COMMON_OPTIONS.stream(), command.options().stream())
         .forEach(option ->
             options.addOption(
                 Option.builder(option.equals("help") ? "h" : null)
@@ -126,7 +134,7 @@ public final class ClientCommands {
   }
 
   private static void checkArguments(List<String> parameters, List<String> arguments) {
-    if (arguments.size() < parameters.size()) {
+    if (arguments.size() < parameters.size() && !parameters.get(arguments.size()).startsWith("[")) {
       throw new UsageException(parameters.get(arguments.size()) + " is missing");
     }
     if (arguments.size() > parameters.size()) {

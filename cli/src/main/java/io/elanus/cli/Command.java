@@ -7,16 +7,11 @@ public interface Command {
   /// Returns the first part of the help: the synopsis, the description and the command's options.
   String help();
 
-  /// Returns the names of the positional arguments, all of which are required.
+  /// Returns the names of the positional arguments, of which those in brackets are optional.
   List<String> parameters();
 
   /// Returns the command's own options. A name that ends with `=` takes a value.
   List<String> options();
-
-  /// Returns whether the command takes the connection options.
-  default boolean contactsServer() {
-    return true;
-  }
 
   /// Runs the command and returns whether it succeeded. Throws `CommandException` to report a
   /// failure, and [UsageException] for invalid options.

@@ -40,6 +40,10 @@ public final class Invocation implements AutoCloseable {
     return line.getArgList().get(index);
   }
 
+  boolean hasArguments() {
+    return !line.getArgList().isEmpty();
+  }
+
   public boolean has(String option) {
     return line.hasOption(option);
   }
@@ -65,8 +69,12 @@ public final class Invocation implements AutoCloseable {
   }
 
   /// Returns the values of an option that can be repeated.
-  List<String> options(String name) {
+  public List<String> options(String name) {
     return line.hasOption(name) ? List.of(line.getOptionValues(name)) : List.of();
+  }
+
+  public Map<String, String> environment() {
+    return environment;
   }
 
   public String database() {

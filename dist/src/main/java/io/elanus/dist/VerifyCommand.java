@@ -50,7 +50,14 @@ final class VerifyCommand implements Command {
   public boolean run(Invocation invocation) {
     Terminal terminal = invocation.terminal();
     if (!invocation.has("data")) {
-      return verifyServer(invocation.client(), terminal);
+      boolean isIntact = verifyServer(invocation.client(), terminal).isEmpty();
+      if (!isIntact) {
+        terminal
+            .out()
+            .println(
+                "Put intact copies of the files back, restore a backup, or run 'elanus repair'; see docs/guides/damage.md.");
+      }
+      return isIntact;
     }
     if (invocation.has("uri")) {
       throw new UsageException("--data and --uri exclude each other");
@@ -86,7 +93,9 @@ final class VerifyCommand implements Command {
     return "'elanus repair --data " + directory.root() + "' says what a repair would lose.";
   }
 
-  private static boolean verifyServer(ApiClient client, Terminal terminal) {
+  /// Verifies a server with a progress bar, prints its problems, and returns the files that it
+  /// cannot rebuild.
+  static List<JsonNode> verifyServer(ApiClient client, Terminal terminal) {
     JsonNode status = poll(client, /* start= */ true);
     JsonNode term = status.path("term");
     try (Progress progress = new Progress(terminal, "verifying", "MB")) {
@@ -100,7 +109,7 @@ final class VerifyCommand implements Command {
             status.path("readBytes").asLong() >> 20, status.path("totalBytes").asLong() >> 20);
       }
     }
-    boolean isIntact = true;
+
     for (JsonNode file : status.path("damaged")) {
       boolean isRebuilt = file.path("rebuilt").asBoolean();
       String line =
@@ -110,23 +119,24 @@ final class VerifyCommand implements Command {
                   file.path("contents").asString(),
                   isRebuilt ? "; it is being rebuilt" : "");
       terminal.out().println(Terminal.printable(line));
-      isIntact &= isRebuilt;
     }
     printSummary(
         terminal,
         Terminal.count(status.path("files").asLong(), "object"),
         status.path("readBytes").asLong(),
         status.path("damagedCount").asLong());
-    if (!isIntact) {
-      terminal
-          .out()
-          .println(
-              "Put intact copies of the files back, restore a backup, or stop a standalone server and run 'elanus repair'; see docs/guides/damage.md.");
-    }
-    return isIntact;
+    return losses(status);
   }
 
-  private static JsonNode poll(ApiClient client, boolean start) {
+  static List<JsonNode> losses(JsonNode status) {
+    return status
+        .path("damaged")
+        .valueStream()
+        .filter(file -> !file.path("rebuilt").asBoolean())
+        .toList();
+  }
+
+  static JsonNode poll(ApiClient client, boolean start) {
     return client.rest("storage/verify", JsonNodeFactory.instance.objectNode().put("start", start));
   }
 

@@ -59,6 +59,9 @@ class ConnectionOptionsTest {
             List.of("backup", "--collection", "films", "--to", "backup"),
             List.of("restore", "--collection", "copy", "--from", "backup"),
             List.of("verify"),
+            List.of("repair"),
+            List.of("undrop"),
+            List.of("upgrade"),
             List.of("replication", "status"));
   }
 

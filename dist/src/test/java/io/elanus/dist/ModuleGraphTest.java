@@ -121,7 +121,11 @@ class ModuleGraphTest {
                   "adapter/kafka",
                   "adapter/s3",
                   "frontend",
-                  "server")));
+                  "server",
+                  // A restore acts as the primary of an initial copy.
+                  "wire/core",
+                  "engine/segment",
+                  "role/coord")));
 
   private static Set<String> roleDependencies(String... additional) {
     Set<String> allowed = new TreeSet<>(Set.of("base", "wire/core", "common/ingest"));

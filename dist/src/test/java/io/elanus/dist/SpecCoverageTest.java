@@ -21,9 +21,10 @@ class SpecCoverageTest {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
   private static final Pattern RULE =
       Pattern.compile("(?ms)^### ([A-Z]-\\d+) [^\\n]*\\n(.*?)(?=^#|\\z)");
-  private static final Pattern LISTED_TEST = Pattern.compile("(?m)^- `([A-Z]\\w+\\.\\w+)`");
+  private static final Pattern LISTED_TEST = Pattern.compile("(?m)^- `(\\w+\\.\\w+)`");
   private static final Pattern CITATION = Pattern.compile("(?<![\\w-])([A-Z]-\\d\\d)\\b");
-  private static final Pattern TEST_METHOD = Pattern.compile("(?m)^  (?:final )?void (\\w+)\\(");
+  private static final Pattern TEST_METHOD =
+      Pattern.compile("(?m)^(?:  (?:final )?void|def) (\\w+)\\(");
   private static final Pattern SOURCE_LINK = Pattern.compile("(?m)^\\[\\w+]: (\\S+\\.java)$");
 
   /// Build output is skipped also because parallel module builds change it during the walk.
@@ -44,8 +45,8 @@ class SpecCoverageTest {
   void everyListedTestExists() throws IOException {
     Set<String> missing = new TreeSet<>();
     rules().values().forEach(body -> missing.addAll(findAll(LISTED_TEST, body)));
-    for (Path file : files(ROOT, ".java")) {
-      String className = String.valueOf(file.getFileName()).replace(".java", "");
+    for (Path file : files(ROOT, ".java", ".py")) {
+      String className = String.valueOf(file.getFileName()).replaceFirst("\\.\\w+$", "");
       for (String method : findAll(TEST_METHOD, Files.readString(file))) {
         missing.remove(className + "." + method);
       }

@@ -27,6 +27,8 @@ public final class DiskBudget {
   /// The number of measurements after which a rejected write is forgotten.
   private static final int MAX_REJECTION_AGE = 60;
 
+  private static final int LOW_UPDATES = 6;
+
   private final AtomicLong freeBytes = new AtomicLong(Long.MAX_VALUE);
   private volatile long watermarkBytes;
 
@@ -34,6 +36,9 @@ public final class DiskBudget {
   private volatile long wantedBytes;
 
   private final AtomicInteger updatesSinceRejection = new AtomicInteger();
+
+  /// The number of measurements for which a rejected file still makes the disk [low][#isLow].
+  private final AtomicInteger lowUpdates = new AtomicInteger();
 
   /// Claims the space for one file, part by part. Fails like a write to a full disk.
   @FunctionalInterface
@@ -45,6 +50,7 @@ public final class DiskBudget {
   public void update(long usableBytes, long newWatermarkBytes) {
     watermarkBytes = newWatermarkBytes;
     freeBytes.set(usableBytes);
+    lowUpdates.updateAndGet(left -> Math.max(0, left - 1));
     if (!isExhausted() || updatesSinceRejection.incrementAndGet() > MAX_REJECTION_AGE) {
       wantedBytes = 0;
     }
@@ -80,6 +86,7 @@ public final class DiskBudget {
   private FileClaim claimAbove(long floorBytes) {
     return bytes -> {
       if (!tryClaim(bytes, floorBytes)) {
+        lowUpdates.set(LOW_UPDATES);
         throw new IOException(shortage());
       }
     };
@@ -89,6 +96,12 @@ public final class DiskBudget {
     return floorBytes == 0
         || freeBytes.getAndUpdate(free -> free - bytes < floorBytes ? free : free - bytes) - bytes
             >= floorBytes;
+  }
+
+  /// Returns whether writes are being rejected or soon will be, so that dispensable data should be
+  /// deleted.
+  public boolean isLow() {
+    return freeBytes.get() - wantedBytes < 2 * watermarkBytes || lowUpdates.get() > 0;
   }
 
   private boolean isExhausted() {

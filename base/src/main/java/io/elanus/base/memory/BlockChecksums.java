@@ -111,16 +111,30 @@ public final class BlockChecksums {
   private int findMismatch(long from, long to) {
     for (int block = blockOf(from); from < to && block <= blockOf(to - 1); block++) {
       if ((verified[block >> 6] & (1L << block)) == 0) {
-        long start = startOf(block);
-        CRC32C crc = new CRC32C();
-        update(crc, bytes.asSlice(start, startOf(block + 1) - start));
-        if ((int) crc.getValue() != expected.applyAsInt(block)) {
+        if (!matches(block)) {
           return block;
         }
         long _ = (long) WORDS.getAndBitwiseOr(verified, block >> 6, 1L << block);
       }
     }
     return -1;
+  }
+
+  /// Verifies again the blocks that have matched before, because a mapped file can change under its
+  /// readers.
+  public void reverify() {
+    for (int block = 0; block < blocks(); block++) {
+      if ((verified[block >> 6] & (1L << block)) != 0 && !matches(block)) {
+        throw mismatch.apply(block);
+      }
+    }
+  }
+
+  private boolean matches(int block) {
+    long start = startOf(block);
+    CRC32C crc = new CRC32C();
+    update(crc, bytes.asSlice(start, startOf(block + 1) - start));
+    return (int) crc.getValue() == expected.applyAsInt(block);
   }
 
   private int blockOf(long offset) {

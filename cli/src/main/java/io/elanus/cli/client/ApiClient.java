@@ -232,7 +232,7 @@ public final class ApiClient implements AutoCloseable {
       HttpResponse<String> response = http().send(request, HttpResponse.BodyHandlers.ofString());
       if (!response.body().startsWith("{")) {
         throw new CommandException(
-            "%s responded with HTTP status %d; is it the client port of Elanus?"
+            "%s responded with HTTP status %d; is it the client port of Elanus, and is that as new as this command?"
                 .formatted(request.uri(), response.statusCode()));
       }
       return ExactJson.DOUBLE.read(response.body());

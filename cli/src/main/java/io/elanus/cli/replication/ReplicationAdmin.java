@@ -383,7 +383,8 @@ public final class ReplicationAdmin {
     return call(of, TIMEOUT, new FindStatus(), ReplicationStatus.class);
   }
 
-  private static <R> R call(
+  /// Sends a request to the server of `to`, and returns its response of the given `type`.
+  public static <R> R call(
       ApiClient to, Duration timeout, ReplicationRequest request, Class<R> type) {
     ManageRequest message =
         ManageRequest.newBuilder()
@@ -395,6 +396,10 @@ public final class ReplicationAdmin {
           to.call(ReplicationGrpc.getManageReplicationMethod(), message, timeout).getBody();
       return type.cast(ReplicationCodec.decodeResponse(body.toByteArray()));
     } catch (CommandException e) {
+      if (String.valueOf(e.getMessage()).contains("Could not resolve type id")) {
+        throw new CommandException(
+            "the server is too old for this command; use the commands of its own release", e);
+      }
       throw new CommandException(
           e.is(ErrorCode.UNIMPLEMENTED)
               ? e.getMessage() + "; Elanus replicates only to Elanus, not to Milvus"

@@ -12,8 +12,9 @@ public final class Launcher {
   private static final Set<String> ROLES =
       Set.of("coordinator", "proxy", "streamingnode", "querynode", "datanode");
 
-  /// The commands besides the roles that know the settings of etcd, Kafka and S3.
-  private static final Set<String> CLUSTER_TOOLS = Set.of("cluster", "check", "settings");
+  /// The commands besides the roles that need the clients or settings of etcd, Kafka and S3.
+  private static final Set<String> CLUSTER_TOOLS =
+      Set.of("cluster", "check", "settings", "backup", "restore");
 
   /// Freed off-heap memory must go back to the system. By default, glibc keeps it in up to eight
   /// arenas per core.

@@ -8,6 +8,7 @@ import io.elanus.base.loop.Threads;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.server.cluster.Session.Member;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.ServiceRegistry;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -20,6 +21,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.IntSupplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +37,7 @@ public final class Membership implements AutoCloseable {
   private volatile Snapshot current = Snapshot.of(Map.of(), Set.of());
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private volatile @Nullable Session localSession;
+  private volatile IntSupplier clusterVersion = () -> ClusterVersion.INITIAL;
 
   /// The member of each session entry that was last seen, so that an entry is parsed only once.
   /// Confined to the watcher's loop.
@@ -77,6 +80,18 @@ public final class Membership implements AutoCloseable {
     localSession = session;
   }
 
+  /// Hides the members that do not support the cluster version, so that they get no work. Such a
+  /// process was out of the cluster while the version was raised. Proxies read no stored data, and
+  /// remain members because their caches must be invalidated.
+  public void requireVersion(IntSupplier version) {
+    clusterVersion = version;
+  }
+
+  private boolean isSupported(Member member) {
+    return member.maxVersion() >= clusterVersion.getAsInt()
+        || member.roles().equals(List.of(Role.PROXY));
+  }
+
   /// Rebuilds the members from all session entries and disconnects from those that have left.
   private void onChange(Map<String, KeyValue> entries) {
     Session session = localSession;
@@ -89,9 +104,9 @@ public final class Membership implements AutoCloseable {
       Optional<Member> member =
           Objects.requireNonNullElseGet(parsed.get(entry), () -> Session.memberOf(entry));
       seen.put(entry, member);
-      member.ifPresent(live -> updated.put(live.node(), live));
+      member.filter(this::isSupported).ifPresent(live -> updated.put(live.node(), live));
     }
-    boolean isUnchanged = seen.equals(parsed);
+    boolean isUnchanged = seen.equals(parsed) && updated.size() == current.alive.size();
     parsed = seen;
     if (isUnchanged) {
       return;

@@ -5,10 +5,12 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Threads;
+import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.meta.ClusterVersion;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -35,9 +37,15 @@ public final class Session {
   /// The stored description of a cluster member.
   ///
   /// @param address `host:port` of its internal RPC port
-  public record Member(NodeId node, List<Role> roles, String address) {
+  /// @param maxVersion the highest [ClusterVersion] that it supports
+  public record Member(NodeId node, List<Role> roles, String address, int maxVersion) {
     public Member {
       roles = List.copyOf(roles);
+      maxVersion = Math.max(maxVersion, ClusterVersion.INITIAL); // Absent from older records.
+    }
+
+    public Member(NodeId node, List<Role> roles, String address) {
+      this(node, roles, address, ClusterVersion.LATEST);
     }
   }
 
@@ -127,6 +135,13 @@ public final class Session {
   /// the store has responded, and never fails.
   public CompletableFuture<Void> close() {
     return lease.release();
+  }
+
+  /// Reads the live members.
+  public static CompletableFuture<List<Member>> list(MetaStore meta) {
+    return meta.range(KeyRange.prefix(PREFIX))
+        .thenApply(
+            found -> found.entries().stream().flatMap(entry -> memberOf(entry).stream()).toList());
   }
 
   /// Decodes an entry under [#PREFIX]. Returns empty for a marker key or a corrupt entry.

@@ -54,6 +54,7 @@ public final class SessionKeeper {
   private final Threads threads;
   private final Duration ttl;
   private final List<Role> roles;
+  private final int maxVersion;
   private final Listener listener;
 
   /// Separate from the loop of the watches, whose bursts must not delay keepalives.
@@ -77,7 +78,9 @@ public final class SessionKeeper {
       Duration ttl,
       NodeId firstId,
       List<Role> roles,
+      int maxVersion,
       Listener listener) {
+    this.maxVersion = maxVersion;
     this.meta = meta;
     this.threads = threads;
     this.ttl = ttl;
@@ -101,8 +104,8 @@ public final class SessionKeeper {
   /// Each attempt has its own id, because a failed one may have been visible to other members.
   private void join(CompletableFuture<NodeId> newId, int attempt) {
     newId
-        .thenCompose(
-            node -> Session.open(meta, threads, loop, new Member(node, roles, address), ttl))
+        .thenCompose(node ->
+            Session.open(meta, threads, loop, new Member(node, roles, address, maxVersion), ttl))
         .whenComplete((opened, failure) -> {
           if (failure != null) {
             onJoinFailed(attempt, failure);

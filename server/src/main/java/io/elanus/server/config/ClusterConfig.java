@@ -1,6 +1,7 @@
 package io.elanus.server.config;
 
 import io.elanus.base.config.Key;
+import io.elanus.wire.meta.ClusterVersion;
 import java.time.Duration;
 
 /// Settings for internal RPC and cluster membership.
@@ -58,7 +59,15 @@ public record ClusterConfig(
             doc =
                 "Maximum time that a cluster process spends after SIGTERM on finishing requests and"
                     + " handing over its channels, segments and leadership.")
-        Duration gracefulStopTimeout) {
+        Duration gracefulStopTimeout,
+    @Key(
+            value = "elanus.cluster.maxVersion",
+            max = "" + ClusterVersion.LATEST,
+            defaultValue = "" + ClusterVersion.LATEST,
+            doc =
+                "Highest cluster version that this process supports, and the version of a new"
+                    + " deployment. Lower it to create one that an older release can use.")
+        int maxVersion) {
 
   /// Returns the host that this process publishes in its session.
   public String advertisedHost() {

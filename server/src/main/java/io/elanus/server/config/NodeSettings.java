@@ -104,6 +104,7 @@ public record NodeSettings(Frontend frontend, Coord coord, Workers workers, Memo
     records.add(CoordConfig.Broadcasts.class);
     records.add(CoordConfig.Users.class);
     records.add(CoordConfig.Roles.class);
+    records.add(CoordConfig.Drops.class);
     records.add(PrivilegeGroupConfig.class);
     records.add(DataCoordConfig.Indexing.class);
     records.add(DataCoordConfig.Compaction.class);

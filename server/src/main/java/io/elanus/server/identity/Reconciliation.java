@@ -170,7 +170,8 @@ public final class Reconciliation {
                       : sourceAfterLoss(),
                   /* writers= */ List.of(),
                   base.logBytes(),
-                  base.salvage()))
+                  base.salvage(),
+                  base.sourceTimes()))
           .join();
     }
   }

@@ -121,6 +121,13 @@ public final class StoreCheck {
                 == 1);
   }
 
+  /// Returns a future that fails with OPERATION_UNSUPPORTED if the cluster version exceeds
+  /// `maxVersion`.
+  public static CompletableFuture<Void> verifyVersion(MetaStore meta, int maxVersion) {
+    return meta.get(IdentityRecord.KEY)
+        .thenAccept(entry -> IdentityRecord.of(entry).requireSupported(maxVersion));
+  }
+
   /// Returns the identity of the metadata. Blocks.
   public StoreIdentity identity() {
     return IdentityRecord.of(meta.get(IdentityRecord.KEY).join()).identity();

@@ -15,17 +15,21 @@ import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.role.coord.context.FencedStore;
 import io.elanus.role.coord.context.MetadataGuard;
+import io.elanus.server.cluster.Session;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.server.identity.StoreCheck.Witness;
-import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.meta.ClusterVersion;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -54,7 +58,13 @@ public final class StoreGuard implements MetadataGuard {
   /// The stores to guard.
   ///
   /// @param standalone whether this process is their only user
-  public record Stores(MetaStore meta, WalBackend wal, ObjectStore objects, boolean standalone) {}
+  /// @param versionMarker records a cluster version outside the stores; blocks
+  public record Stores(
+      MetaStore meta,
+      WalBackend wal,
+      ObjectStore objects,
+      boolean standalone,
+      IntConsumer versionMarker) {}
 
   private final Stores stores;
   private final NodeSettings settings;
@@ -70,6 +80,11 @@ public final class StoreGuard implements MetadataGuard {
 
   private volatile boolean keepsOrphans = true;
   private volatile boolean started;
+  private volatile int version = ClusterVersion.INITIAL;
+
+  /// The version that the next round stores, unless the stored one is higher.
+  private volatile int wantedVersion = ClusterVersion.INITIAL;
+
   private volatile boolean sawMismatch;
   private volatile boolean closed;
 
@@ -102,6 +117,7 @@ public final class StoreGuard implements MetadataGuard {
         .meta()
         .get(IdentityRecord.KEY)
         .thenApply(IdentityRecord::of)
+        .thenCompose(this::loadVersion)
         .thenCompose(record -> {
           boolean releases = record.keepsOrphans() && releasesOrphans();
           if (stores.standalone() || forced || releases || !record.isAdopted()) {
@@ -128,6 +144,63 @@ public final class StoreGuard implements MetadataGuard {
                 .log(
                     "the orphan scan is off, because the metadata may have lost data that is still"
                         + " in the object store; see docs/guides/recovery.md");
+          }
+        });
+  }
+
+  private int maxVersion() {
+    return settings.frontend().cluster().maxVersion();
+  }
+
+  /// Only a deployment that has never had a coordinator starts with a later version than it has
+  /// stored.
+  private CompletableFuture<IdentityRecord> loadVersion(IdentityRecord record) {
+    version = record.requireSupported(maxVersion()).version();
+    return record.exists()
+        ? CompletableFuture.completedFuture(record)
+        : stores
+            .meta()
+            .get(FencedStore.TERM_KEY)
+            .thenApply(term -> {
+              wantedVersion = term.isEmpty() ? maxVersion() : version;
+              return record;
+            });
+  }
+
+  @Override
+  public int version() {
+    return version;
+  }
+
+  @Override
+  public CompletableFuture<List<String>> outdatedProcesses() {
+    if (maxVersion() < ClusterVersion.LATEST) {
+      return CompletableFuture.completedFuture(
+          List.of("the coordinator has elanus.cluster.maxVersion=" + maxVersion()));
+    }
+    return Session.list(stores.meta())
+        .thenApply(members ->
+            members.stream()
+                .filter(member -> member.maxVersion() < ClusterVersion.LATEST)
+                .map(member ->
+                    "the %s at %s supports only version %d"
+                        .formatted(
+                            member.roles().getFirst().label(),
+                            member.address(),
+                            member.maxVersion()))
+                .toList());
+  }
+
+  @Override
+  public CompletableFuture<Void> raiseVersion() {
+    wantedVersion = maxVersion();
+    return requestRound()
+        .whenComplete((_, _) -> wantedVersion = version)
+        .thenRun(() -> {
+          if (version < maxVersion()) {
+            throw DbException.withMessageSuffix(
+                ErrorCode.SERVICE_UNAVAILABLE,
+                "the cluster version could not be stored; try again");
           }
         });
   }
@@ -187,22 +260,26 @@ public final class StoreGuard implements MetadataGuard {
     // Following the clock keeps two copies of a directory from reaching the same generation.
     long generation = Math.max(highest + 1, threads.clock().wallMs());
     long id = old.exists() ? old.id() : rng.nextLong();
-    IdentityRecord next = new IdentityRecord(id, generation, old.confirmed(), keeps);
+    int stored = Math.max(old.version(), wantedVersion);
+    IdentityRecord next = new IdentityRecord(id, generation, old.confirmed(), keeps, stored);
     return replace(result.entry().map(KeyValue::modRevision), next)
         .thenApplyAsync(
             revision -> {
-              writeWitnesses(next.identity(), result.witnessed().containsKey(Witness.OBJECTS));
+              writeWitnesses(next, result.witnessed().containsKey(Witness.OBJECTS));
+              version = stored;
               return revision;
             },
             blocking)
         .thenCompose(revision ->
-            replace(Optional.of(revision), new IdentityRecord(id, generation, generation, keeps)))
+            replace(
+                Optional.of(revision),
+                new IdentityRecord(id, generation, generation, keeps, stored)))
         .thenAccept(_ -> {});
   }
 
   /// Stores `record` if the entry still has `revision`, and returns its new revision.
   private CompletableFuture<Long> replace(Optional<Long> revision, IdentityRecord record) {
-    Txn.Builder txn = Txn.builder().put(IdentityRecord.KEY, WireJson.write(record));
+    Txn.Builder txn = Txn.builder().put(IdentityRecord.KEY, record.encode());
     revision.ifPresentOrElse(
         expected -> txn.ifModRevision(IdentityRecord.KEY, expected),
         () -> txn.ifAbsent(IdentityRecord.KEY));
@@ -217,7 +294,8 @@ public final class StoreGuard implements MetadataGuard {
         });
   }
 
-  private void writeWitnesses(StoreIdentity identity, boolean hasObject) {
+  private void writeWitnesses(IdentityRecord record, boolean hasObject) {
+    StoreIdentity identity = record.identity();
     byte[] text = (identity + "\n").getBytes(StandardCharsets.US_ASCII);
     synchronized (writeLock) {
       if (closed) {
@@ -229,6 +307,7 @@ public final class StoreGuard implements MetadataGuard {
         throw interrupted(); // Another cluster may be adopting the same bucket.
       }
       wal.write(identity);
+      stores.versionMarker().accept(record.version());
     }
   }
 
@@ -320,7 +399,8 @@ public final class StoreGuard implements MetadataGuard {
 
   private static boolean isMismatch(Throwable failure) {
     return Futures.unwrap(failure) instanceof DbException error
-        && error.code() == ErrorCode.DATA_INTEGRITY;
+        && (error.code() == ErrorCode.DATA_INTEGRITY
+            || error.code() == ErrorCode.OPERATION_UNSUPPORTED);
   }
 
   @Override

@@ -286,7 +286,10 @@ public final class ClusterNode extends ServerNode {
     } catch (ExecutionException e) {
       DbException cause = WireStatus.classify(e);
       String action =
-          cause.code() == ErrorCode.DATA_INTEGRITY ? "cannot use " : "cannot connect to ";
+          cause.code() == ErrorCode.DATA_INTEGRITY
+                  || cause.code() == ErrorCode.OPERATION_UNSUPPORTED
+              ? "cannot use "
+              : "cannot connect to ";
       throw new StartupException(action + service + ": " + cause.getMessage(), cause);
     } catch (TimeoutException e) {
       throw new StartupException(

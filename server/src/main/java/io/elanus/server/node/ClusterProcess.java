@@ -35,6 +35,7 @@ import io.elanus.server.cluster.Session;
 import io.elanus.server.cluster.SessionGuard;
 import io.elanus.server.cluster.SessionKeeper;
 import io.elanus.server.config.NodeSettings;
+import io.elanus.server.identity.StoreCheck;
 import io.elanus.wire.service.BroadcastService;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
@@ -142,7 +143,8 @@ public final class ClusterProcess implements AutoCloseable {
                 loop,
                 members.registry(Role.STREAMING_NODE, StreamingService.class)));
     this.leader = register(new LeaderRouter(storage.meta(), threads, loop, members));
-    this.session = new SessionKeeper(storage.meta(), threads, ttl, id, roles, new Rejoiner());
+    this.session =
+        new SessionKeeper(storage.meta(), threads, ttl, id, roles, maxVersion(), new Rejoiner());
     if (roles.contains(Role.COORDINATOR)) {
       candidate = newCandidate();
       register(() -> candidate().close());
@@ -165,6 +167,10 @@ public final class ClusterProcess implements AutoCloseable {
       CacheMetrics.register(cached.cache(), host.metrics());
     }
     this.proxy = roles.contains(Role.PROXY) ? createProxy(models) : null;
+  }
+
+  private int maxVersion() {
+    return settings.frontend().cluster().maxVersion();
   }
 
   private ObjectStore cachedObjects() {
@@ -340,7 +346,11 @@ public final class ClusterProcess implements AutoCloseable {
   ///
   /// @param address the `host:port` at which [#services] are reachable
   public CompletableFuture<Void> start(String address) {
-    return CompletableFuture.allOf(members.start(), router.start(), leader.start())
+    return CompletableFuture.allOf(
+            members.start(),
+            router.start(),
+            leader.start(),
+            StoreCheck.verifyVersion(storage.meta(), maxVersion()))
         .thenCompose(_ -> session.start(address));
   }
 

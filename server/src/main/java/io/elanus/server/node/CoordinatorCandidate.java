@@ -96,12 +96,14 @@ final class CoordinatorCandidate implements AutoCloseable {
     this.loop = loop;
     this.members = new Membership(storage.meta(), host.threads(), loop, connector);
     metrics.add(host.metrics());
+    CoordinatorDeps.Stores stores = host.guardedStores(storage, settings, /* standalone= */ false);
+    members.requireVersion(stores.guard()::version);
     this.coordinator =
         new Coordinator(
             new CoordinatorDeps(
                 new CoordinatorDeps.Environment(
                     host.threads(), host.threads().clock(), host.rng(), metrics, host.tracer()),
-                host.guardedStores(storage, settings, /* standalone= */ false),
+                stores,
                 new CoordinatorDeps.Nodes(
                     nodes(Role.STREAMING_NODE, StreamingService.class),
                     nodes(Role.STREAMING_NODE, DelegatorService.class),

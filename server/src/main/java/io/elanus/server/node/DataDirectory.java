@@ -1,6 +1,9 @@
 package io.elanus.server.node;
 
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.server.config.StartupException;
+import io.elanus.wire.meta.ClusterVersion;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -15,13 +18,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The exclusively locked data directory of a standalone server. It contains `meta/`, `wal/`,
-/// `objects/`, the `LOCK` file and `FORMAT`, the layout version. See
+/// `objects/`, the `LOCK` file and `FORMAT`, its [ClusterVersion]. See
 /// docs/internals/format/data-directory.md.
 ///
 /// Thread-safe.
 public final class DataDirectory implements AutoCloseable {
-  /// The layout version. Increment it when older builds can no longer read the directory.
-  public static final int FORMAT = 1;
 
   /// The directory in the root of an ext4 volume, which only the superuser can read.
   public static final String LOST_AND_FOUND = "lost+found";
@@ -36,8 +37,10 @@ public final class DataDirectory implements AutoCloseable {
   private final Path root;
   private final FileChannel channel;
   private final FileLock lock;
+  private int format;
 
-  private DataDirectory(Path root, FileChannel channel, FileLock lock) {
+  private DataDirectory(Path root, FileChannel channel, FileLock lock, int format) {
+    this.format = format;
     this.root = root;
     this.channel = channel;
     this.lock = lock;
@@ -67,8 +70,7 @@ public final class DataDirectory implements AutoCloseable {
     }
     try {
       FileLock lock = lock(root, channel);
-      checkFormat(root);
-      return new DataDirectory(root, channel, lock);
+      return new DataDirectory(root, channel, lock, checkFormat(root));
     } catch (StartupException e) {
       closeQuietly(channel, e);
       throw e;
@@ -103,35 +105,54 @@ public final class DataDirectory implements AutoCloseable {
     return lock;
   }
 
-  private static void checkFormat(Path root) throws StartupException {
+  /// Makes the builds that do not support `version` refuse the directory. Throws IO_FAILED on
+  /// failure.
+  synchronized void raiseFormat(int version) {
+    if (version > format) {
+      try {
+        writeFormat(root, version);
+      } catch (IOException e) {
+        throw DbException.withMessageSuffix(
+                ErrorCode.IO_FAILED, "writing " + root.resolve("FORMAT") + ": " + e)
+            .causedBy(e);
+      }
+      format = version;
+    }
+  }
+
+  private static void writeFormat(Path root, int version) throws IOException {
+    Path temporary = root.resolve("FORMAT.tmp");
+    // Without the sync, a power failure could leave an empty file that prevents startup.
+    Files.writeString(
+        temporary,
+        version + "\n",
+        StandardOpenOption.CREATE,
+        StandardOpenOption.TRUNCATE_EXISTING,
+        StandardOpenOption.WRITE,
+        StandardOpenOption.SYNC);
+    Files.move(temporary, root.resolve("FORMAT"), StandardCopyOption.ATOMIC_MOVE);
+  }
+
+  private static int checkFormat(Path root) throws StartupException {
     Path file = root.resolve("FORMAT");
     try {
       if (!Files.exists(file)) {
-        Path temporary = root.resolve("FORMAT.tmp");
-        // Without the sync, a power failure could leave an empty file that prevents startup.
-        Files.writeString(
-            temporary,
-            FORMAT + "\n",
-            StandardOpenOption.CREATE,
-            StandardOpenOption.TRUNCATE_EXISTING,
-            StandardOpenOption.WRITE,
-            StandardOpenOption.SYNC);
-        Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
-        return;
+        writeFormat(root, ClusterVersion.INITIAL);
       }
       String text = Files.readString(file).strip();
       int format = Integer.parseInt(text);
-      if (format > FORMAT) {
+      if (format > ClusterVersion.LATEST) {
         throw new StartupException(
             "data directory "
                 + root
                 + " has format "
                 + format
                 + ", this version reads up to "
-                + FORMAT
+                + ClusterVersion.LATEST
                 + "; start it with the newer version that wrote it",
             null);
       }
+      return format;
     } catch (NumberFormatException e) {
       throw new StartupException(
           file + " is corrupt: expected a number; restore it from a backup", e);

@@ -52,7 +52,8 @@ public record Host(
   CoordinatorDeps.Stores guardedStores(
       StorageBackends storage, NodeSettings settings, boolean standalone) {
     StoreGuard.Stores stores =
-        new StoreGuard.Stores(storage.meta(), storage.wal(), storage.objects(), standalone);
+        new StoreGuard.Stores(
+            storage.meta(), storage.wal(), storage.objects(), standalone, storage.versionMarker());
     return new CoordinatorDeps.Stores(
         storage.meta(),
         storage.objects(),

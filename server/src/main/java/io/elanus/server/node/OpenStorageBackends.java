@@ -27,13 +27,19 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
+import java.util.function.IntConsumer;
 import java.util.function.Predicate;
 
 /// A fixed set of open storage backends.
 ///
 /// Thread-safe.
-public record OpenStorageBackends(MetaStore meta, WalBackend wal, ObjectStore objects)
+public record OpenStorageBackends(
+    MetaStore meta, WalBackend wal, ObjectStore objects, IntConsumer versionMarker)
     implements StorageBackends {
+  /// Creates backends that have no data directory.
+  public OpenStorageBackends(MetaStore meta, WalBackend wal, ObjectStore objects) {
+    this(meta, wal, objects, _ -> {});
+  }
 
   /// Opens the embedded backends in a data directory, and has `monitor` watch them.
   static OpenStorageBackends embedded(
@@ -118,7 +124,8 @@ public record OpenStorageBackends(MetaStore meta, WalBackend wal, ObjectStore ob
               : new MemoryWal(),
           selected.test(directory.objects())
               ? new LocalObjectStore(directory.objects())
-              : new MemoryObjectStore());
+              : new MemoryObjectStore(),
+          directory::raiseFormat);
     } catch (IOException e) {
       meta.close();
       throw new StartupException("cannot create log directory " + directory.wal() + ": " + e, e);

@@ -5,6 +5,7 @@ import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.object.ObjectStore;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.function.IntConsumer;
 
 /// Supplies the storage backends of a process. A backend is requested only if a role needs it, so a
 /// proxy needs no credentials for the WAL or the object store.
@@ -27,6 +28,11 @@ public interface StorageBackends extends AutoCloseable {
   /// @param cacheName distinguishes the cache from those of processes with other roles
   default ObjectStore cachedObjects(String cacheName) {
     return objects();
+  }
+
+  /// Returns the action that records the cluster version outside the stores.
+  default IntConsumer versionMarker() {
+    return _ -> {};
   }
 
   /// Returns the local directory for buffers that exceed the memory budget, if there is one.

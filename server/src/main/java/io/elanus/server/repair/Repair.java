@@ -22,7 +22,6 @@ import io.elanus.engine.storage.object.LocalObjectStore;
 import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.coord.scrub.DataFile;
-import io.elanus.role.coord.segment.SegmentDeletes;
 import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.server.identity.Reconciliation;
 import io.elanus.server.identity.StoreCheck.Witness;
@@ -63,7 +62,9 @@ import java.util.stream.Stream;
 public final class Repair {
   private static final DateTimeFormatter STAMP =
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss.SSS'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
-  private static final String ROWS_RETURN =
+
+  /// The consequence of losing deletes.
+  public static final String ROWS_RETURN =
       "WARNING: deleted rows may return, and so may the earlier versions of upserted rows.";
 
   private final Inspection found;
@@ -245,11 +246,7 @@ public final class Repair {
         record.withMeta(
             meta.withIndexes(
                 meta.indexes().stream().filter(index -> !damaged.contains(index.path())).toList()));
-    List<Long> logs = new ArrayList<>(record.knownDeletes().logs());
-    // The next match counts the deleted rows again.
-    return logs.removeAll(lostDeltas)
-        ? indexed.withDeletes(SegmentDeletes.inherited(logs))
-        : indexed;
+    return indexed.withoutDeltas(lostDeltas);
   }
 
   private void planLogs() throws IOException {

@@ -45,7 +45,9 @@ public final class GrpcConnector implements Connector, AutoCloseable {
     if (local != null) {
       return SessionGuard.guard(service, service.cast(local), () -> isLocal.test(member.node()));
     }
-    return connections.computeIfAbsent(member.node(), _ -> open(member)).client(service);
+    return connections
+        .computeIfAbsent(member.node(), _ -> open(member))
+        .client(service, member.maxVersion());
   }
 
   private RpcConnection open(Member member) {

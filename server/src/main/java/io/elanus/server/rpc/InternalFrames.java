@@ -11,13 +11,16 @@ import io.elanus.base.trace.Span;
 import io.elanus.base.trace.Tracer;
 import io.elanus.wire.access.Caller;
 import io.elanus.wire.access.Operation;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.zip.CRC32C;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,7 +29,8 @@ import org.slf4j.LoggerFactory;
 /// so that the caller can reserve memory first. They throw `DATA_INTEGRITY` for a corrupt frame.
 ///
 /// ```text
-/// request: u8      version (6)
+/// request: u8      version (7 or 8)
+///          i32     CRC32C of the rest of the frame; only in version 8
 ///          string  request id
 ///          string  idempotency key
 ///          string  W3C traceparent, empty if not traced
@@ -42,7 +46,12 @@ import org.slf4j.LoggerFactory;
 final class InternalFrames {
   private static final Logger LOG = LoggerFactory.getLogger(InternalFrames.class);
 
-  private static final int VERSION = 7;
+  private static final int VERSION = 8;
+
+  /// The version that the processes of [ClusterVersion#INITIAL] read.
+  private static final int UNCHECKED_VERSION = 7;
+
+  private static final int CHECKSUM_END = 1 + Integer.BYTES;
   private static final int SUCCESS = 0;
   private static final int FAILURE = 1;
   private static final int FLAG_INPUT_ERROR = 1;
@@ -53,17 +62,32 @@ final class InternalFrames {
 
   record Request(CallContext context, InternalBody body) {}
 
-  static ByteBuffer writeRequest(CallContext context, Object body, Class<?> type, Clock clock) {
+  /// Encodes a request for a process that supports the cluster versions up to `peerVersion`.
+  static ByteBuffer writeRequest(
+      CallContext context, Object body, Class<?> type, Clock clock, int peerVersion) {
+    if (peerVersion < ClusterVersion.RECOVERY) {
+      return writeRequest(new ByteWriter(128).u8(UNCHECKED_VERSION), context, body, type, clock);
+    }
+    ByteBuffer frame =
+        writeRequest(new ByteWriter(128).u8(VERSION).i32(0), context, body, type, clock);
+    return frame.order(ByteOrder.LITTLE_ENDIAN).putInt(1, checksum(frame));
+  }
+
+  private static int checksum(ByteBuffer frame) {
+    CRC32C crc = new CRC32C();
+    crc.update(frame.slice(CHECKSUM_END, frame.limit() - CHECKSUM_END));
+    return (int) crc.getValue();
+  }
+
+  private static ByteBuffer writeRequest(
+      ByteWriter out, CallContext context, Object body, Class<?> type, Clock clock) {
     long remaining =
         context.deadline().isNone() ? NO_DEADLINE : context.deadline().remaining(clock).toNanos();
-    ByteWriter out =
-        new ByteWriter(128)
-            .u8(VERSION)
-            .string(context.requestId())
-            .string(context.idempotencyKey())
-            .string(context.span().traceparent())
-            .i64(remaining)
-            .u8(body instanceof DdlRequest ? 1 : 0);
+    out.string(context.requestId())
+        .string(context.idempotencyKey())
+        .string(context.span().traceparent())
+        .i64(remaining)
+        .u8(body instanceof DdlRequest ? 1 : 0);
     if (body instanceof DdlRequest) {
       writeCaller(out, context.caller());
     }
@@ -96,7 +120,11 @@ final class InternalFrames {
   static Request readRequest(ByteBuffer frame, Clock clock, Tracer tracer) {
     ByteReader in = reader(frame);
     int version = in.u8();
-    if (version != VERSION) {
+    if (version == VERSION && in.i32() != checksum(frame)) {
+      throw DbException.withMessageSuffix(
+          ErrorCode.DATA_INTEGRITY, "the checksum of an internal call does not match");
+    }
+    if (version != VERSION && version != UNCHECKED_VERSION) {
       throw DbException.withMessageSuffix(
           ErrorCode.DATA_INTEGRITY, "internal call of version " + version + " is not supported");
     }

@@ -76,7 +76,7 @@ final class StoreGuardTest {
 
   private StoreGuard start(String... enabledSettings) {
     StoreGuard guard =
-        guard(new StoreGuard.Stores(meta, wal, objects, standalone), enabledSettings);
+        guard(new StoreGuard.Stores(meta, wal, objects, standalone, _ -> {}), enabledSettings);
     threads.await(guard.start());
     threads.advance(Duration.ofSeconds(1));
     return guard;
@@ -139,7 +139,8 @@ final class StoreGuardTest {
                 intercept(MetaStore.class, meta, countDown),
                 intercept(WalBackend.class, wal, countDown),
                 intercept(ObjectStore.class, objects, countDown),
-                standalone))) {
+                standalone,
+                _ -> {}))) {
       guard.start();
       threads.advance(Duration.ofSeconds(1));
     }
@@ -241,7 +242,7 @@ final class StoreGuardTest {
 
   @Test
   void permitsNoDeletionBeforeItHasStarted() {
-    StoreGuard guard = guard(new StoreGuard.Stores(meta, wal, objects, standalone));
+    StoreGuard guard = guard(new StoreGuard.Stores(meta, wal, objects, standalone, _ -> {}));
 
     assertThat(guard.beforeDelete()).isCompletedExceptionally();
   }
@@ -283,10 +284,10 @@ final class StoreGuardTest {
     WalBackend noWal = intercept(WalBackend.class, wal, StoreGuardTest::fail);
     ObjectStore noObjects = intercept(ObjectStore.class, objects, StoreGuardTest::fail);
 
-    threads.await(guard(new StoreGuard.Stores(meta, noWal, objects, standalone)).start());
-    threads.await(guard(new StoreGuard.Stores(meta, wal, noObjects, standalone)).start());
+    threads.await(guard(new StoreGuard.Stores(meta, noWal, objects, standalone, _ -> {})).start());
+    threads.await(guard(new StoreGuard.Stores(meta, wal, noObjects, standalone, _ -> {})).start());
 
-    StoreGuard blind = guard(new StoreGuard.Stores(meta, noWal, noObjects, standalone));
+    StoreGuard blind = guard(new StoreGuard.Stores(meta, noWal, noObjects, standalone, _ -> {}));
     assertThatThrownBy(() -> threads.await(blind.start())).hasMessageContaining("outage");
     assertThat(faults).isEmpty();
   }

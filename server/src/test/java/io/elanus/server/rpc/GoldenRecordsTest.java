@@ -51,6 +51,8 @@ class GoldenRecordsTest {
       catalog/replication-state wire.meta.ReplicationState
       catalog/resource-group wire.meta.ResourceGroupMeta
       catalog/role wire.meta.RoleMeta
+      catalog/retained role.coord.catalog.Catalog$Retention
+      backup/manifest wire.service.BackupManifest
       catalog/snapshot wire.meta.SnapshotMeta
       catalog/start role.coord.catalog.Catalog$StartPositions
       catalog/user wire.meta.UserMeta

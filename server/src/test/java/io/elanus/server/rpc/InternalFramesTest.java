@@ -17,7 +17,11 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.DataType;
+import io.elanus.base.time.SystemClock;
+import io.elanus.base.trace.Tracer;
 import io.elanus.base.work.WorkCounts;
+import io.elanus.wire.meta.ClusterVersion;
+import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.QueryNodeService.ApplyDeletes;
 import io.elanus.wire.service.QueryNodeService.FetchedRows;
 import io.elanus.wire.service.QueryNodeService.SegmentHits;
@@ -31,6 +35,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntFunction;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -186,5 +191,22 @@ class InternalFramesTest {
         assertThat(allocatedBytes() - before).as("damage at %d", at).isLessThan(16 << 20);
       }
     }
+  }
+
+  @Test
+  void checksumsRequestsForThePeersThatSupportIt() {
+    IntFunction<ByteBuffer> write =
+        version ->
+            InternalFrames.writeRequest(
+                CallContext.background("id"),
+                new Second(new float[] {1}),
+                Second.class,
+                SystemClock.INSTANCE,
+                version);
+    ByteBuffer frame = write.apply(ClusterVersion.RECOVERY);
+    frame.put(frame.limit() - 1, (byte) 0);
+
+    assertCorrupt(() -> InternalFrames.readRequest(frame, SystemClock.INSTANCE, Tracer.NONE));
+    assertThat(write.apply(ClusterVersion.INITIAL).get(0)).isEqualTo((byte) 7);
   }
 }

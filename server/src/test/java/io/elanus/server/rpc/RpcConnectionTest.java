@@ -20,6 +20,7 @@ import io.elanus.base.work.WorkCounts;
 import io.elanus.server.transport.PortServer;
 import io.elanus.wire.access.Caller;
 import io.elanus.wire.access.Operation;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataNodeService;
@@ -248,7 +249,8 @@ class RpcConnectionTest {
   void failsCallWithUnserializableRequest() {
     Endpoint raw = Endpoints.of(TsoService.class).getLast();
 
-    CompletableFuture<?> response = connection.call(raw, CONTEXT, "not a request");
+    CompletableFuture<?> response =
+        connection.call(raw, CONTEXT, "not a request", ClusterVersion.LATEST);
 
     assertThat(failure(response).code()).isEqualTo(ErrorCode.UNEXPECTED);
     assertServes();

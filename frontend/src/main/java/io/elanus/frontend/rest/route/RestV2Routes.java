@@ -35,6 +35,7 @@ public final class RestV2Routes {
     routes.addAll(new SchemaRoutes(proxy).routes());
     routes.addAll(new SearchRoutes(proxy, clock).routes());
     routes.addAll(new SegmentRoutes(proxy).routes());
+    routes.addAll(new RecoveryRoutes(proxy).routes());
     routes.addAll(new SnapshotRoutes(proxy).routes());
     routes.addAll(new UserRoutes(proxy).routes());
     routes.sort(Comparator.comparing(RestRoute::path));

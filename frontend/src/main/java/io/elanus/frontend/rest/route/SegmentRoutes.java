@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// The routes that flush, compact, describe and verify segments.
+/// The routes that flush, compact and describe segments.
 ///
 /// Thread-safe.
 final class SegmentRoutes {
@@ -45,11 +45,7 @@ final class SegmentRoutes {
         RestRoute.post("/collections/get_compaction_state", Operation.GET_COMPACTION_STATE)
             .summary("Returns the progress of a compaction")
             .optional("jobID")
-            .handler(this::compactionState),
-        RestRoute.post("/storage/verify", Operation.VERIFY_STORAGE)
-            .summary("Starts or polls a verification of all flushed data")
-            .optional("start")
-            .handler(this::verify));
+            .handler(this::compactionState));
   }
 
   private CompletableFuture<ObjectNode> describe(RestCall call) {
@@ -83,27 +79,6 @@ final class SegmentRoutes {
     out.put("vChannel", segment.location().vchannel().name());
     out.put("numRows", segment.stats().rows());
     out.put("state", segment.state().number());
-  }
-
-  private CompletableFuture<ObjectNode> verify(RestCall call) {
-    return proxy
-        .read(call.context(), DataCoordService.pollScrub(call.getBoolean("start", false)))
-        .thenApply(status -> {
-          ObjectNode data = NODES.objectNode();
-          data.put("term", status.term())
-              .put("running", status.running())
-              .put("files", status.files());
-          data.put("readBytes", status.readBytes()).put("totalBytes", status.totalBytes());
-          ArrayNode out = data.put("damagedCount", status.damagedCount()).putArray("damaged");
-          for (DataCoordService.DamagedFile file : status.damaged()) {
-            out.addObject()
-                .put("path", file.path())
-                .put("problem", file.problem())
-                .put("contents", file.contents())
-                .put("rebuilt", file.rebuilt());
-          }
-          return RestJson.data(data);
-        });
   }
 
   private CompletableFuture<ObjectNode> flush(RestCall call) {

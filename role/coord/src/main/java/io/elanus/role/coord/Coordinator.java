@@ -33,6 +33,7 @@ import io.elanus.role.coord.replication.Replicator;
 import io.elanus.role.coord.segment.DataCoordConfig;
 import io.elanus.role.coord.tso.ChannelTerms;
 import io.elanus.role.coord.tso.Tso;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.LoadMeta;
 import io.elanus.wire.service.BroadcastService;
@@ -215,6 +216,10 @@ public final class Coordinator implements AutoCloseable {
     broadcaster
         .whenRecoveredTasksApplied()
         .thenRun(() -> dataCoord.startGarbageCollection(broadcaster::isChanging));
+    if (deps.stores().guard().version() < ClusterVersion.LATEST) {
+      log.warn(
+          "undrop is disabled until the cluster version is raised; run 'elanus upgrade' once no rollback is needed");
+    }
     long micros = (deps.runtime().clock().nanoTime() - startNanos) / 1000;
     log.atInfo()
         .addKeyValue("term", store.term())

@@ -147,7 +147,8 @@ class CoordinatorTest {
             CoordConfig.DEFAULT.broadcasts(),
             CoordConfig.DEFAULT.users(),
             CoordConfig.DEFAULT.roles(),
-            CoordConfig.DEFAULT.groups());
+            CoordConfig.DEFAULT.groups(),
+            CoordConfig.DEFAULT.drops());
 
     CoordinatorFixture.Instance instance = fixture.start();
     instance.threads.pump();

@@ -11,6 +11,7 @@ import io.elanus.base.loop.Loop;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.base.trace.Span;
+import io.elanus.role.streaming.pchannel.PChannelSequencer;
 import io.elanus.role.streaming.tail.TailCursor;
 import io.elanus.role.streaming.tail.UnitListener;
 import io.elanus.role.streaming.txn.WalUnit;
@@ -389,11 +390,20 @@ public final class StreamingNode implements StreamingService, WalTail, AutoClose
 
   @Override
   public HybridTs lastTick(VChannel vchannel) {
+    return sequencerOf(vchannel).lastTick();
+  }
+
+  @Override
+  public HybridTs writtenBy(VChannel vchannel, long timeMs) {
+    return sequencerOf(vchannel).sourceTimes().writtenBy(timeMs);
+  }
+
+  private PChannelSequencer sequencerOf(VChannel vchannel) {
     OwnedChannel channel = serving.get(vchannel.pchannel());
     if (channel == null) {
       throw notAvailable(vchannel.pchannel(), "this node does not own it");
     }
-    return channel.sequencer().lastTick();
+    return channel.sequencer();
   }
 
   @Override

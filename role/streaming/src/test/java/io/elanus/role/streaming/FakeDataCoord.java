@@ -223,4 +223,9 @@ public final class FakeDataCoord implements DataCoordService, BroadcastService {
       CallContext context, FindCompaction request) {
     return unsupported();
   }
+
+  @Override
+  public CompletableFuture<Done> repair(CallContext context, RepairFile request) {
+    throw new UnsupportedOperationException();
+  }
 }

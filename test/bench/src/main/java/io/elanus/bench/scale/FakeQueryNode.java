@@ -34,7 +34,9 @@ final class FakeQueryNode implements QueryNodeService {
             request.deltas().stream().map(DeltaLogMeta::id).toList(),
             segment.stats().rows(),
             segment.stats().sizeBytes());
-    held.put(segment.id(), new HeldSegment(segment.id(), segment.location(), state, List.of()));
+    held.put(
+        segment.id(),
+        new HeldSegment(segment.id(), segment.location(), state, List.of(), /* suspect= */ false));
     return CompletableFuture.completedFuture(
         new SegmentLoaded(segment.id(), segment.stats().rows(), segment.stats().sizeBytes()));
   }
@@ -53,7 +55,12 @@ final class FakeQueryNode implements QueryNodeService {
                 .map(copy ->
                     request.withState()
                         ? copy
-                        : new HeldSegment(copy.id(), copy.location(), /* state= */ null, List.of()))
+                        : new HeldSegment(
+                            copy.id(),
+                            copy.location(),
+                            /* state= */ null,
+                            List.of(),
+                            /* suspect= */ false))
                 .toList()));
   }
 
@@ -87,5 +94,10 @@ final class FakeQueryNode implements QueryNodeService {
   @Override
   public CompletableFuture<FetchedRows> fetch(CallContext context, FetchRows request) {
     return CompletableFuture.failedFuture(DbException.of(ErrorCode.UNIMPLEMENTED));
+  }
+
+  @Override
+  public CompletableFuture<Done> quarantine(CallContext context, SegmentMeta segment) {
+    return CompletableFuture.completedFuture(Done.INSTANCE);
   }
 }

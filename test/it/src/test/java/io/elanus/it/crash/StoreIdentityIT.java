@@ -50,11 +50,18 @@ class StoreIdentityIT {
   /// Dropped files are deleted, and the WAL is truncated, at once.
   private static final Map<String, String> SETTINGS =
       Map.of(
-          "rootCoord.dmlChannelNum", "2",
-          "proxy.port", "0",
-          "common.http.managementPort", "-1",
-          "dataCoord.gc.dropTolerance", "0",
-          "streaming.walRecovery.persistInterval", "20ms");
+          "elanus.drop.retention.seconds",
+          "0",
+          "rootCoord.dmlChannelNum",
+          "2",
+          "proxy.port",
+          "0",
+          "common.http.managementPort",
+          "-1",
+          "dataCoord.gc.dropTolerance",
+          "0",
+          "streaming.walRecovery.persistInterval",
+          "20ms");
 
   @TempDir static Path copies = Path.of("unset");
   @TempDir Path temp = Path.of("unset");

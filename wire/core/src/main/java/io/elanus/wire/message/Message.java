@@ -42,6 +42,12 @@ public sealed interface Message {
     return MessageType.of(getClass());
   }
 
+  /// Returns the version under which this body is written. A build that does not know it rejects
+  /// the message.
+  default int bodyVersion() {
+    return type().version();
+  }
+
   /// A DDL message that the Broadcaster appends to one or more channels. The catalog changes in its
   /// ack callback.
   sealed interface Broadcast extends Message {}
@@ -168,8 +174,28 @@ public sealed interface Message {
   /// @param databaseId the owning database
   /// @param collectionId the collection to drop
   /// @param name its name at the time of the drop
-  record DropCollection(DatabaseId databaseId, CollectionId collectionId, String name)
-      implements Broadcast {}
+  /// @param retainedSinceMs the time of the drop in epoch milliseconds if the collection is
+  ///   *retained*, which hides it but keeps its shards and files; 0 to remove it, also if it is
+  ///   retained
+  record DropCollection(
+      DatabaseId databaseId, CollectionId collectionId, String name, long retainedSinceMs)
+      implements Broadcast {
+    public DropCollection(DatabaseId databaseId, CollectionId collectionId, String name) {
+      this(databaseId, collectionId, name, /* retainedSinceMs= */ 0);
+    }
+
+    public boolean retains() {
+      return retainedSinceMs != 0;
+    }
+
+    @Override
+    public int bodyVersion() {
+      return retains() ? 2 : 1;
+    }
+  }
+
+  /// Makes a retained collection visible again, in the database of `owner` and under `name`.
+  record UndropCollection(CollectionMeta.Owner owner, String name) implements Broadcast {}
 
   /// Changes the properties, schema or name of a collection.
   ///

@@ -35,12 +35,13 @@ public enum MessageType {
   FLUSH(21, 1, Message.Flush.class, NONE),
   MANUAL_FLUSH(22, 1, Message.ManualFlush.class, VCHANNEL),
   CREATE_COLLECTION(30, 1, Message.CreateCollection.class, VCHANNEL, SHARDS, COLLECTION),
-  DROP_COLLECTION(31, 1, Message.DropCollection.class, VCHANNEL, SHARDS, COLLECTION),
+  DROP_COLLECTION(31, 2, Message.DropCollection.class, VCHANNEL, SHARDS, COLLECTION),
   ALTER_COLLECTION(32, 2, Message.AlterCollection.class, VCHANNEL, SHARDS, COLLECTION, RENAME),
   CREATE_PARTITION(33, 1, Message.CreatePartition.class, VCHANNEL, SHARDS, COLLECTION),
   DROP_PARTITION(34, 1, Message.DropPartition.class, VCHANNEL, SHARDS, COLLECTION),
   TRUNCATE_COLLECTION(
       35, 1, Message.TruncateCollection.class, VCHANNEL, SHARDS, Acks.SYNC_UP, COLLECTION),
+  UNDROP_COLLECTION(36, 1, Message.UndropCollection.class, SHARED, CONTROL, COLLECTION),
   CREATE_INDEX(40, 1, Message.CreateIndex.class, SHARED, CONTROL, COLLECTION),
   ALTER_INDEX(41, 1, Message.AlterIndex.class, SHARED, CONTROL, COLLECTION),
   DROP_INDEX(42, 1, Message.DropIndex.class, SHARED, CONTROL, COLLECTION),
@@ -149,7 +150,7 @@ public enum MessageType {
     return number;
   }
 
-  /// Returns the body version that this build writes, which is also the highest that it reads.
+  /// Returns the highest body version that this build reads and writes.
   public int version() {
     return version;
   }

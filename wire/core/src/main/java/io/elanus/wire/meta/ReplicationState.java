@@ -30,6 +30,9 @@ public record ReplicationState(
   public static final ReplicationState NONE =
       new ReplicationState(ReplicateConfig.NONE, null, 0, 0, null, List.of());
 
+  /// The prefix of the `source` of a cluster that is being restored from a backup.
+  public static final String BACKUP_SOURCE = "backup@";
+
   public ReplicationState {
     targets = List.copyOf(targets);
   }
@@ -68,7 +71,8 @@ public record ReplicationState(
     }
     if (change.copyId() != 0) {
       long copying = change.epoch() == 0 ? change.copyId() : 0;
-      return new ReplicationState(after, newSource, change.epoch(), copying, null, List.of());
+      return new ReplicationState(
+          after, newSource, newSource == null ? 0 : change.epoch(), copying, null, List.of());
     }
     List<Target> links = targetsAfter(self, after, change.epoch(), next);
     if (newSource == null) {

@@ -124,6 +124,43 @@ public interface CatalogService {
   /// them. Fails with `IMPORT_SYSTEM_FAILED` if the requested job is unknown or has expired.
   CompletableFuture<RestoreList> restores(CallContext context, FindImports request);
 
+  /// Lists the dropped collections that can still be restored. Fails with `OPERATION_UNSUPPORTED`
+  /// if the cluster version predates them.
+  CompletableFuture<DroppedList> dropped(CallContext context, ListDropped request);
+
+  /// Returns a client's read of [#dropped].
+  static MetadataRead<DroppedList> listDropped() {
+    return new MetadataRead.OfCluster<>(
+        (services, context) -> services.catalog().dropped(context, new ListDropped()));
+  }
+
+  /// Returns the cluster version. A request to raise it fails with `PARAMETER_INVALID` if there is
+  /// an obstacle.
+  CompletableFuture<VersionStatus> version(CallContext context, FindVersion request);
+
+  /// Returns a client's call of [#version].
+  static MetadataRead<VersionStatus> clusterVersion(boolean raise) {
+    return new MetadataRead.OfCluster<>(
+        (services, context) -> services.catalog().version(context, new FindVersion(raise)));
+  }
+
+  /// Requests the retained collections of all databases.
+  record ListDropped() {}
+
+  /// The retained `collections`, in the order in which they were dropped.
+  record DroppedList(List<DroppedView> collections) {}
+
+  /// The collection `id`, which was `database.name`. `droppedMs` and `expiresMs` are in epoch
+  /// milliseconds.
+  record DroppedView(
+      CollectionId id, String database, String name, long droppedMs, long expiresMs) {}
+
+  /// Requests the cluster version, after raising it to the latest one if `raise` is set.
+  record FindVersion(boolean raise) {}
+
+  /// The cluster `version`, and the `obstacles` that keep it from being raised to `latest`.
+  record VersionStatus(int version, int latest, List<String> obstacles) {}
+
   /// The result of a DDL request.
   ///
   /// @param effectiveTs the highest time tick of the broadcast, or a fresh timestamp if nothing

@@ -58,6 +58,16 @@ public interface DataCoordService {
         (services, context) -> services.data().scrub(context, new PollScrub(start)));
   }
 
+  /// Gives up a segment or delta log that has failed verification. Fails with `PARAMETER_INVALID`
+  /// if it is intact now, or if a snapshot refers to it.
+  CompletableFuture<Done> repair(CallContext context, RepairFile request);
+
+  /// Returns a client's call of [#repair].
+  static MetadataRead<Done> repairFile(String path) {
+    return new MetadataRead.OfCluster<>(
+        (services, context) -> services.data().repair(context, new RepairFile(path)));
+  }
+
   /// Returns a collection's index definitions and their build progress.
   CompletableFuture<IndexList> indexes(CallContext context, ListIndexes request);
 
@@ -128,6 +138,9 @@ public interface DataCoordService {
   /// @param contents describes the collection, the number of rows and their time range
   /// @param rebuilt whether it is an index that the server replaces by itself
   record DamagedFile(String path, String problem, String contents, boolean rebuilt) {}
+
+  /// Names the [DamagedFile] to give up by its `path`.
+  record RepairFile(String path) {}
 
   /// Requests the storage usage of all collections.
   record ListStoredSizes() {}

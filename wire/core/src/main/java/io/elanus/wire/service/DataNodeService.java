@@ -243,7 +243,7 @@ public interface DataNodeService {
   /// @param from the data to copy
   /// @param id the id of the new segment
   /// @param location the new segment's partition and shard
-  /// @param ts the timestamp of all restored rows
+  /// @param ts the timestamp of all restored rows, or zero to keep their own
   record RestoreSegment(
       CollectionMeta collection,
       Origin from,

@@ -1,5 +1,6 @@
 package io.elanus.wire.service;
 
+import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.ConsistencyLevel;
@@ -58,6 +59,13 @@ public sealed interface DdlRequest {
 
   /// Drops the collection `name` and its data.
   record DropCollection(String database, String name) implements DdlRequest {}
+
+  /// Restores the retained collection `id` as `name` in `database`. Either may be empty to use the
+  /// former one.
+  record UndropCollection(CollectionId id, String database, String name) implements DdlRequest {}
+
+  /// Erases the retained collection `id`.
+  record PurgeCollection(CollectionId id) implements DdlRequest {}
 
   /// Deletes all rows of the collection `name`, keeping its schema, indexes and load state.
   record TruncateCollection(String database, String name) implements DdlRequest {}

@@ -33,6 +33,10 @@ public interface QueryNodeService {
   /// epoch has listed the node's [#segments], because that one may rely on them.
   CompletableFuture<Done> release(CallContext context, ReleaseSegments request);
 
+  /// Makes all later reads of a segment fail if its stored files are damaged in a way that this
+  /// node's reads would not notice. Does nothing if it is not loaded here.
+  CompletableFuture<Done> quarantine(CallContext context, SegmentMeta segment);
+
   /// Lists all segments on this node, including those loaded by a previous coordinator.
   CompletableFuture<HeldSegments> segments(CallContext context, ListHeldSegments request);
 
@@ -80,11 +84,13 @@ public interface QueryNodeService {
   ///
   /// @param state null if it was not requested, is about to change, or exceeds the response's limit
   /// @param corruptIndexes the object keys of the indexes that were found corrupt after their load
+  /// @param suspect whether it was part of a read that has met damage since the last listing
   record HeldSegment(
       SegmentId id,
       @JsonProperty("place") SegmentMeta.Location location,
       @Nullable SegmentState state,
-      List<String> corruptIndexes) {}
+      List<String> corruptIndexes,
+      boolean suspect) {}
 
   /// The state of a loaded segment. A [#load] with the same indexes and no other delta logs would
   /// change nothing.
@@ -117,7 +123,8 @@ public interface QueryNodeService {
   /// the segments were loaded.
   ///
   /// @param readTs inserts and deletes up to this timestamp are visible
-  /// @param truncationTick rows up to this timestamp are hidden by a truncation
+  /// @param truncationTick rows up to this timestamp are hidden by a truncation, or have expired on
+  ///   the primary cluster
   /// @param schema the schema with which to read
   /// @param ttlMs the time to live of rows, or 0 for none
   record ReadSnapshot(

@@ -3,6 +3,7 @@ package io.elanus.wire.service;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
+import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.ReplicateCheckpoint;
@@ -45,6 +46,52 @@ public sealed interface ReplicationRequest {
   /// Waits briefly for messages of `pchannel` at or after `from`. Returns them without credentials,
   /// as [ReplicationResponse.Dumped].
   record Dump(PChannel pchannel, MessageId from) implements ReplicationRequest {}
+
+  // From operators: backup and restore. A restore also uses the requests of the initial copy.
+
+  /// Captures the cluster at a sync point, and keeps its files while they are being read. Returns
+  /// the id of the backup as [ReplicationResponse.AllocatedIds].
+  record BeginBackup() implements ReplicationRequest {}
+
+  /// Returns the [ReplicationResponse.BackupObjects] of a segment or another file of the backup
+  /// `id`, by the `path` in its [BackupManifest].
+  record ListBackup(long id, String path) implements ReplicationRequest {}
+
+  /// Returns the [ReplicationResponse.BackupPart] at `offset` of the object `key` of the backup
+  /// `id`.
+  record ReadBackup(long id, String key, long offset) implements ReplicationRequest {}
+
+  /// Releases the files of the backup `id`.
+  record EndBackup(long id) implements ReplicationRequest {}
+
+  /// Makes an empty cluster read-only and ready for the backup with the timestamp `ts`, whose files
+  /// need `idCount` ids, or resumes that restore. Returns a [ReplicationResponse.RestoreTarget].
+  ///
+  /// @param version the cluster version of the backup
+  record BeginRestore(HybridTs ts, int version, int idCount) implements ReplicationRequest {}
+
+  /// Verifies the segment or other file at `path` during the copy `copyId`, and deletes it unless
+  /// it is intact. Returns [ReplicationResponse.Uploaded].
+  record VerifyUpload(long copyId, String path) implements ReplicationRequest {}
+
+  /// Registers the rows up to `ts` of the `uploaded` segment as the segment `id`, during the copy
+  /// `copyId`.
+  record RestoreSegmentAsOf(long copyId, SegmentMeta uploaded, SegmentId id, HybridTs ts)
+      implements ReplicationRequest {}
+
+  /// Completes the restore `copyId` and makes the cluster writable.
+  ///
+  /// @param users as in [RestoreCatalog]; they come last because they replace the caller's
+  ///   credentials
+  /// @param access as in [FinishCopy]
+  record FinishRestore(long copyId, List<byte[]> users, List<String> access)
+      implements ReplicationRequest {}
+
+  // From a secondary.
+
+  /// Broadcasts the sync point `id`, and returns when the secondary `target`, which expects it, has
+  /// captured it.
+  record BroadcastSyncPoint(String target, long id) implements ReplicationRequest {}
 
   // From a primary: the log.
 

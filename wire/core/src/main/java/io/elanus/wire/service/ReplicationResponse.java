@@ -1,6 +1,7 @@
 package io.elanus.wire.service;
 
 import io.elanus.base.id.PChannel;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.ReplicationState;
 import io.elanus.wire.service.DataNodeService.RowChecksum;
 import io.elanus.wire.service.StreamingService.LogBatch;
@@ -14,12 +15,32 @@ import org.jspecify.annotations.Nullable;
 /// Immutable.
 public sealed interface ReplicationResponse {
   /// The response of a request that returns nothing.
-  record Accepted() implements ReplicationResponse {
-    public static final Accepted INSTANCE = new Accepted();
+  ///
+  /// @param shortOfSpace set in the response to a heartbeat while the secondary's disk is almost
+  ///   full
+  record Accepted(boolean shortOfSpace) implements ReplicationResponse {
+    public static final Accepted INSTANCE = new Accepted(/* shortOfSpace= */ false);
   }
 
   /// The `first` of the requested number of consecutive ids.
   record AllocatedIds(long first) implements ReplicationResponse {}
+
+  /// The `keys` of the objects of a file; empty if it is missing.
+  record BackupObjects(List<String> keys) implements ReplicationResponse {}
+
+  /// Some `data` of an object, and whether it is the `last`.
+  record BackupPart(byte[] data, boolean last) implements ReplicationResponse {}
+
+  /// The cluster that receives a restore.
+  ///
+  /// @param copyId identifies the restore; the ids that follow it are reserved for its files
+  /// @param pchannels its PChannels in index order
+  /// @param queryNodes the number of its QueryNodes
+  record RestoreTarget(long copyId, List<PChannel> pchannels, int queryNodes)
+      implements ReplicationResponse {}
+
+  /// Whether an uploaded file is complete and `intact`.
+  record Uploaded(boolean intact) implements ReplicationResponse {}
 
   /// A `batch` of a log.
   record Dumped(LogBatch batch) implements ReplicationResponse {}
@@ -31,20 +52,26 @@ public sealed interface ReplicationResponse {
   /// @param channels its PChannels in index order
   /// @param contents its data
   /// @param requiresLogin whether it has authorization enabled
+  /// @param version its [ClusterVersion]
   record ClusterState(
       String id,
       ReplicationState state,
       List<ChannelLog> channels,
       Contents contents,
-      boolean requiresLogin)
+      boolean requiresLogin,
+      int version)
       implements ReplicationResponse {
+    public ClusterState {
+      version = Math.max(version, ClusterVersion.INITIAL); // Older builds omit it.
+    }
+
     public List<PChannel> pchannels() {
       return channels.stream().map(ChannelLog::pchannel).toList();
     }
 
     /// Returns a copy that reports authorization as enabled.
     public ClusterState withLogin() {
-      return new ClusterState(id, state, channels, contents, /* requiresLogin= */ true);
+      return new ClusterState(id, state, channels, contents, /* requiresLogin= */ true, version);
     }
   }
 

@@ -15,6 +15,7 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.ReplicateHeader;
 import io.elanus.wire.message.WalMessage;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.ReplicateCheckpoint;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.meta.ReplicateConfig.Cluster;
@@ -165,7 +166,8 @@ class ReplicationCodecTest {
                     ReplicationState.NONE,
                     List.of(log),
                     contents,
-                    /* requiresLogin= */ true),
+                    /* requiresLogin= */ true,
+                    ClusterVersion.LATEST),
                 new ReplicationStatus(
                     "east", ReplicationState.NONE, /* silenceMs= */ 7, List.of(link)),
                 new Checksums(

@@ -6,6 +6,7 @@ import io.elanus.base.bytes.ByteWriter;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.FormatErrors;
+import io.elanus.base.memory.BlockChecksums;
 import io.elanus.base.memory.PagedMemory;
 import io.elanus.engine.expr.index.ScalarIndex.Kind;
 import java.io.IOException;
@@ -104,8 +105,8 @@ public final class ScalarIndexFormat {
   private static int checksum(MemorySegment bytes) {
     CRC32C crc = new CRC32C();
     for (long offset = 0; offset < bytes.byteSize(); offset += CHUNK_BYTES) {
-      crc.update(
-          bytes.asSlice(offset, Math.min(CHUNK_BYTES, bytes.byteSize() - offset)).asByteBuffer());
+      BlockChecksums.update(
+          crc, bytes.asSlice(offset, Math.min(CHUNK_BYTES, bytes.byteSize() - offset)));
     }
     return (int) crc.getValue();
   }

@@ -7,6 +7,7 @@ import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.object.ObjectReader;
 import io.elanus.engine.storage.object.ObjectStore;
+import java.util.stream.IntStream;
 import java.util.zip.CRC32C;
 
 /// A batch of deletes that is stored as one object.
@@ -34,6 +35,18 @@ public record DeltaLog(PrimaryKeys keys, long[] ticks, long[] partitions) {
 
   /// The size and timestamp range of a stored delta log.
   public record WriteResult(int entries, long sizeBytes, HybridTs minTs, HybridTs maxTs) {}
+
+  /// Returns the deletes whose timestamps are at most `ts`.
+  public DeltaLog upTo(HybridTs ts) {
+    int[] kept =
+        IntStream.range(0, ticks.length)
+            .filter(i -> ts.isAtLeast(new HybridTs(ticks[i])))
+            .toArray();
+    return new DeltaLog(
+        keys.take(kept),
+        IntStream.of(kept).mapToLong(i -> ticks[i]).toArray(),
+        IntStream.of(kept).mapToLong(i -> partitions[i]).toArray());
+  }
 
   /// Stores the deletes under `key`. Blocks on the object store.
   public WriteResult write(ObjectStore store, String key) {

@@ -38,9 +38,13 @@ public final class MappedFile {
   private final FileEntry entry;
   private final MemorySegment bytes;
   private final PagedMemory pages;
+  private final BlockChecksums checksums;
 
   /// The checksum table once it is verified.
   private volatile @Nullable MemorySegment table;
+
+  /// A copy of its last entry, which is published with it.
+  private int lastChecksum;
 
   private volatile boolean hasLoggedMismatch;
 
@@ -56,7 +60,7 @@ public final class MappedFile {
       throw corrupt("the checksum table starts past the end of the file");
     }
     IntFunction<DbException> mismatch = this::onMismatch;
-    BlockChecksums checksums =
+    this.checksums =
         tableOffset == 0
             ? new BlockChecksums(
                 bytes,
@@ -226,6 +230,30 @@ public final class MappedFile {
     pages.warmUp();
   }
 
+  /// Fails like [#verify] if a block has changed or become unreadable since it was verified. Skips
+  /// a remote file, whose pages the block cache watches.
+  public void reverify() {
+    try {
+      if (!pages.isRemote()) {
+        checksums.reverify();
+      }
+    } catch (InternalError e) {
+      throw corrupt("it is truncated or unreadable").causedBy(e);
+    }
+  }
+
+  /// Returns whether a local file has lost its end since its first use. The rest of a truncated
+  /// page reads as zeros without a fault. Cheap enough for every read; throws [InternalError] if
+  /// the page is gone.
+  public boolean isTruncated() {
+    MemorySegment verified = table;
+    return verified != null && !pages.isRemote() && lastEntryOf(verified) != lastChecksum;
+  }
+
+  private int lastEntryOf(MemorySegment checksumTable) {
+    return checksumTable.get(INT, 4L * (checksums.blocks() - 1));
+  }
+
   /// Like [#verify], and keeps a remote file on the local disk for as long as it is open.
   public void hold() {
     pages.hold();
@@ -239,6 +267,7 @@ public final class MappedFile {
       if (!isTable(verified) && !(PagedMemory.of(verified).invalidate() && isTable(verified))) {
         throw corrupt("checksum of the checksum table does not match");
       }
+      lastChecksum = lastEntryOf(verified);
       table = verified;
     }
     return verified;

@@ -5,6 +5,8 @@ import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.Columns;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.column.VectorOrdinals;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
@@ -50,6 +52,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -73,12 +76,21 @@ public final class SealedSegment implements Segment {
   private final SegmentRefCount refCount;
   private final GroupOrdinals.Cache groups = new GroupOrdinals.Cache();
   private volatile @Nullable InterimIndexes interimIndexes;
+  private final AtomicBoolean isSuspect = new AtomicBoolean();
+
+  private final String path;
+  private final List<MappedFile> mappedFiles;
+
+  /// Why the segment is quarantined, or null.
+  private volatile @Nullable String damage;
 
   private SealedSegment(String path, SegmentManifest manifest, SegmentMemory memory) {
     this.manifest = manifest;
+    this.path = path;
     this.memory = memory;
     this.indexReads = memory.reads();
     this.columns = new SealedColumns(path, manifest, memory);
+    this.mappedFiles = columns.allFiles().toList();
     this.filters = new SealedFilterEvaluator(columns, indexes);
     this.onDemand = new OnDemandIndexes(columns.allocator(), indexReads, memory.cancellation());
     this.deletes = new DeletedRows(columns.allocator());
@@ -99,7 +111,7 @@ public final class SealedSegment implements Segment {
   public static SealedSegment open(ObjectReader store, String path, SegmentMemory memory) {
     try {
       return new SealedSegment(path, SegmentManifest.read(store, path), memory);
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | InternalError e) {
       memory.close();
       throw e;
     }
@@ -128,6 +140,51 @@ public final class SealedSegment implements Segment {
   /// Verifies every file; see [#verify].
   public void verifyAll() {
     columns.allFiles().forEach(MappedFile::verify);
+  }
+
+  /// Quarantines the segment for as long as it is open if blocks that reads no longer verify have
+  /// changed (rule S-05). Other damage fails only the reads that touch it. Blocks.
+  public void quarantineIfChanged() {
+    try {
+      columns.allFiles().forEach(MappedFile::reverify);
+    } catch (DbException e) {
+      damage = e.getMessage();
+    }
+  }
+
+  /// Quarantines the segment after a fault in a mapped page, so that its shard can go on.
+  private void onUnreadable() {
+    damage = SegmentManifest.corrupt(path, "truncated or unreadable").getMessage();
+    isSuspect.set(true);
+  }
+
+  /// Quarantines the segment if a file has been truncated, and returns whether it is quarantined.
+  private boolean detectDamage() {
+    try {
+      for (int i = 0; damage == null && i < mappedFiles.size(); i++) {
+        if (mappedFiles.get(i).isTruncated()) {
+          onUnreadable();
+        }
+      }
+    } catch (InternalError e) {
+      onUnreadable();
+    }
+    return damage != null;
+  }
+
+  /// Throws DATA_INTEGRITY if the segment is quarantined.
+  private void checkNotQuarantined() {
+    if (damage != null) {
+      throw DbException.withExactMessage(
+          ErrorCode.DATA_INTEGRITY,
+          damage + "; the segment is quarantined: run 'elanus verify' for the ways to recover");
+    }
+  }
+
+  /// Records whether a read of this segment, among others, has met damage. Returns the previous
+  /// value.
+  public boolean setSuspect(boolean suspect) {
+    return isSuspect.getAndSet(suspect);
   }
 
   @Override
@@ -204,6 +261,11 @@ public final class SealedSegment implements Segment {
     indexes.attachVector(field, index);
     onDemand.remove(
         kind -> kind instanceof OnDemandIndexes.Vectors built && built.field().equals(field));
+  }
+
+  /// Lets later searches of a field scan its vectors.
+  public void discardIndex(FieldId field) {
+    indexes.detachVector(field);
   }
 
   /// Tracks the reads that use vector indexes, so that the file of a replaced one can be freed, and
@@ -292,7 +354,13 @@ public final class SealedSegment implements Segment {
 
   @Override
   public void applyDeletes(PrimaryKeys keys, long[] ticks) {
-    versions().delete(keys, ticks);
+    try {
+      if (!detectDamage()) {
+        versions().delete(keys, ticks);
+      }
+    } catch (InternalError e) {
+      onUnreadable();
+    }
   }
 
   /// Returns the place of each of the ascending `rows` in a copy that has the rows of each primary
@@ -308,11 +376,13 @@ public final class SealedSegment implements Segment {
 
   @Override
   public int deletedRows() {
+    checkNotQuarantined();
     return deletes.count();
   }
 
   @Override
   public long deleteTickAt(int row) {
+    checkNotQuarantined();
     return deletes.deleteTs(row);
   }
 
@@ -337,11 +407,20 @@ public final class SealedSegment implements Segment {
     if (filter != null) {
       memory.repair();
     }
-    return filters.mayMatch(filter);
+    try {
+      return damage != null
+          || filters.mayMatch(filter)
+          || detectDamage(); // Its zone maps may be damaged too.
+    } catch (InternalError e) {
+      onUnreadable();
+      return true;
+    }
   }
 
   @Override
   public Selection select(ReadPoint point, @Nullable SegmentFilter filter) {
+    detectDamage();
+    checkNotQuarantined();
     memory.restore();
     if (coversNone(point)) {
       return Selection.ofList(rows(), new int[0]);

@@ -42,6 +42,14 @@ final class SegmentIndexes {
     }
   }
 
+  void detachVector(FieldId field) {
+    synchronized (lock) {
+      Map<FieldId, LazyIndex<VectorIndex>> next = new TreeMap<>(vectorIndexes);
+      next.remove(field);
+      vectorIndexes = Map.copyOf(next);
+    }
+  }
+
   boolean hasVectorIndex(FieldId field) {
     return vectorIndexes.containsKey(field);
   }

@@ -26,6 +26,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
@@ -53,7 +54,10 @@ public final class LocalObjectStore implements ObjectStore {
   }
 
   private final Path root;
-  private final TempFiles temp;
+
+  /// Null if the store is read-only.
+  private final @Nullable TempFiles temp;
+
   private final DiskBudget disk;
   private final boolean isForFlushes;
   private final DirectorySync sync;
@@ -65,6 +69,10 @@ public final class LocalObjectStore implements ObjectStore {
   }
 
   LocalObjectStore(Path root, DirectorySync sync) {
+    this(root, sync, /* isReadOnly= */ false);
+  }
+
+  private LocalObjectStore(Path root, DirectorySync sync, boolean isReadOnly) {
     this.sync = sync;
     this.disk = new DiskBudget();
     this.isForFlushes = false;
@@ -72,8 +80,10 @@ public final class LocalObjectStore implements ObjectStore {
     this.root = root;
     Path directory = root.resolve(ObjectKeys.TEMP_DIRECTORY);
     try {
-      createDirectories(directory);
-      this.temp = TempFiles.open(directory);
+      if (!isReadOnly) {
+        createDirectories(directory);
+      }
+      this.temp = isReadOnly ? null : TempFiles.open(directory);
     } catch (IOException e) {
       throw ioFailed("cannot open object store in " + root, e);
     }
@@ -86,6 +96,11 @@ public final class LocalObjectStore implements ObjectStore {
     this.disk = store.disk;
     this.directoryLock = store.directoryLock;
     this.isForFlushes = true;
+  }
+
+  /// Opens a store that must not be written to, so that it can be on a read-only file system.
+  public static ObjectStore openReadOnly(Path root) {
+    return new LocalObjectStore(root, LocalDirectory::force, /* isReadOnly= */ true);
   }
 
   /// Returns a view of `store` whose writes are [those of a flush][DiskBudget#forFlush] if it is
@@ -151,7 +166,7 @@ public final class LocalObjectStore implements ObjectStore {
   }
 
   private Path writeTemp(String key, ObjectWriter writer) {
-    Path file = temp.next();
+    Path file = Objects.requireNonNull(temp, "the store is read-only").next();
     try (FileChannel out =
         FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
       // Space cannot be freed without these objects.
@@ -529,6 +544,8 @@ public final class LocalObjectStore implements ObjectStore {
 
   @Override
   public void close() {
-    temp.close();
+    if (temp != null) {
+      temp.close();
+    }
   }
 }

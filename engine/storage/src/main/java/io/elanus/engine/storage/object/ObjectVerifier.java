@@ -2,6 +2,7 @@ package io.elanus.engine.storage.object;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import java.util.List;
 import java.util.function.LongConsumer;
 
 /// Verifies stored data against its own checksums, for components that do not know its formats.
@@ -19,7 +20,15 @@ public interface ObjectVerifier {
     DELTA_LOG,
     /// A vector, scalar or term index.
     INDEX,
-    FILE_RESOURCE
+    FILE_RESOURCE;
+
+    /// Lists the objects of `store` that make up the data at `path`; empty if it is missing.
+    /// Blocks.
+    public List<ObjectStat> list(ObjectStore store, String path) {
+      return this == SEGMENT
+          ? store.list(path + "/")
+          : store.size(path).stream().mapToObj(size -> new ObjectStat(path, size)).toList();
+    }
   }
 
   /// Reads all data at `path`, a few megabytes at a time. Blocks.
@@ -32,6 +41,19 @@ public interface ObjectVerifier {
   /// Verifies without reporting progress.
   default void verify(Format format, String path) {
     verify(format, path, _ -> {});
+  }
+
+  /// Like [#verify], but returns false if the data is corrupt or missing.
+  default boolean isIntact(Format format, String path) {
+    try {
+      verify(format, path);
+      return true;
+    } catch (DbException e) {
+      if (isDamage(e)) {
+        return false;
+      }
+      throw e;
+    }
   }
 
   /// Returns whether `error` means that an object is corrupt or missing. Other errors say nothing

@@ -53,6 +53,13 @@ public final class Catalog implements CatalogView {
     }
   }
 
+  /// Marks a collection as dropped but retained, since `sinceMs` in epoch milliseconds.
+  public record Retention(CollectionId collectionId, long sinceMs) {}
+
+  /// A retained collection is in [#collections], but has no name and counts toward no limit.
+  private final ConcurrentSkipListMap<CollectionId, Retention> retained =
+      new ConcurrentSkipListMap<>();
+
   private final ConcurrentSkipListMap<String, DatabaseMeta> databases =
       new ConcurrentSkipListMap<>();
   private final ConcurrentSkipListMap<CollectionId, CollectionMeta> collections =
@@ -91,7 +98,11 @@ public final class Catalog implements CatalogView {
     return store
         .prefix(CatalogKeys.ROOT)
         .thenAccept(stored ->
-            stored.entries().forEach(entry -> loadEntry(entry.key(), entry.value(), clusterId)))
+            stored.entries().stream()
+                // A retained collection must not take the name of its successor.
+                .sorted(
+                    Comparator.comparing(entry -> !entry.key().startsWith(CatalogKeys.RETAINED)))
+                .forEach(entry -> loadEntry(entry.key(), entry.value(), clusterId)))
         .thenCompose(_ -> createMissingDefaults(store, defaults, now))
         .thenRun(() -> rbac.apply(defaults.builtInRolesChange()));
   }
@@ -125,6 +136,8 @@ public final class Catalog implements CatalogView {
       putDatabase(WireJson.read(value, DatabaseMeta.class));
     } else if (key.startsWith(CatalogKeys.COLLECTIONS)) {
       putCollection(WireJson.read(value, CollectionMeta.class));
+    } else if (key.startsWith(CatalogKeys.RETAINED)) {
+      retain(WireJson.read(value, Retention.class));
     } else if (key.startsWith(CatalogKeys.START_POSITIONS)) {
       putStartPositions(WireJson.read(value, StartPositions.class));
     } else if (key.startsWith(CatalogKeys.ALIASES)) {
@@ -175,7 +188,22 @@ public final class Catalog implements CatalogView {
 
   @Override
   public @Nullable CollectionMeta collection(CollectionId id) {
+    return retained.containsKey(id) ? null : collections.get(id);
+  }
+
+  @Override
+  public @Nullable CollectionMeta storedCollection(CollectionId id) {
     return collections.get(id);
+  }
+
+  /// Returns the collection if it is dropped but retained, and otherwise null.
+  public @Nullable CollectionMeta retainedCollection(CollectionId id) {
+    return retained.containsKey(id) ? collections.get(id) : null;
+  }
+
+  /// Returns the retained collections in the order in which they were dropped.
+  public List<Retention> retentions() {
+    return retained.values().stream().sorted(Comparator.comparingLong(Retention::sinceMs)).toList();
   }
 
   /// Returns the collection with this name, or null. Does not resolve aliases.
@@ -213,6 +241,11 @@ public final class Catalog implements CatalogView {
 
   @Override
   public List<CollectionMeta> collections() {
+    return collections.values().stream().filter(each -> !retained.containsKey(each.id())).toList();
+  }
+
+  @Override
+  public List<CollectionMeta> storedCollections() {
     return List.copyOf(collections.values());
   }
 
@@ -386,14 +419,21 @@ public final class Catalog implements CatalogView {
   }
 
   @SuppressWarnings("NonAtomicVolatileUpdate") // There is a single writer.
-  void putCollection(CollectionMeta meta) {
-    CollectionMeta before = collections.put(meta.id(), meta);
-    if (before != null) {
-      subtractFromTotals(before);
-    }
+  private void addToTotals(CollectionMeta meta) {
     collectionCount++;
     shardPartitionCount += shardPartitionCountOf(meta);
     collectionCounts.merge(meta.owner().databaseId(), 1, Integer::sum);
+  }
+
+  void putCollection(CollectionMeta meta) {
+    CollectionMeta before = collections.put(meta.id(), meta);
+    if (retained.containsKey(meta.id())) {
+      return;
+    }
+    if (before != null) {
+      subtractFromTotals(before);
+    }
+    addToTotals(meta);
     Name name = nameOf(meta);
     names.put(name, meta.id());
     if (before != null && !nameOf(before).equals(name)) {
@@ -412,9 +452,26 @@ public final class Catalog implements CatalogView {
     return new Name(meta.owner().databaseId(), meta.name());
   }
 
+  void retain(Retention retention) {
+    CollectionId id = retention.collectionId();
+    CollectionMeta before = collections.get(id);
+    if (retained.putIfAbsent(id, retention) == null && before != null) {
+      subtractFromTotals(before);
+      names.remove(nameOf(before), id);
+    }
+    loads.remove(id);
+  }
+
+  void undrop(CollectionMeta meta) {
+    collections.put(meta.id(), meta);
+    retained.remove(meta.id());
+    addToTotals(meta);
+    names.put(nameOf(meta), meta.id());
+  }
+
   void removeCollection(CollectionId id) {
     CollectionMeta before = collections.remove(id);
-    if (before != null) {
+    if (retained.remove(id) == null && before != null) {
       subtractFromTotals(before);
       names.remove(nameOf(before), id);
     }

@@ -10,6 +10,7 @@ import io.elanus.base.id.IndexId;
 /// | --- | --- |
 /// | `catalog/database/<database id>` | DatabaseMeta |
 /// | `catalog/collection/<collection id>` | CollectionMeta, including partitions |
+/// | `catalog/retained/<collection id>` | Catalog.Retention |
 /// | `catalog/start/<collection id>` | Catalog.StartPositions |
 /// | `catalog/alias/<database id>/<alias>` | AliasMeta |
 /// | `catalog/index/<collection id>/<index id>` | IndexMeta |
@@ -27,6 +28,7 @@ public final class CatalogKeys {
   static final String DATABASES = ROOT + "database/";
   public static final String COLLECTIONS = ROOT + "collection/";
   static final String START_POSITIONS = ROOT + "start/";
+  static final String RETAINED = ROOT + "retained/";
   static final String ALIASES = ROOT + "alias/";
   static final String INDEXES = ROOT + "index/";
   static final String LOADS = ROOT + "load/";
@@ -48,6 +50,10 @@ public final class CatalogKeys {
 
   static String collection(CollectionId id) {
     return COLLECTIONS + id.value();
+  }
+
+  static String retained(CollectionId id) {
+    return RETAINED + id.value();
   }
 
   static String startPositions(CollectionId id) {

@@ -54,7 +54,8 @@ final class CollectionCallbacks {
   void register(AckCallbacks registry) {
     registry
         .on(Message.CreateCollection.class, this::createCollection)
-        .on(Message.DropCollection.class, (m, _) -> dropCollection(m.collectionId()))
+        .on(Message.DropCollection.class, (m, _) -> dropCollection(m))
+        .on(Message.UndropCollection.class, (m, _) -> undropCollection(m))
         .on(Message.AlterCollection.class, this::alterCollection)
         .on(Message.TruncateCollection.class, this::truncateCollection);
   }
@@ -108,18 +109,31 @@ final class CollectionCallbacks {
         });
   }
 
-  private Effect dropCollection(CollectionId id) {
+  private static Txn.Builder removalOf(CollectionId id) {
+    return Txn.builder()
+        .delete(CatalogKeys.collection(id))
+        .delete(CatalogKeys.retained(id))
+        .delete(CatalogKeys.startPositions(id))
+        .delete(CatalogKeys.load(id))
+        .deletePrefix(CatalogKeys.indexes(id))
+        .deletePrefix(CatalogKeys.snapshots(id));
+  }
+
+  private Effect dropCollection(Message.DropCollection message) {
+    CollectionId id = message.collectionId();
     CollectionMeta meta = catalog.collection(id);
     if (meta == null) {
-      return Effect.none();
+      return message.retains() || catalog.retainedCollection(id) == null
+          ? Effect.none()
+          : purgeCollection(id);
     }
+    Catalog.Retention retention = new Catalog.Retention(id, message.retainedSinceMs());
     Txn.Builder txn =
-        Txn.builder()
-            .delete(CatalogKeys.collection(id))
-            .delete(CatalogKeys.startPositions(id))
-            .delete(CatalogKeys.load(id))
-            .deletePrefix(CatalogKeys.indexes(id))
-            .deletePrefix(CatalogKeys.snapshots(id));
+        message.retains()
+            ? Txn.builder()
+                .put(CatalogKeys.retained(id), WireJson.write(retention))
+                .delete(CatalogKeys.load(id))
+            : removalOf(id);
     Message.AlterAccess grants = catalog.rbac().revokeGrants(meta);
     return new Effect(
         rbac.writesOf(grants),
@@ -127,11 +141,48 @@ final class CollectionCallbacks {
         () -> {
           if (catalog.collection(id) != null) {
             placer.remove(meta);
+          }
+          if (message.retains()) {
+            catalog.retain(retention);
+          } else {
             catalog.removeCollection(id);
           }
           notifier.notifyListeners(listener -> listener.collectionDropped(meta));
           CompletableFuture<Void> rbacApplied = rbac.apply(grants);
           return notifier.invalidate(meta).thenCompose(_ -> rbacApplied);
+        });
+  }
+
+  /// Leaves the grants and the proxies alone, because the name may belong to another collection by
+  /// now.
+  private Effect purgeCollection(CollectionId id) {
+    return Effect.of(
+        removalOf(id),
+        () -> {
+          catalog.removeCollection(id);
+          notifier.notifyListeners(listener -> listener.collectionPurged(id));
+        });
+  }
+
+  private Effect undropCollection(Message.UndropCollection message) {
+    CollectionId id = message.owner().collectionId();
+    CollectionMeta before = catalog.retainedCollection(id);
+    if (before == null) {
+      return Effect.none();
+    }
+    CollectionMeta after =
+        before.withOwner(message.owner()).withSchema(before.schema().withName(message.name()));
+    return new Effect(
+        Txn.builder()
+            .put(CatalogKeys.collection(id), WireJson.write(after))
+            .delete(CatalogKeys.retained(id)),
+        () -> {
+          if (catalog.retainedCollection(id) != null) {
+            placer.add(after);
+            catalog.undrop(after);
+          }
+          notifier.notifyListeners(listener -> listener.collectionUndropped(id));
+          return notifier.invalidate(after);
         });
   }
 

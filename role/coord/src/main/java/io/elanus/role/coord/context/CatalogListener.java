@@ -21,9 +21,15 @@ public interface CatalogListener {
   /// Called after a collection's name, schema or properties change.
   default void collectionAltered(CollectionMeta collection) {}
 
-  /// Called after a collection is dropped. Its indexes, snapshots and load configuration are
-  /// removed without separate events.
+  /// Called after a collection is dropped, whether or not it is retained. Its indexes, snapshots
+  /// and load configuration have no separate events.
   default void collectionDropped(CollectionMeta collection) {}
+
+  /// Called after a retained collection is removed.
+  default void collectionPurged(CollectionId id) {}
+
+  /// Called after a retained collection has become visible again.
+  default void collectionUndropped(CollectionId id) {}
 
   /// Called after a partition is dropped; `collection` no longer contains it.
   default void partitionDropped(CollectionMeta collection, PartitionMeta partition) {}

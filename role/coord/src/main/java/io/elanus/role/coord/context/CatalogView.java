@@ -29,6 +29,17 @@ public interface CatalogView {
   /// Returns all collections in id order.
   List<CollectionMeta> collections();
 
+  /// Like [#collection], but also finds a dropped collection that is retained, whose data must be
+  /// kept.
+  default @Nullable CollectionMeta storedCollection(CollectionId id) {
+    return collection(id);
+  }
+
+  /// Returns [#collections] and the retained ones.
+  default List<CollectionMeta> storedCollections() {
+    return collections();
+  }
+
   /// Returns the collection's index definitions in id order; empty for an unknown collection.
   List<IndexMeta> indexes(CollectionId id);
 

@@ -12,7 +12,8 @@ public record CoordConfig(
     Broadcasts broadcasts,
     Users users,
     Roles roles,
-    PrivilegeGroupConfig groups) {
+    PrivilegeGroupConfig groups,
+    Drops drops) {
   public static final CoordConfig DEFAULT = bind(Settings.EMPTY);
 
   /// Reads the configuration, using defaults for missing keys.
@@ -26,7 +27,8 @@ public record CoordConfig(
         ConfigBinder.bind(Broadcasts.class, settings),
         ConfigBinder.bind(Users.class, settings),
         ConfigBinder.bind(Roles.class, settings),
-        ConfigBinder.bind(PrivilegeGroupConfig.class, settings));
+        ConfigBinder.bind(PrivilegeGroupConfig.class, settings),
+        ConfigBinder.bind(Drops.class, settings));
   }
 
   /// The number and the balancing of PChannels, and their names: `<clusterPrefix>-<dmlPrefix>_<i>`.
@@ -118,6 +120,25 @@ public record CoordConfig(
               defaultValue = "1024",
               doc = "Maximum number of resource groups, including the default group.")
           int maxResourceGroups) {}
+
+  /// The retention of dropped collections.
+  public record Drops(
+      @Key(
+              value = "elanus.drop.retention.seconds",
+              min = "0",
+              unit = "s",
+              defaultValue = "3600",
+              doc =
+                  "Time for which `elanus undrop` can restore a dropped collection, unless disk space"
+                      + " or memory is short. 0 disables the retention.")
+          Duration retention,
+      @Key(
+              value = "elanus.drop.retention.maxCollections",
+              max = "65536",
+              defaultValue = "1024",
+              doc =
+                  "Maximum number of retained collections. Those that were dropped first are purged.")
+          int maxCollections) {}
 
   /// User account settings.
   public record Users(

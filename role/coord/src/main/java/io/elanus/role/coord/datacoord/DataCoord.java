@@ -14,6 +14,7 @@ import io.elanus.role.coord.context.CoordinatorContext;
 import io.elanus.role.coord.context.SubCoordinator;
 import io.elanus.role.coord.gc.GarbageCollector;
 import io.elanus.role.coord.index.IndexScheduler;
+import io.elanus.role.coord.scrub.OnlineRepair;
 import io.elanus.role.coord.scrub.Scrubber;
 import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.DataCoordConfig;
@@ -75,6 +76,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   private final FlushReportHandler reports;
   private final SegmentTransfer transfer;
   private final Scrubber scrubber;
+  private final OnlineRepair repair;
   private final WriteMetrics metrics;
   private final DataCoordConfig config;
   private volatile SegmentListener listener = (_, _) -> {};
@@ -124,6 +126,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
             config.scrub(),
             (segment, path) ->
                 onIndexCorrupt(segment.location().collectionId(), segment.id(), path));
+    this.repair = new OnlineRepair(deps, context.deps().stores().objects(), scrubber);
   }
 
   /// Connects the component that loads segments. Must be called before [#start].
@@ -157,14 +160,18 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   private void resumeBackgroundWork() {
     started = true;
     for (CollectionSegments state : List.copyOf(segments.all())) {
-      indexing.scheduleMissing(state.id());
-      retirement.dropReplaced(state.id());
-      retirement.dropObsolete(state.id());
-      retirement.detachDroppedIndexes(state.id());
-      compaction.requestCheck(state.id());
+      resumeBackgroundWork(state.id());
     }
     jobs.resume();
     scrubber.start();
+  }
+
+  private void resumeBackgroundWork(CollectionId id) {
+    indexing.scheduleMissing(id);
+    retirement.dropReplaced(id);
+    retirement.dropObsolete(id);
+    retirement.detachDroppedIndexes(id);
+    compaction.requestCheck(id);
   }
 
   /// Enables garbage collection. Call it only after the catalog contains every snapshot whose
@@ -201,7 +208,21 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
 
   @Override
   public void collectionDropped(CollectionMeta collection) {
-    loop.post(() -> retirement.dropCollection(collection.id()));
+    boolean isRetained = catalog.storedCollection(collection.id()) != null;
+    loop.post(
+        isRetained
+            ? retirement::cancelObsoleteTasks
+            : () -> retirement.dropCollection(collection.id()));
+  }
+
+  @Override
+  public void collectionPurged(CollectionId id) {
+    loop.post(() -> gc.collectionPurged(id));
+  }
+
+  @Override
+  public void collectionUndropped(CollectionId id) {
+    loop.post(() -> resumeBackgroundWork(id));
   }
 
   @Override
@@ -469,6 +490,18 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   @Override
   public CompletableFuture<ScrubStatus> scrub(CallContext context, PollScrub request) {
     return serveValue(() -> scrubber.poll(request.start()));
+  }
+
+  @Override
+  public CompletableFuture<Done> repair(CallContext context, RepairFile request) {
+    return serve(() -> repair.discard(request.path()))
+        .thenCompose(id ->
+            serveValue(() -> {
+              retirement.cancelObsoleteTasks();
+              listener.notifyAllShards(catalog.collection(id));
+              gc.collect(id);
+              return Done.INSTANCE;
+            }));
   }
 
   @Override

@@ -33,6 +33,7 @@ import io.elanus.wire.service.StreamingService.UnflushedSegment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -169,7 +170,8 @@ final class SegmentQueries {
   /// treat them as growing.
   ChannelRecovery recovery(VChannel vchannel) {
     CollectionId id = VChannelLookup.collectionOf(vchannel);
-    CollectionMeta collection = requireCollection(id);
+    CollectionMeta collection =
+        Objects.requireNonNullElseGet(catalog.storedCollection(id), () -> requireCollection(id));
     CollectionSegments state = segments.of(id);
     @Nullable ChannelCheckpoint checkpoint = state.checkpoint(vchannel);
     if (checkpoint == null) {

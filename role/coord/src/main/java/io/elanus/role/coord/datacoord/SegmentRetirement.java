@@ -77,7 +77,7 @@ final class SegmentRetirement {
 
   /// Drops the segments that were truncated or whose partition was dropped.
   void dropObsolete(CollectionId id) {
-    if (catalog.collection(id) == null) {
+    if (catalog.storedCollection(id) == null) {
       return;
     }
     loop.whenComplete(
@@ -111,11 +111,11 @@ final class SegmentRetirement {
     if (state.truncationTick(segment.location().vchannel()).isAtLeast(segment.stats().maxTs())) {
       return true;
     }
-    CollectionMeta collection = catalog.collection(segment.location().collectionId());
+    CollectionMeta collection = catalog.storedCollection(segment.location().collectionId());
     return collection != null && collection.partition(segment.location().partitionId()) == null;
   }
 
-  private void cancelObsoleteTasks() {
+  void cancelObsoleteTasks() {
     indexing.cancelObsolete();
     compaction.cancelObsolete();
   }

@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.PChannel;
+import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.context.CatalogView;
 import io.elanus.role.coord.gc.GarbageCollector;
@@ -116,6 +117,11 @@ public final class SegmentTransfer {
   public CompletableFuture<Void> reclaim(CollectionId id) {
     return poll(
         "collection " + id + " is still being removed", MAX_RECLAIM_WAIT, () -> gc.reclaim(id));
+  }
+
+  /// Returns whether [#register] has added a segment.
+  public CompletableFuture<Boolean> isRegistered(CollectionId collection, SegmentId id) {
+    return loop.supply(() -> segments.of(collection).record(id) != null);
   }
 
   /// Adds segments and delta logs whose files have been uploaded. Idempotent.

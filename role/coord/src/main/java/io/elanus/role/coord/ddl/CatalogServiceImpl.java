@@ -54,6 +54,8 @@ final class CatalogServiceImpl implements CatalogService {
   private final SnapshotDdl snapshots;
   private final FileResourceDdl files;
   private final ImportCoord importCoord;
+  private final DropRetention retention;
+  private final VersionGate versions;
 
   /// The collaborators that [RootCoord] supplies.
   record Deps(
@@ -63,7 +65,9 @@ final class CatalogServiceImpl implements CatalogService {
       ChannelPlacer placer,
       DataCoord dataCoord,
       ImportCoord importCoord,
-      SnapshotDdl.Services snapshotServices) {}
+      SnapshotDdl.Services snapshotServices,
+      DropRetention retention,
+      VersionGate versions) {}
 
   CatalogServiceImpl(
       Catalog catalog,
@@ -72,6 +76,8 @@ final class CatalogServiceImpl implements CatalogService {
       CoordConfig config,
       BooleanSupplier serving,
       Supplier<@Nullable String> fence) {
+    this.retention = deps.retention();
+    this.versions = deps.versions();
     this.fence = fence;
     this.catalog = catalog;
     this.runner = runner;
@@ -84,7 +90,7 @@ final class CatalogServiceImpl implements CatalogService {
     this.files =
         new FileResourceDdl(
             catalog, runner, services.objects(), services.blocking(), services.tso());
-    this.collections = new CollectionDdl(catalog, files, runner, deps.placer(), config);
+    this.collections = new CollectionDdl(catalog, files, runner, deps.placer(), retention, config);
     this.alterations = new AlterCollectionDdl(catalog, files, loads, runner);
     this.fieldDrops = new DropFieldDdl(catalog, runner);
     this.functions = new FunctionDdl(catalog, runner);
@@ -97,7 +103,7 @@ final class CatalogServiceImpl implements CatalogService {
             catalog, groups.manager(), runner, config.limits().maxResourceGroups());
     this.access = deps.access();
     this.replication = deps.replication();
-    this.imports = new ImportDdl(catalog, runner, importCoord);
+    this.imports = new ImportDdl(catalog, runner, importCoord, services.objects().disk());
     this.snapshots =
         new SnapshotDdl(catalog, runner, deps.dataCoord(), collections, importCoord, services);
   }
@@ -121,6 +127,8 @@ final class CatalogServiceImpl implements CatalogService {
       case DdlRequest.DropDatabase r -> databases.drop(context, r);
       case DdlRequest.CreateCollection r -> collections.create(context, r);
       case DdlRequest.DropCollection r -> collections.drop(context, r);
+      case DdlRequest.UndropCollection r -> collections.undrop(context, r);
+      case DdlRequest.PurgeCollection r -> retention.purge(context, r);
       case DdlRequest.TruncateCollection r -> collections.truncate(context, r);
       case DdlRequest.RenameCollection r -> collections.rename(context, r);
       case DdlRequest.AlterCollection r -> alterations.alterProperties(context, r);
@@ -344,5 +352,15 @@ final class CatalogServiceImpl implements CatalogService {
   public CompletableFuture<ReplicateConfig> replication(
       CallContext context, FindReplication request) {
     return ifServing(() -> catalog.replication().withoutTokens());
+  }
+
+  @Override
+  public CompletableFuture<DroppedList> dropped(CallContext context, ListDropped request) {
+    return ifServing(retention::list);
+  }
+
+  @Override
+  public CompletableFuture<VersionStatus> version(CallContext context, FindVersion request) {
+    return ifServing(() -> versions.serve(request.raise())).thenCompose(status -> status);
   }
 }

@@ -26,6 +26,7 @@ import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.meta.SnapshotMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.DdlResponse;
+import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.DdlRequest.CreateCollection;
 import io.elanus.wire.service.DdlRequest.DropCollection;
 import io.elanus.wire.service.DdlRequest.RenameCollection;
@@ -38,7 +39,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Creates, drops, truncates and renames collections.
+/// Creates, drops, undrops, truncates and renames collections.
 ///
 /// [DdlRunner] validates each request under its locks by calling back into this class, and
 /// broadcasts the resulting [DdlPlan].
@@ -53,6 +54,7 @@ final class CollectionDdl {
   private final DdlRunner runner;
   private final ChannelPlacer placer;
   private final CoordConfig config;
+  private final DropRetention retention;
 
   // Reserved by in-flight creations, so that together they cannot exceed the limits.
   private int reservedCollections;
@@ -63,7 +65,9 @@ final class CollectionDdl {
       FileResourceDdl files,
       DdlRunner runner,
       ChannelPlacer placer,
+      DropRetention retention,
       CoordConfig config) {
+    this.retention = retention;
     this.catalog = catalog;
     this.files = files;
     this.runner = runner;
@@ -365,8 +369,46 @@ final class CollectionDdl {
               + CatalogErrors.formatList(aliases)
               + ", please remove all aliases before dropping the collection");
     }
-    return DdlPlan.change(
-        runner.route(new Message.DropCollection(database.id(), meta.id(), name), meta));
+    return DdlPlan.change(runner.route(retention.drop(meta), meta));
+  }
+
+  CompletableFuture<DdlResponse> undrop(CallContext context, DdlRequest.UndropCollection request) {
+    return runner.run(
+        context,
+        request,
+        DdlLocks.retained(request.id(), request.database(), request.name()),
+        DdlIdempotency.inCluster(MessageType.UNDROP_COLLECTION),
+        () -> checkUndrop(request));
+  }
+
+  private DdlPlan checkUndrop(DdlRequest.UndropCollection request) {
+    CollectionMeta meta = retention.require(request.id());
+    DatabaseMeta database =
+        catalog.requireDatabase(
+            request.database().isEmpty() ? meta.owner().databaseName() : request.database());
+    if (request.database().isEmpty() && !database.id().equals(meta.owner().databaseId())) {
+      throw DbException.invalid(
+          "database "
+              + database.name()
+              + " has been created again and may have other users; name the target database explicitly");
+    }
+    String name = request.name().isEmpty() ? meta.name() : request.name();
+    if (catalog.resolve(database, name) != null) {
+      throw DbException.invalid(
+          "database "
+              + database.name()
+              + " has a collection or an alias named "
+              + name
+              + "; restore the dropped one under another name");
+    }
+    // Its shards and segments refer to these copies, so registering a file again would not help.
+    if (!files.bindResources(meta.schema()).fields().equals(meta.schema().fields())) {
+      throw DbException.invalid("a file resource of the dropped collection has been removed since");
+    }
+    checkLimits(database, meta.shards(), meta.partitions().size());
+    CollectionMeta.Owner owner =
+        new CollectionMeta.Owner(database.id(), database.name(), meta.id());
+    return DdlPlan.change(runner.route(new Message.UndropCollection(owner, name)));
   }
 
   CompletableFuture<DdlResponse> truncate(CallContext context, TruncateCollection request) {

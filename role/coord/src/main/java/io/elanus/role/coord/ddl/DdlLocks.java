@@ -1,8 +1,10 @@
 package io.elanus.role.coord.ddl;
 
+import io.elanus.base.id.CollectionId;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.wire.message.LockPattern;
 import io.elanus.wire.message.ResourceKey;
+import io.elanus.wire.meta.CollectionMeta;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -35,6 +37,22 @@ interface DdlLocks {
   /// Like [#collection], but does not resolve aliases. Used to create or drop the name itself.
   static DdlLocks collectionName(String database, String name) {
     return _ -> LockPattern.COLLECTION.of(database, name);
+  }
+
+  /// Locks the former name of a retained collection, and the name that it gets. An empty `database`
+  /// or `name` stands for the former one.
+  static DdlLocks retained(CollectionId id, String database, String name) {
+    return catalog -> {
+      CollectionMeta meta = catalog.storedCollection(id);
+      String formerDatabase = meta == null ? "" : meta.owner().databaseName();
+      String formerName = meta == null ? "" : meta.name();
+      return collectionName(formerDatabase, formerName)
+          .and(
+              collectionName(
+                  database.isEmpty() ? formerDatabase : database,
+                  name.isEmpty() ? formerName : name))
+          .resolve(catalog);
+    };
   }
 
   /// Locks both databases of a rename exclusively, and RBAC because grants follow the collection.

@@ -61,6 +61,11 @@ final class DdlRunner {
     this.router = router;
   }
 
+  /// Returns a scheduler on the broadcaster's event loop.
+  Scheduler scheduler() {
+    return Scheduler.onLoop(threads, broadcaster.executor());
+  }
+
   MetadataBudget budget() {
     return budget;
   }
@@ -88,7 +93,7 @@ final class DdlRunner {
 
   /// Returns a future that mirrors `work` but fails with DEADLINE_EXCEEDED at the deadline.
   <T> CompletableFuture<T> withDeadline(Deadline deadline, CompletableFuture<T> work) {
-    return Scheduler.onLoop(threads, broadcaster.executor()).withDeadline(deadline, work);
+    return scheduler().withDeadline(deadline, work);
   }
 
   /// Runs the most common kind of operation: one that locks a single collection and scopes its
@@ -245,6 +250,7 @@ final class DdlRunner {
   private static boolean isAlwaysAdmitted(Message.Broadcast message) {
     return message instanceof Message.TruncateCollection
         || message instanceof Message.DropPartition
+        || message instanceof Message.DropCollection
         || message instanceof Message.EndImport
         || message instanceof Message.CommitImport
         || message instanceof Message.AlterLoadConfig

@@ -2,6 +2,7 @@ package io.elanus.role.coord.ddl;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.fs.DiskBudget;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.role.coord.catalog.Catalog;
@@ -31,8 +32,10 @@ final class ImportDdl {
   private final Catalog catalog;
   private final DdlRunner runner;
   private final ImportCoord imports;
+  private final DiskBudget disk;
 
-  ImportDdl(Catalog catalog, DdlRunner runner, ImportCoord imports) {
+  ImportDdl(Catalog catalog, DdlRunner runner, ImportCoord imports, DiskBudget disk) {
+    this.disk = disk;
     this.catalog = catalog;
     this.runner = runner;
     this.imports = imports;
@@ -127,6 +130,10 @@ final class ImportDdl {
   private DdlPlan check(Import request, AtomicLong createdJobId) {
     CollectionMeta meta = catalog.requireCollection(request.database(), request.collection());
     imports.admission().checkRoomForJob(meta.id());
+    disk.problem()
+        .ifPresent(shortage -> {
+          throw DbException.withMessageSuffix(ErrorCode.DISK_LIMIT_EXCEEDED, shortage);
+        });
     PartitionId partition = resolvePartition(meta, request.partition());
     return DdlPlan.change(
         /* idCount= */ 1,

@@ -180,6 +180,10 @@ public final class RootCoord {
             store.budget());
     ReplicationDdl replication = new ReplicationDdl(catalog, runner, replicator, tso);
     RbacDdl access = new RbacDdl(catalog, runner, deps.config(), defaults.builtInRoleNames());
+    DropRetention retention =
+        new DropRetention(catalog, runner, deps, replicator::isSecondaryShortOfSpace);
+    addListener(retention);
+    startedServing.thenRun(retention::start);
     return new CatalogServiceImpl(
         catalog,
         runner,
@@ -195,7 +199,9 @@ public final class RootCoord {
                 deps.stores().verifier(),
                 deps.runtime().threads().blocking("coord/snapshots"),
                 tso,
-                deps.runtime().clock())),
+                deps.runtime().clock()),
+            retention,
+            new VersionGate(deps.stores().guard(), replicator.checks(), deps.nodes().streaming())),
         deps.config(),
         this::isServing,
         replicator::fence);

@@ -7,12 +7,12 @@ import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.storage.object.ObjectVerifier;
 import io.elanus.engine.storage.object.ObjectVerifier.Format;
+import io.elanus.engine.storage.object.ObjectWriter;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.meta.SnapshotMeta;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.OptionalLong;
 
@@ -23,7 +23,6 @@ import java.util.OptionalLong;
 final class SnapshotDirectory {
   private static final String MANIFEST = "/" + ObjectKeys.SNAPSHOT_MANIFEST;
   private static final int VERSION = 1;
-  private static final int CHUNK_BYTES = 8 << 20;
 
   /// A manifest is read into memory. That of a snapshot which can be restored is far smaller.
   private static final int MAX_MANIFEST_BYTES = 2 << 20;
@@ -111,50 +110,21 @@ final class SnapshotDirectory {
   }
 
   private void copy(ObjectVerifier verifier, Format format, String path) {
-    List<ObjectStat> files =
-        format == Format.SEGMENT
-            ? objects.list(path + "/")
-            : List.of(new ObjectStat(path, objects.sizeOrFail(path)));
+    List<ObjectStat> files = format.list(objects, path);
     if (files.isEmpty()) {
       throw ObjectKeys.notFound(path);
     }
     String target = root + "/" + path;
-    if (files.stream().allMatch(this::hasCopy) && isIntact(verifier, format, target)) {
+    if (files.stream().allMatch(this::hasCopy) && verifier.isIntact(format, target)) {
       return;
     }
     verifier.verify(format, path);
-    files.forEach(file -> copyObject(file.key(), file.sizeBytes()));
+    files.forEach(file -> objects.put(root + "/" + file.key(), ObjectWriter.copyOf(objects, file)));
     verifier.verify(format, target);
   }
 
   private boolean hasCopy(ObjectStat file) {
     return objects.size(root + "/" + file.key()).equals(OptionalLong.of(file.sizeBytes()));
-  }
-
-  private static boolean isIntact(ObjectVerifier verifier, Format format, String path) {
-    try {
-      verifier.verify(format, path);
-      return true;
-    } catch (DbException e) {
-      if (ObjectVerifier.isDamage(e)) {
-        return false;
-      }
-      throw e;
-    }
-  }
-
-  private void copyObject(String key, long length) {
-    objects.put(
-        root + "/" + key,
-        out -> {
-          for (long offset = 0; offset < length; offset += CHUNK_BYTES) {
-            int size = (int) Math.min(CHUNK_BYTES, length - offset);
-            ByteBuffer chunk = ByteBuffer.wrap(objects.getRange(key, offset, size));
-            while (chunk.hasRemaining()) {
-              out.write(chunk);
-            }
-          }
-        });
   }
 
   SnapshotMeta read() {

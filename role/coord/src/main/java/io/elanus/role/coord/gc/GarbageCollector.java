@@ -68,6 +68,7 @@ import org.slf4j.LoggerFactory;
 public final class GarbageCollector {
   private static final Logger log = LoggerFactory.getLogger(GarbageCollector.class);
   private static final Duration RETRY_DELAY = Duration.ofSeconds(30);
+  private static final Duration ERASE_RETRY_DELAY = Duration.ofSeconds(1);
   private static final int MAX_REMOVED_ORPHANS = 10_000;
   private static final int MAX_REMOVED_COLLECTIONS = 50_000;
 
@@ -145,7 +146,7 @@ public final class GarbageCollector {
     started = true;
     for (CollectionSegments state : List.copyOf(segments.all())) {
       boolean changing = isChanging.test(state.id()); // Must precede the catalog lookup.
-      if (catalog.collection(state.id()) != null) {
+      if (catalog.storedCollection(state.id()) != null) {
         collect(state.id());
       } else if (!changing && guard.keepsOrphans()) {
         heldCollections.add(state.id());
@@ -344,11 +345,43 @@ public final class GarbageCollector {
     }
   }
 
+  /// Deletes the files of a retained collection without delay. The usual removal follows, and finds
+  /// what cancelled tasks have written since.
+  public void collectionPurged(CollectionId id) {
+    if (dropping.add(id)) {
+      eraseFiles(id);
+    }
+  }
+
+  private void eraseFiles(CollectionId id) {
+    if (closed || !dropping.contains(id) || removed.contains(id)) {
+      return;
+    }
+    if (isUsed(id)) {
+      loop.schedule(ERASE_RETRY_DELAY, () -> eraseFiles(id));
+    } else if (deleting.add(id)) {
+      delete(
+          directoriesOf(id),
+          List.of(),
+          () -> {
+            deleting.remove(id);
+            loop.schedule(config.dropTolerance(), () -> removeCollection(id));
+          });
+    }
+  }
+
+  private static List<String> directoriesOf(CollectionId id) {
+    return List.of(
+        ObjectPaths.SEGMENTS + id + "/",
+        ObjectPaths.INDEXES + id + "/",
+        ObjectPaths.DELTAS + id + "/");
+  }
+
   private void removeCollection(CollectionId id) {
     if (closed || !dropping.contains(id) || removed.contains(id)) {
       return;
     }
-    if (catalog.collection(id) != null) {
+    if (catalog.storedCollection(id) != null) {
       dropping.remove(id); // The collection was still being created when its segments were found.
     } else if (isUsed(id)) {
       loop.schedule(config.dropTolerance(), () -> removeCollection(id));
@@ -387,10 +420,7 @@ public final class GarbageCollector {
       return;
     }
     delete(
-        List.of(
-            ObjectPaths.SEGMENTS + id + "/",
-            ObjectPaths.INDEXES + id + "/",
-            ObjectPaths.DELTAS + id + "/"),
+        directoriesOf(id),
         List.of(),
         () ->
             loop.whenComplete(
@@ -445,7 +475,7 @@ public final class GarbageCollector {
 
   private Set<String> livePaths() {
     Set<String> live = new HashSet<>();
-    for (CollectionMeta collection : catalog.collections()) {
+    for (CollectionMeta collection : catalog.storedCollections()) {
       for (SegmentRecord record : segments.of(collection.id()).records()) {
         if (record.isLive()) {
           live.add(ObjectPaths.asDirectory(record.meta().path()));
@@ -531,7 +561,7 @@ public final class GarbageCollector {
     for (FileResourceMeta resource : catalog.fileResources()) {
       referenced.add(directoryOf(resource.contentPath(), FILE_RESOURCE_PATH_DEPTH));
     }
-    for (CollectionMeta collection : catalog.collections()) {
+    for (CollectionMeta collection : catalog.storedCollections()) {
       // The files of a replicated snapshot have no records.
       for (SnapshotMeta snapshot : catalog.snapshots(collection.id())) {
         snapshot

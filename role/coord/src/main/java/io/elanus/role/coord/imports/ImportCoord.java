@@ -478,7 +478,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     if (file.index() < 0 || file.index() >= job.fileCount()) {
       throw DbException.outOfRange("file index", file.index(), 0, job.fileCount() - 1);
     }
-    if (deps.catalog().collection(job.request().target().collectionId()) == null) {
+    if (deps.catalog().storedCollection(job.request().target().collectionId()) == null) {
       throw DbException.withMessageSuffix(
           ErrorCode.SERVICE_UNAVAILABLE,
           "the collection of import job " + job.id() + " is being created");
@@ -592,6 +592,11 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   @Override
   public void partitionDropped(CollectionMeta collection, PartitionMeta partition) {
     stepAll(collection.id());
+  }
+
+  @Override
+  public void collectionPurged(CollectionId id) {
+    stepAll(id);
   }
 
   private void stepAll(CollectionId id) {

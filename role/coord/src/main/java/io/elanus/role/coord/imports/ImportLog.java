@@ -42,7 +42,7 @@ public final class ImportLog {
   }
 
   /// Broadcasts the `outcome` of a job, unless `isDecided` holds once the collection is locked or
-  /// the collection has been renamed or dropped.
+  /// the collection has been renamed or removed.
   CompletableFuture<?> publish(
       CallContext context,
       CollectionMeta collection,
@@ -52,7 +52,7 @@ public final class ImportLog {
     return broadcaster
         .withResourceKeys(context, keys)
         .thenCompose(handle -> {
-          CollectionMeta current = catalog.collection(collection.id());
+          CollectionMeta current = catalog.storedCollection(collection.id());
           if (isDecided.getAsBoolean() || current == null || !keysOf(current).equals(keys)) {
             handle.close();
             return CompletableFuture.completedFuture(null);

@@ -41,6 +41,7 @@ import org.slf4j.LoggerFactory;
 final class ImportRun {
   private static final Logger log = LoggerFactory.getLogger(ImportRun.class);
   private static final Duration SERVED_POLL_INTERVAL = Duration.ofMillis(100);
+  private static final String DROPPED = "the collection was dropped";
   private static final Duration STORE_RETRY_DELAY = Duration.ofSeconds(1);
   private static final Duration PUBLISH_TIMEOUT = Duration.ofMinutes(1);
 
@@ -172,9 +173,11 @@ final class ImportRun {
         || job.ts().equals(HybridTs.ZERO)) {
       return;
     }
-    CollectionMeta collection = deps.catalog().collection(collection());
+    // A job in a retained collection ends in the usual way, so that all clusters agree after an
+    // undrop.
+    CollectionMeta collection = deps.catalog().storedCollection(collection());
     if (collection == null) {
-      finish(ImportPhase.FAILED, "the collection was dropped");
+      finish(ImportPhase.FAILED, DROPPED);
       return;
     }
     if (!job.isCommitted() && !registrationStarted && stepBeforeCommit(collection)) {
@@ -263,6 +266,9 @@ final class ImportRun {
   /// deadline.
   private @Nullable String checkForFailure(CollectionMeta collection) {
 
+    if (!commitRequested && deps.catalog().collection(collection.id()) == null) {
+      return DROPPED;
+    }
     if (job.source() != null && job.snapshot(deps.catalog()) == null) {
       return "the snapshot was dropped";
     }

@@ -17,6 +17,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Asks the QueryNodes which segments they hold.
@@ -199,6 +200,14 @@ final class SegmentInventory {
         (CallOutcome<HeldSegments> outcome) -> {
           if (outcome instanceof CallOutcome.Success<HeldSegments>(var held)) {
             record(id, held.segments().stream().map(HeldSegment::id).toList());
+            held.segments().stream()
+                .filter(HeldSegment::suspect)
+                .collect(
+                    Collectors.groupingBy(
+                        each -> each.location().collectionId(),
+                        TreeMap::new,
+                        Collectors.mapping(HeldSegment::id, Collectors.toSet())))
+                .forEach(context.dataCoord.scrubber()::suspect);
             onListed.accept(held.segments());
           } else {
             onFailure.run();

@@ -2,6 +2,7 @@ package io.elanus.role.coord.replication;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import io.elanus.base.bytes.Sha256;
+import io.elanus.base.id.CollectionId;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.ChangeSet;
@@ -15,10 +16,13 @@ import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.meta.RoleMeta;
 import io.elanus.wire.meta.UserMeta;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.json.JsonMapper;
@@ -27,12 +31,14 @@ import tools.jackson.databind.json.JsonMapper;
 /// as `collection default.docs`, and the maps iterate in a valid order of creation.
 ///
 /// @param topology the replication topology
+/// @param retained the dropped ones among `collections`
 /// @param definitions everything that rows depend on
 /// @param access users, roles, grants and privilege groups
 /// @param loads the load configurations, which are applied after the rows
 record CatalogImage(
     ReplicateConfig topology,
     List<CollectionMeta> collections,
+    Set<CollectionId> retained,
     Map<String, Message.Broadcast> definitions,
     Map<String, Message.Broadcast> access,
     Map<String, Message.Broadcast> loads) {
@@ -44,7 +50,7 @@ record CatalogImage(
       WireJson.builder().addMixIn(Object.class, WithoutTimestamps.class).build();
 
   /// Reads the catalog. The image is consistent if no ack callback runs meanwhile.
-  static CatalogImage of(Catalog catalog) {
+  static CatalogImage of(Catalog catalog, boolean withRetained) {
     Map<String, Message.Broadcast> definitions = new LinkedHashMap<>();
     Map<String, Message.Broadcast> loads = new LinkedHashMap<>();
     catalog
@@ -60,21 +66,25 @@ record CatalogImage(
         .databases()
         .forEach(database ->
             definitions.put("database " + database.name(), new Message.CreateDatabase(database)));
-    List<CollectionMeta> collections = catalog.collections();
-    for (CollectionMeta collection : collections) {
+    List<CollectionMeta> collections = new ArrayList<>();
+    Set<CollectionId> retained = new TreeSet<>();
+    // These come first, because each holds its former name until its drop.
+    for (Catalog.Retention retention : catalog.retentions()) {
+      CollectionMeta meta = catalog.retainedCollection(retention.collectionId());
+      if (withRetained && meta != null) {
+        collections.add(meta);
+        retained.add(meta.id());
+        define(catalog, meta, retainedNameOf(meta), definitions);
+        definitions.put(
+            "retention of " + retainedNameOf(meta),
+            new Message.DropCollection(
+                meta.owner().databaseId(), meta.id(), meta.name(), retention.sinceMs()));
+      }
+    }
+    for (CollectionMeta collection : catalog.collections()) {
       String name = nameOf(collection);
-      definitions.put("collection " + name, new Message.CreateCollection(collection));
-      catalog
-          .indexes(collection.id())
-          .forEach(index ->
-              definitions.put(
-                  "index " + index.name() + " of " + name, new Message.CreateIndex(index)));
-      catalog
-          .snapshots(collection.id())
-          .forEach(snapshot ->
-              definitions.put(
-                  "snapshot " + snapshot.name() + " of " + name,
-                  new Message.CreateSnapshot(snapshot)));
+      collections.add(collection);
+      define(catalog, collection, name, definitions);
       LoadMeta load = catalog.load(collection.id());
       if (load != null) {
         loads.put("load state of " + name, new Message.AlterLoadConfig(load));
@@ -88,7 +98,31 @@ record CatalogImage(
                   "alias " + database.name() + "." + alias.alias(), new Message.AlterAlias(alias)));
     }
     return new CatalogImage(
-        catalog.replication(), collections, definitions, accessOf(catalog.rbac().current()), loads);
+        catalog.replication(),
+        collections,
+        retained,
+        definitions,
+        accessOf(catalog.rbac().current()),
+        loads);
+  }
+
+  private static void define(
+      Catalog catalog,
+      CollectionMeta collection,
+      String name,
+      Map<String, Message.Broadcast> definitions) {
+    definitions.put("collection " + name, new Message.CreateCollection(collection));
+    catalog
+        .indexes(collection.id())
+        .forEach(index ->
+            definitions.put(
+                "index " + index.name() + " of " + name, new Message.CreateIndex(index)));
+    catalog
+        .snapshots(collection.id())
+        .forEach(snapshot ->
+            definitions.put(
+                "snapshot " + snapshot.name() + " of " + name,
+                new Message.CreateSnapshot(snapshot)));
   }
 
   private static Map<String, Message.Broadcast> accessOf(RbacMeta rbac) {
@@ -111,6 +145,14 @@ record CatalogImage(
 
   static String nameOf(CollectionMeta collection) {
     return collection.owner().databaseName() + "." + collection.name();
+  }
+
+  private static String retainedNameOf(CollectionMeta collection) {
+    return nameOf(collection) + " (dropped, id " + collection.id() + ")";
+  }
+
+  String uniqueNameOf(CollectionMeta collection) {
+    return retained.contains(collection.id()) ? retainedNameOf(collection) : nameOf(collection);
   }
 
   /// Returns the broadcast that removes what `created` adds, or null if that cannot be dropped or

@@ -22,7 +22,7 @@ import java.util.List;
 
 /// Rewrites messages for another cluster, whose i-th PChannel follows the i-th PChannel of `from`.
 /// The ids of databases, collections, partitions and indexes are the same in both clusters.
-record ChannelMapping(List<PChannel> from, List<PChannel> to) {
+public record ChannelMapping(List<PChannel> from, List<PChannel> to) {
   PChannel map(PChannel pchannel) {
     int index = from.indexOf(pchannel);
     if (index < 0 || index >= to.size()) {
@@ -83,7 +83,8 @@ record ChannelMapping(List<PChannel> from, List<PChannel> to) {
     return new LogEntry(entry.first(), entry.last(), messages);
   }
 
-  Message map(Message body) {
+  /// Returns the body with the channels of the other cluster.
+  public Message map(Message body) {
     return switch (body) {
       case Message.Insert insert -> insert.withSegment(Message.Insert.UNASSIGNED);
       case Message.CreateCollection create ->
@@ -97,7 +98,7 @@ record ChannelMapping(List<PChannel> from, List<PChannel> to) {
   }
 
   /// Returns the segment as the other cluster stores it under its own `id`.
-  SegmentMeta map(SegmentMeta segment, SegmentId id) {
+  public SegmentMeta map(SegmentMeta segment, SegmentId id) {
     SegmentMeta.Location origin = segment.location();
     SegmentMeta.Location location =
         new SegmentMeta.Location(
@@ -113,7 +114,7 @@ record ChannelMapping(List<PChannel> from, List<PChannel> to) {
   }
 
   /// Returns the delta log as the other cluster stores it under its own `id`.
-  DeltaLogMeta map(DeltaLogMeta delta, long id) {
+  public DeltaLogMeta map(DeltaLogMeta delta, long id) {
     VChannel vchannel = map(delta.vchannel());
     String path = ObjectPaths.DELTAS + delta.collectionId() + "/" + vchannel + "/" + id;
     return new DeltaLogMeta(
@@ -122,7 +123,7 @@ record ChannelMapping(List<PChannel> from, List<PChannel> to) {
 
   /// Returns the snapshot with files of its own. Their paths depend only on ids, so mapping a
   /// mapped snapshot changes nothing but the channels.
-  SnapshotMeta map(SnapshotMeta snapshot) {
+  public SnapshotMeta map(SnapshotMeta snapshot) {
     String suffix = "-snapshot-" + snapshot.id();
     SnapshotMeta.Contents contents = snapshot.contents();
     SnapshotMeta.Contents mapped =

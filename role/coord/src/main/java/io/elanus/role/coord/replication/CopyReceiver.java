@@ -5,6 +5,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.VChannel;
 import io.elanus.role.coord.broadcast.BroadcastHandle;
+import io.elanus.role.coord.broadcast.BroadcastResult;
 import io.elanus.role.coord.datacoord.SegmentTransfer;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageCodec;
@@ -41,11 +42,13 @@ final class CopyReceiver {
   private static final CallContext CONTEXT = CallContext.background("initial copy");
 
   private final ReplicationDeps deps;
+  private final ResyncBackup backup;
   private final AtomicInteger queued = new AtomicInteger();
   private CompletableFuture<?> last = Calls.done();
 
-  CopyReceiver(ReplicationDeps deps) {
+  CopyReceiver(ReplicationDeps deps, ResyncBackup backup) {
     this.deps = deps;
+    this.backup = backup;
   }
 
   private CompletableFuture<?> enqueue(Supplier<CompletableFuture<?>> request) {
@@ -61,9 +64,17 @@ final class CopyReceiver {
     return last;
   }
 
-  /// Fences the cluster, drops its data, and only then records the copy's id. A repeated request
-  /// thus either completes the removal or finds the id, and never drops what the copy has
-  /// installed.
+  /// Queues a step of the copy `id`, which fails if that copy has ended by then.
+  CompletableFuture<?> enqueue(long id, Supplier<CompletableFuture<?>> step) {
+    return enqueue(() -> {
+      requireCopy(id);
+      return step.get();
+    });
+  }
+
+  /// Fences the cluster, backs up and drops its data, and only then records the copy's id. A
+  /// repeated request thus either completes the removal or finds the id, and never drops what the
+  /// copy has installed.
   CompletableFuture<?> begin(BeginCopy request) {
     ReplicateConfig topology = request.topology();
     deps.rules().check(ReplicateConfig.NONE, topology);
@@ -81,10 +92,14 @@ final class CopyReceiver {
       if (current == id) {
         return Calls.done();
       }
-      return deps.tso()
-          .advanceIdsToNow()
+      boolean replacesData = request.discard() && state.copyId() == 0 && !deps.contents().isEmpty();
+      return (replacesData ? backup.request() : Calls.done())
+          .thenCompose(_ -> deps.tso().advanceIdsToNow())
           .thenCompose(_ -> fence(request, source))
-          .thenCompose(_ -> dropAll(CatalogImage.of(deps.catalog()).definitions().values()))
+          .thenCompose(_ -> backup.write(() -> broadcast(new Message.SyncPoint(id))))
+          .thenCompose(_ ->
+              dropAll(
+                  CatalogImage.of(deps.catalog(), /* withRetained= */ true).definitions().values()))
           .thenCompose(_ -> deps.imports().forgetAll())
           // The flushers acknowledge this message, after which they have processed the drops.
           .thenCompose(_ ->
@@ -129,10 +144,14 @@ final class CopyReceiver {
         });
   }
 
-  private static List<VChannel> shardsOf(Message.Broadcast message) {
-    return message instanceof Message.CreateCollection create
-        ? create.collection().vchannels()
-        : List.of();
+  private List<VChannel> shardsOf(Message.Broadcast message) {
+    CollectionMeta collection =
+        switch (message) {
+          case Message.CreateCollection create -> create.collection();
+          case Message.DropCollection drop -> deps.catalog().storedCollection(drop.collectionId());
+          default -> null;
+        };
+    return collection == null ? List.of() : collection.vchannels();
   }
 
   CompletableFuture<?> restore(RestoreCatalog request) {
@@ -166,6 +185,7 @@ final class CopyReceiver {
               Message.AlterAccess _,
               Message.AlterLoadConfig _ ->
               true;
+          case Message.DropCollection drop -> drop.retains();
           default -> false;
         };
     if (!isValid) {
@@ -184,7 +204,7 @@ final class CopyReceiver {
       Message.CreateCollection create, BroadcastHandle handle) {
     CollectionId id = create.collection().id();
     CompletableFuture<?> created =
-        deps.catalog().collection(id) != null
+        deps.catalog().storedCollection(id) != null
             ? Calls.done()
             : deps.segments()
                 .reclaim(id)
@@ -195,7 +215,7 @@ final class CopyReceiver {
   CompletableFuture<?> restore(RestoreSegments request) {
     return enqueue(() -> {
       requireCopy(request.copyId());
-      CollectionMeta collection = deps.catalog().collection(request.collection());
+      CollectionMeta collection = deps.catalog().storedCollection(request.collection());
       if (collection == null
           || request.segments().size() + request.deltas().size() > SegmentTransfer.MAX_RECORDS
           || !request.segments().stream()
@@ -217,22 +237,27 @@ final class CopyReceiver {
     deps.rules().check(ReplicateConfig.NONE, request.topology());
     return enqueue(() -> {
       if (id != 0 && deps.state().epoch() == id) {
-        return Calls.done();
+        return backup.delete();
       }
       requireCopy(id);
       if (!Objects.equals(deps.state().source(), request.topology().sourceOf(deps.clusterId()))) {
         throw superseded(id);
       }
-      Map<String, Message.Broadcast> surplus =
-          new LinkedHashMap<>(CatalogImage.of(deps.catalog()).access());
-      request.access().forEach(surplus::remove);
-      return dropAll(surplus.values())
-          .thenCompose(_ ->
-              broadcast(
-                  new Message.AlterReplicateConfig(request.topology(), false, /* epoch= */ id, id)))
-          .thenRun(() ->
-              log.atInfo().addKeyValue("contents", deps.contents()).log("initial copy finished"));
+      return complete(id, request.access(), request.topology()).thenCompose(_ -> backup.delete());
     });
+  }
+
+  /// Drops the users, roles, grants and privilege groups other than `access`, and applies
+  /// `topology`.
+  CompletableFuture<?> complete(long id, List<String> access, ReplicateConfig topology) {
+    Map<String, Message.Broadcast> surplus =
+        new LinkedHashMap<>(CatalogImage.of(deps.catalog(), /* withRetained= */ false).access());
+    access.forEach(surplus::remove);
+    return dropAll(surplus.values())
+        .thenCompose(
+            _ -> broadcast(new Message.AlterReplicateConfig(topology, false, /* epoch= */ id, id)))
+        .thenRun(() ->
+            log.atInfo().addKeyValue("contents", deps.contents()).log("initial copy finished"));
   }
 
   private void requireCopy(long id) {
@@ -246,9 +271,9 @@ final class CopyReceiver {
         "cluster " + deps.clusterId() + " is not receiving the initial copy " + id);
   }
 
-  private CompletableFuture<?> broadcast(Message.Broadcast message) {
+  private CompletableFuture<BroadcastResult> broadcast(Message.Broadcast message) {
     return lock(message)
-        .thenCompose(handle -> handle.broadcast(deps.router().route(message, List.of())));
+        .thenCompose(handle -> handle.broadcast(deps.router().route(message, shardsOf(message))));
   }
 
   /// Only one request runs at a time, so the keys need no names.

@@ -9,6 +9,7 @@ import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.task.CallOutcome;
 import io.elanus.role.coord.task.DataLoop;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.meta.ReplicationState.Target;
 import io.elanus.wire.service.ReplicationRequest.Describe;
@@ -105,6 +106,7 @@ final class Link implements LogSession.Owner {
   private int failedCopies;
   private boolean saving;
   private boolean beating;
+  private volatile boolean isShortOfSpace;
 
   /// Whether the secondary was force promoted in place of this cluster.
   private boolean superseded;
@@ -143,6 +145,11 @@ final class Link implements LogSession.Owner {
 
   Target target() {
     return target;
+  }
+
+  /// Returns what the last heartbeat has reported. Thread-safe.
+  boolean isShortOfSpace() {
+    return isShortOfSpace;
   }
 
   long epoch() {
@@ -280,7 +287,9 @@ final class Link implements LogSession.Owner {
     if (ended != null) {
       return;
     }
-    String mismatch = TargetChecks.mismatch(target.cluster(), remote);
+    String mismatch =
+        TargetChecks.mismatch(
+            target.cluster(), remote, target.draining() ? ClusterVersion.INITIAL : deps.version());
     String obstacle =
         TargetChecks.copyObstacle(deps.state().config(), id(), remote.state(), remote.contents());
     if (mismatch != null) {
@@ -405,6 +414,7 @@ final class Link implements LogSession.Owner {
   }
 
   private void closeSession() {
+    isShortOfSpace = false;
     if (session != null) {
       session.close();
       session = null;
@@ -471,7 +481,7 @@ final class Link implements LogSession.Owner {
 
   private CompletableFuture<?> copyFromSyncPoint(InitialCopy running, Calls calls, long copyId) {
     retain(Collections.nCopies(deps.pchannels().size(), WalRetention.Retained.EVERYTHING.from()));
-    SyncPoints.Expectation point = shared.syncPoints().expect(copyId);
+    SyncPoints.Expectation point = shared.syncPoints().expect(copyId, /* withRetained= */ true);
     return calls
         .once(SyncPoints.MAX_WAIT, point::broadcast)
         .thenCompose(capture -> transfer(running, calls, capture))
@@ -571,7 +581,8 @@ final class Link implements LogSession.Owner {
                 deps.timestamp(1)
                     .thenCompose(now ->
                         peer.send(context, new Heartbeat(epoch, now, /* advanceIds= */ false))))
-        .whenComplete((_, failure) -> {
+        .whenComplete((response, failure) -> {
+          isShortOfSpace = failure == null && response.shortOfSpace();
           if (!current.equals(session)) {
             return;
           }

@@ -3,10 +3,12 @@ package io.elanus.role.coord.replication;
 import io.elanus.base.error.DbException;
 import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.engine.storage.object.ObjectVerifier;
+import io.elanus.engine.storage.object.ObjectVerifier.Format;
+import io.elanus.engine.storage.object.ObjectWriter;
 import io.elanus.role.coord.segment.ObjectPaths;
 import io.elanus.wire.meta.FileResourceMeta;
 import io.elanus.wire.service.ReplicationRequest.PutObject;
-import java.nio.ByteBuffer;
 import java.util.List;
 
 /// Stores the objects that a primary uploads in parts. The parts are objects themselves, beside
@@ -28,12 +30,28 @@ final class ObjectAssembler {
     return key.contains(PART);
   }
 
-  /// Stores a part, and the whole object if it is the last one. Idempotent.
-  static void put(ObjectStore store, PutObject part) {
-    String key = ObjectKeys.validate(part.key());
-    if (DIRECTORIES.stream().noneMatch(key::startsWith) || isPart(key)) {
+  /// Returns whether uploaded data is complete and intact. If not, deletes it so that it can be
+  /// uploaded again.
+  static boolean verifyOrDelete(
+      ObjectStore store, ObjectVerifier verifier, Format format, String path) {
+    if (verifier.isIntact(format, validate(path))) {
+      return true;
+    }
+    format.list(store, path).forEach(object -> store.delete(object.key()));
+    return false;
+  }
+
+  /// Returns `key`, or throws PARAMETER_INVALID unless it may be transferred.
+  static String validate(String key) {
+    if (DIRECTORIES.stream().noneMatch(ObjectKeys.validate(key)::startsWith) || isPart(key)) {
       throw DbException.invalid("object key", "a key below one of " + DIRECTORIES, key);
     }
+    return key;
+  }
+
+  /// Stores a part, and the whole object if it is the last one. Idempotent.
+  static void put(ObjectStore store, PutObject part) {
+    String key = validate(part.key());
     if (part.sizeBytes() < 0 || part.sizeBytes() > MAX_OBJECT_BYTES) {
       throw DbException.outOfRange("object size", part.sizeBytes(), 0, MAX_OBJECT_BYTES);
     }
@@ -62,11 +80,8 @@ final class ObjectAssembler {
           key,
           out -> {
             for (int i = 0; i <= last.part(); i++) {
-              ByteBuffer data =
-                  ByteBuffer.wrap(i == last.part() ? last.data() : store.get(key + PART + i));
-              while (data.hasRemaining()) {
-                out.write(data);
-              }
+              ObjectWriter.writeFully(
+                  out, i == last.part() ? last.data() : store.get(key + PART + i));
             }
           });
     }

@@ -1,6 +1,9 @@
 package io.elanus.role.coord.replication;
 
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.MessageId;
+import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.time.Clock;
@@ -17,8 +20,10 @@ import io.elanus.role.coord.scrub.Scrubber;
 import io.elanus.role.coord.tso.Tso;
 import io.elanus.wire.meta.ReplicationState;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.ReplicationResponse.ChannelLog;
 import io.elanus.wire.service.ReplicationResponse.Contents;
+import io.elanus.wire.service.ServiceRegistry;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.StreamingService.PollLog;
 import io.elanus.wire.service.TsoService.AllocTimestamp;
@@ -49,6 +54,10 @@ public record ReplicationDeps(
     return catalog.replicationState();
   }
 
+  int version() {
+    return context.deps().stores().guard().version();
+  }
+
   Clock clock() {
     return context.deps().runtime().clock();
   }
@@ -67,6 +76,22 @@ public record ReplicationDeps(
 
   ObjectVerifier verifier() {
     return context.deps().stores().verifier();
+  }
+
+  /// Returns one of the DataNodes, chosen by `turn`, or throws SERVICE_UNAVAILABLE if there is
+  /// none.
+  DataNodeService dataNode(long turn) {
+    ServiceRegistry<DataNodeService> registry = context.deps().nodes().dataNodes();
+    List<NodeId> nodes = registry.nodes();
+    if (nodes.isEmpty()) {
+      throw DbException.withMessageSuffix(
+          ErrorCode.SERVICE_UNAVAILABLE, "cluster " + clusterId() + " has no DataNode");
+    }
+    return registry.node(nodes.get(Math.floorMod(turn, nodes.size())));
+  }
+
+  int queryNodeCount() {
+    return context.deps().nodes().queryNodes().nodes().size();
   }
 
   ReplicationRules rules() {

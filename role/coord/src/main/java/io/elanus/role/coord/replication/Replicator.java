@@ -18,23 +18,32 @@ import io.elanus.wire.service.DataCoordService.DamagedFile;
 import io.elanus.wire.service.ReplicationRequest;
 import io.elanus.wire.service.ReplicationRequest.AllocateIds;
 import io.elanus.wire.service.ReplicationRequest.AwaitSyncPoint;
+import io.elanus.wire.service.ReplicationRequest.BeginBackup;
 import io.elanus.wire.service.ReplicationRequest.BeginCopy;
+import io.elanus.wire.service.ReplicationRequest.BeginRestore;
+import io.elanus.wire.service.ReplicationRequest.BroadcastSyncPoint;
 import io.elanus.wire.service.ReplicationRequest.ChangeTopology;
 import io.elanus.wire.service.ReplicationRequest.ComputeChecksums;
 import io.elanus.wire.service.ReplicationRequest.Describe;
 import io.elanus.wire.service.ReplicationRequest.Dump;
+import io.elanus.wire.service.ReplicationRequest.EndBackup;
 import io.elanus.wire.service.ReplicationRequest.ExpectSyncPoint;
 import io.elanus.wire.service.ReplicationRequest.FindStatus;
 import io.elanus.wire.service.ReplicationRequest.FindUnreplicated;
 import io.elanus.wire.service.ReplicationRequest.FinishCopy;
+import io.elanus.wire.service.ReplicationRequest.FinishRestore;
 import io.elanus.wire.service.ReplicationRequest.Heartbeat;
+import io.elanus.wire.service.ReplicationRequest.ListBackup;
 import io.elanus.wire.service.ReplicationRequest.PutObject;
+import io.elanus.wire.service.ReplicationRequest.ReadBackup;
 import io.elanus.wire.service.ReplicationRequest.Replicate;
 import io.elanus.wire.service.ReplicationRequest.RestoreCatalog;
+import io.elanus.wire.service.ReplicationRequest.RestoreSegmentAsOf;
 import io.elanus.wire.service.ReplicationRequest.RestoreSegments;
 import io.elanus.wire.service.ReplicationRequest.Resync;
 import io.elanus.wire.service.ReplicationRequest.StageImport;
 import io.elanus.wire.service.ReplicationRequest.Verify;
+import io.elanus.wire.service.ReplicationRequest.VerifyUpload;
 import io.elanus.wire.service.ReplicationResponse;
 import io.elanus.wire.service.ReplicationResponse.Accepted;
 import io.elanus.wire.service.ReplicationResponse.AllocatedIds;
@@ -55,6 +64,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -75,8 +85,10 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
   private final Link.Shared shared;
   private final CopyReceiver receiver;
   private final Verifier verifier;
+  private final BackupSource backups;
+  private final RestoreReceiver restores;
   private final TopologyChecks checks;
-  private final Map<String, Link> links = new TreeMap<>();
+  private final Map<String, Link> links = new ConcurrentSkipListMap<>();
 
   /// The targets whose links are stopped for a resync.
   private final Set<String> resyncing = new TreeSet<>();
@@ -107,7 +119,9 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
             config,
             this::updateRetention,
             invalidateProxies);
-    this.receiver = new CopyReceiver(deps);
+    this.receiver = new CopyReceiver(deps, new ResyncBackup(deps, loop));
+    this.backups = new BackupSource(deps, loop, syncPoints);
+    this.restores = new RestoreReceiver(deps, loop, receiver);
     this.verifier = new Verifier(deps, loop, syncPoints);
     this.checks = new TopologyChecks(deps, loop, links::get);
   }
@@ -127,6 +141,10 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
       }
     }
     return null;
+  }
+
+  public boolean isSecondaryShortOfSpace() {
+    return links.values().stream().anyMatch(Link::isShortOfSpace);
   }
 
   public TopologyChecks checks() {
@@ -243,22 +261,16 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
       case FindStatus _ -> CompletableFuture.completedFuture(status());
       case Verify r -> verifier.verify(context, requireLink(r.target()));
       case Resync r -> Calls.during(loop, context, calls -> resync(calls, r));
-      case Describe _ ->
-          deps.logs(context)
-              .thenApply(logs ->
-                  new ClusterState(
-                      deps.clusterId(),
-                      publicState(),
-                      logs,
-                      deps.contents(),
-                      /* requiresLogin= */ false));
-      case Heartbeat r ->
-          onLink(
-              r.epoch(),
-              () ->
-                  advanceClock(r.now())
-                      .thenCompose(
-                          _ -> r.advanceIds() ? deps.tso().advanceIdsToNow() : Calls.done()));
+      case BeginBackup _ -> backups.begin(context);
+      case ListBackup r -> backups.list(r);
+      case ReadBackup r -> backups.read(r);
+      case EndBackup r -> backups.end(r.id());
+      case BeginRestore r -> restores.begin(context, r);
+      case VerifyUpload r -> restores.verify(r);
+      case RestoreSegmentAsOf r -> restores.restore(context, r);
+      case FinishRestore r -> restores.finish(r);
+      case Describe _ -> deps.logs(context).thenApply(this::describe);
+      case Heartbeat r -> onLink(r.epoch(), () -> onHeartbeat(r));
       case BeginCopy r -> receiver.begin(r);
       case RestoreCatalog r -> onLink(r.copyId(), () -> receiver.restore(r));
       case RestoreSegments r -> onLink(r.copyId(), () -> receiver.restore(r));
@@ -280,7 +292,8 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
                 verifier.expect(r.id());
                 return Calls.done();
               });
-      case AwaitSyncPoint r -> verifier.await(r.id());
+      case AwaitSyncPoint r -> shared.syncPoints().settled(r.id());
+      case BroadcastSyncPoint r -> verifier.broadcastFor(context, requireLink(r.target()), r.id());
       case ComputeChecksums r -> verifier.checksums(context, r.id());
       case FindUnreplicated r ->
           Calls.during(
@@ -293,6 +306,16 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
     };
   }
 
+  private ClusterState describe(List<ReplicationResponse.ChannelLog> logs) {
+    return new ClusterState(
+        deps.clusterId(),
+        publicState(),
+        logs,
+        deps.contents(),
+        /* requiresLogin= */ false,
+        deps.version());
+  }
+
   /// Runs a request of the primary, provided that this cluster still follows it in `epoch`.
   private CompletableFuture<?> onLink(long epoch, Supplier<CompletableFuture<?>> request) {
     ReplicationState state = deps.state();
@@ -302,6 +325,12 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
     }
     lastContactNanos = loop.nanoTime();
     return request.get();
+  }
+
+  private CompletableFuture<Accepted> onHeartbeat(Heartbeat request) {
+    return advanceClock(request.now())
+        .thenCompose(_ -> request.advanceIds() ? deps.tso().advanceIdsToNow() : Calls.done())
+        .thenApply(_ -> new Accepted(deps.objects().disk().isLow()));
   }
 
   private CompletableFuture<Void> advanceClock(HybridTs now) {

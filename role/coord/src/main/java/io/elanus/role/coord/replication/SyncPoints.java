@@ -54,10 +54,12 @@ final class SyncPoints {
   /// The interest in one sync point.
   final class Expectation implements AutoCloseable {
     private final long id;
+    private final boolean withRetained;
     private final CompletableFuture<Capture> captured = new CompletableFuture<>();
     private final AtomicBoolean closed = new AtomicBoolean();
 
-    private Expectation(long id) {
+    private Expectation(long id, boolean withRetained) {
+      this.withRetained = withRetained;
       this.id = id;
     }
 
@@ -71,11 +73,7 @@ final class SyncPoints {
 
     /// Broadcasts the sync point, which only a primary can do, and returns its capture.
     CompletableFuture<Capture> broadcast(CallContext context) {
-      return deps.broadcaster()
-          .withResourceKeys(context, List.of(ResourceKey.exclusiveCluster()))
-          .thenCompose(
-              handle -> handle.broadcast(deps.router().route(new Message.SyncPoint(id), List.of())))
-          .thenCompose(_ -> captured);
+      return SyncPoints.this.broadcast(context, id).thenCompose(_ -> captured);
     }
 
     @Override
@@ -97,8 +95,8 @@ final class SyncPoints {
   }
 
   /// Prepares for the sync point `id`, which must not be in the log yet.
-  Expectation expect(long id) {
-    Expectation expectation = new Expectation(id);
+  Expectation expect(long id, boolean withRetained) {
+    Expectation expectation = new Expectation(id, withRetained);
     deps.segments().pauseCompaction();
     expected.put(id, expectation);
     Timers.Cancellable timeout = loop.schedule(MAX_WAIT, expectation::close);
@@ -110,6 +108,19 @@ final class SyncPoints {
     return expectation;
   }
 
+  CompletableFuture<?> broadcast(CallContext context, long id) {
+    return deps.broadcaster()
+        .withResourceKeys(context, List.of(ResourceKey.exclusiveCluster()))
+        .thenCompose(
+            handle -> handle.broadcast(deps.router().route(new Message.SyncPoint(id), List.of())));
+  }
+
+  /// Returns a future that completes once the sync point `id` is no longer expected.
+  CompletableFuture<?> settled(long id) {
+    Expectation expectation = expected.get(id);
+    return expectation == null ? Calls.done() : expectation.captured();
+  }
+
   /// The ack callback of the message.
   Effect onAcked(Message.SyncPoint message, AckedBroadcast acked) {
     Expectation expectation = expected.get(message.id());
@@ -119,7 +130,7 @@ final class SyncPoints {
   }
 
   private CompletableFuture<Void> capture(Expectation expectation, AckedBroadcast acked) {
-    CatalogImage image = CatalogImage.of(deps.catalog());
+    CatalogImage image = CatalogImage.of(deps.catalog(), expectation.withRetained);
     Map<PChannel, AckedBroadcast.Copy> copies = new TreeMap<>();
     Map<PChannel, HybridTs> ticks = new TreeMap<>();
     for (AckedBroadcast.Copy copy : acked.copies()) {

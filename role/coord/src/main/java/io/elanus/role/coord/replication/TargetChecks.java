@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
 final class TargetChecks {
   private TargetChecks() {}
 
-  /// Checks that the server at the address of `expected` is that cluster.
-  static @Nullable String mismatch(Cluster expected, ClusterState found) {
+  /// Checks that the server at the address of `expected` is that cluster, and that it can store the
+  /// data of the cluster version `version`.
+  static @Nullable String mismatch(Cluster expected, ClusterState found, int version) {
     String uri = expected.connection().uri();
     if (!found.id().equals(expected.id())) {
       return "the cluster at %s has the id %s, not %s".formatted(uri, found.id(), expected.id());
@@ -33,7 +34,10 @@ final class TargetChecks {
               expected.pchannels().size(),
               expected.pchannels().getFirst());
     }
-    return null;
+    return found.version() >= version
+        ? null
+        : "cluster %s has cluster version %d; run 'elanus upgrade' on it first"
+            .formatted(found.id(), found.version());
   }
 
   /// Checks that an initial copy to the cluster `id` of `topology` would discard nothing (rule
@@ -41,6 +45,11 @@ final class TargetChecks {
   static @Nullable String copyObstacle(
       ReplicateConfig topology, String id, ReplicationState state, Contents contents) {
     String source = Objects.requireNonNullElse(topology.sourceOf(id), "");
+    if (source.startsWith(ReplicationState.BACKUP_SOURCE)
+        && Objects.requireNonNullElse(state.source(), "")
+            .startsWith(ReplicationState.BACKUP_SOURCE)) {
+      return null; // A restore replaces an incomplete one.
+    }
     if (source.equals(state.promotedFrom())) {
       return "cluster %s was force promoted in place of %s; keep clients away from %2$s and resync it from %1$s"
           .formatted(id, source);

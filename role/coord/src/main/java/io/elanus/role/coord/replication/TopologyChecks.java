@@ -2,10 +2,12 @@ package io.elanus.role.coord.replication;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.task.CallOutcome;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.message.Message;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.meta.ReplicateConfig.Cluster;
 import io.elanus.wire.meta.ReplicationState;
@@ -17,6 +19,7 @@ import io.elanus.wire.service.ReplicationResponse.LinkStatus;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -70,6 +73,33 @@ public final class TopologyChecks {
     });
   }
 
+  /// Describes the secondaries that are not known to have [ClusterVersion#LATEST].
+  public CompletableFuture<List<String>> outdatedSecondaries() {
+    return loop.submit(() ->
+            Futures.allAsList(
+                deps.state().targets().stream()
+                    .filter(target -> !target.draining())
+                    .map(target -> versionObstacle(target.cluster()))
+                    .toList()))
+        .thenApply(found -> found.stream().flatMap(Optional::stream).toList());
+  }
+
+  private CompletableFuture<Optional<String>> versionObstacle(Cluster target) {
+    PeerClient peer = new PeerClient(deps, target, deps.state().config());
+    return new Calls(loop)
+        .once(DESCRIBE_TIMEOUT, context -> peer.call(context, new Describe(), ClusterState.class))
+        .handle((remote, failure) -> {
+          peer.close();
+          return Optional.ofNullable(
+              failure == null
+                  ? TargetChecks.mismatch(target, remote, ClusterVersion.LATEST)
+                  : "the version of the secondary "
+                      + target.id()
+                      + " is unknown: "
+                      + CallOutcome.errorOf(failure).getMessage());
+        });
+  }
+
   private boolean isTarget(String id) {
     return deps.clusterId().equals(deps.state().config().sourceOf(id));
   }
@@ -108,7 +138,7 @@ public final class TopologyChecks {
                         + CallOutcome.errorOf(failure).getMessage())))
         .thenCompose(remote ->
             calls.blocking(() -> {
-              TargetChecks.require(TargetChecks.mismatch(target, remote));
+              TargetChecks.require(TargetChecks.mismatch(target, remote, deps.version()));
               TargetChecks.require(
                   TargetChecks.lockout(remote, topology, deps.catalog().rbac().current()));
               return remote;
@@ -187,7 +217,8 @@ public final class TopologyChecks {
   /// message.
   public Message.AlterReplicateConfig promotion(ReplicateConfig requested) {
     ReplicateConfig promoted = deps.rules().promote(deps.state().config(), requested);
-    if (deps.state().copyId() != 0 && !deps.contents().isEmpty()) {
+    if (deps.state().copyId() != 0
+        && !(deps.contents().isEmpty() && deps.catalog().retentions().isEmpty())) {
       throw DbException.invalid(
           "cluster "
               + deps.clusterId()

@@ -109,6 +109,7 @@ final class UnreplicatedWrites {
           case Message.CreateCollection create -> CatalogImage.nameOf(create.collection());
           case Message.AlterCollection alter -> CatalogImage.nameOf(alter.after());
           case Message.DropCollection drop -> drop.name();
+          case Message.UndropCollection undrop -> undrop.name();
           case Message.TruncateCollection truncate -> nameOf(truncate.collectionId());
           case Message.CreatePartition create ->
               create.partition().name() + " in " + nameOf(create.collectionId());

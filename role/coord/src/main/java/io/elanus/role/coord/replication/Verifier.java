@@ -1,8 +1,6 @@
 package io.elanus.role.coord.replication;
 
 import io.elanus.base.error.DbException;
-import io.elanus.base.error.ErrorCode;
-import io.elanus.base.id.NodeId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.task.DataLoop;
@@ -19,7 +17,6 @@ import io.elanus.wire.service.ReplicationResponse.Checksums;
 import io.elanus.wire.service.ReplicationResponse.LinkState;
 import io.elanus.wire.service.ReplicationResponse.LinkStatus;
 import io.elanus.wire.service.ReplicationResponse.Verification;
-import io.elanus.wire.service.ServiceRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,6 +26,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Compares a primary with a secondary at a sync point, while writes continue (rule X-07). Each
@@ -59,6 +57,36 @@ final class Verifier {
   // On the primary.
 
   CompletableFuture<Verification> verify(CallContext context, Link link) {
+    return withLink(
+        context,
+        link,
+        calls ->
+            calls
+                .once(Calls.TIMEOUT, _ -> deps.timestamp(1))
+                .thenCompose(now -> compareAt(calls, link, now.value())));
+  }
+
+  /// Broadcasts a sync point for the backup of a secondary.
+  CompletableFuture<?> broadcastFor(CallContext context, Link link, long id) {
+    return withLink(
+        context,
+        link,
+        calls -> {
+          BroadcastGate gate = link.gate();
+          gate.holdAfter(id);
+          return calls
+              .once(
+                  SyncPoints.MAX_WAIT,
+                  call ->
+                      syncPoints
+                          .broadcast(call, id)
+                          .thenCompose(_ -> link.peer().send(call, new AwaitSyncPoint(id))))
+              .whenComplete((_, _) -> gate.release());
+        });
+  }
+
+  private <T> CompletableFuture<T> withLink(
+      CallContext context, Link link, Function<Calls, CompletableFuture<T>> work) {
     LinkStatus status = link.status();
     if (status.state() != LinkState.STREAMING) {
       throw DbException.invalid(
@@ -71,20 +99,13 @@ final class Verifier {
     if (!verifying.add(link.id())) {
       throw DbException.invalid("cluster " + link.id() + " is being verified already");
     }
-    return Calls.during(
-            loop,
-            context,
-            calls ->
-                calls
-                    .once(Calls.TIMEOUT, _ -> deps.timestamp(1))
-                    .thenCompose(now -> compareAt(calls, link, now.value())))
-        .whenComplete((_, _) -> verifying.remove(link.id()));
+    return Calls.during(loop, context, work).whenComplete((_, _) -> verifying.remove(link.id()));
   }
 
   private CompletableFuture<Verification> compareAt(Calls calls, Link link, long id) {
     PeerClient peer = link.peer();
     BroadcastGate gate = link.gate();
-    SyncPoints.Expectation point = syncPoints.expect(id);
+    SyncPoints.Expectation point = syncPoints.expect(id, /* withRetained= */ true);
     gate.holdAfter(id);
     CompletableFuture<SyncPoints.Capture> capture =
         calls
@@ -127,7 +148,7 @@ final class Verifier {
         .filter(name -> !local.catalog().containsKey(name))
         .forEach(name -> differences.add(name + " exists only on " + target));
     for (CollectionMeta collection : image.collections()) {
-      String name = CatalogImage.nameOf(collection);
+      String name = capture.image().uniqueNameOf(collection);
       RowChecksum ours = Objects.requireNonNull(local.rows().get(name));
       RowChecksum theirs = remote.rows().get(name);
       if (theirs != null && !theirs.equals(ours)) {
@@ -168,7 +189,7 @@ final class Verifier {
     if (announced != null) {
       announced.close();
     }
-    SyncPoints.Expectation point = syncPoints.expect(id);
+    SyncPoints.Expectation point = syncPoints.expect(id, /* withRetained= */ true);
     announced = point;
     loop.schedule(
         MAX_UNCLAIMED,
@@ -188,10 +209,6 @@ final class Verifier {
               + " has restarted or abandoned the verification; run it again");
     }
     return announced;
-  }
-
-  CompletableFuture<?> await(long id) {
-    return announced(id).captured();
   }
 
   CompletableFuture<Checksums> checksums(CallContext context, long id) {
@@ -216,7 +233,7 @@ final class Verifier {
     return Calls.forEach(
             capture.image().collections(),
             collection -> {
-              String name = CatalogImage.nameOf(collection);
+              String name = capture.image().uniqueNameOf(collection);
               rows.put(name, RowChecksum.EMPTY);
               return Calls.forEach(
                   capture.filesOf(collection).segments(),
@@ -238,18 +255,7 @@ final class Verifier {
                 .filter(delta -> CollectionSegments.mayDeleteFrom(delta, segment))
                 .toList(),
             capture.copyOn(segment.location().vchannel().pchannel()).tick());
-    ServiceRegistry<DataNodeService> registry = deps.context().deps().nodes().dataNodes();
     return calls.retrying(
-        CHECKSUM_TIMEOUT,
-        context -> {
-          List<NodeId> nodes = registry.nodes();
-          if (nodes.isEmpty()) {
-            throw DbException.withMessageSuffix(
-                ErrorCode.SERVICE_UNAVAILABLE, "cluster " + deps.clusterId() + " has no DataNode");
-          }
-          return registry
-              .node(nodes.get(Math.floorMod(nextNode++, nodes.size())))
-              .checksumSegment(context, request);
-        });
+        CHECKSUM_TIMEOUT, context -> deps.dataNode(nextNode++).checksumSegment(context, request));
   }
 }

@@ -4,6 +4,8 @@ import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.SegmentId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.storage.object.ObjectVerifier;
 import io.elanus.engine.storage.object.ObjectVerifier.Format;
@@ -21,6 +23,8 @@ import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataCoordService.DamagedFile;
 import io.elanus.wire.service.DataCoordService.ScrubStatus;
+import io.elanus.wire.service.QueryNodeService;
+import io.elanus.wire.service.ServiceRegistry;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -30,22 +34,25 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Verifies all flushed data periodically and on request, one file at a time. It has damaged
-/// indexes rebuilt, and reports other damage until the file is intact or unreferenced.
+/// indexes rebuilt and damaged segments quarantined, and reports other damage until the file is
+/// intact or unreferenced.
 ///
 /// Confined to the coordinator's data loop, except for [#verifyAll] and [#problems].
 public final class Scrubber {
@@ -67,7 +74,7 @@ public final class Scrubber {
   private static final long MIN_FILE_BYTES = 256 << 10;
 
   private static final int MAX_REPORTED = 1000;
-  private static final int MAX_SUSPECTS = 2;
+  private static final Duration QUARANTINE_TIMEOUT = Duration.ofMinutes(1);
 
   /// Stands for the owner of the file resources.
   private static final CollectionId NO_COLLECTION = new CollectionId(-1);
@@ -80,13 +87,17 @@ public final class Scrubber {
   private final BiConsumer<SegmentMeta, String> rebuildIndex;
   private final Counter readBytes;
   private final Map<String, Finding> findings = new ConcurrentSkipListMap<>();
-  private final Set<String> suspects = new TreeSet<>();
+  private final ServiceRegistry<QueryNodeService> queryNodes;
+
+  /// The verifications of suspect files by path. The first one is running.
+  private final SequencedMap<String, Runnable> suspects = new LinkedHashMap<>();
+
   private Pass pass = new Pass();
   private Timers.Cancellable nextPass = () -> {};
   private long attendedUntilNanos;
   private boolean isPruning;
 
-  private record Finding(CollectionId collection, DataFile file, DbException error) {
+  record Finding(CollectionId collection, DataFile file, DbException error) {
     boolean isRebuilt() {
       return file.format() == Format.INDEX && ObjectVerifier.isDamage(error);
     }
@@ -114,6 +125,7 @@ public final class Scrubber {
     this.store = context.store();
     this.verifier = context.deps().stores().verifier();
     this.config = config;
+    this.queryNodes = context.deps().nodes().queryNodes();
     this.rebuildIndex = rebuildIndex;
     this.attendedUntilNanos = loop.nanoTime();
     MeterRegistry metrics = context.deps().runtime().metrics();
@@ -206,16 +218,64 @@ public final class Scrubber {
 
   /// Verifies the file of `collection` that `error`, the message of a failed load, names.
   public void suspect(CollectionId collection, String error) {
-    if (suspects.size() >= MAX_SUSPECTS || findings.size() >= MAX_REPORTED) {
+    suspect(collection, (DataFile file) -> error.contains(file.path()));
+  }
+
+  /// Verifies the `segments` of a failed read with their indexes, unless known damage explains the
+  /// failure.
+  public void suspect(CollectionId collection, Set<SegmentId> segments) {
+    Predicate<DataFile> isSuspect =
+        file -> file.segment() != null && segments.contains(file.segment().id());
+    if (losses().stream().map(Finding::file).noneMatch(isSuspect)) {
+      suspect(collection, isSuspect);
+    }
+  }
+
+  private void suspect(CollectionId collection, Predicate<DataFile> isSuspect) {
+    if (suspects.size() + findings.size() >= MAX_REPORTED) {
       return;
     }
+    boolean isIdle = suspects.isEmpty();
     for (DataFile file : filesOf(collection).values()) {
-      if (error.contains(file.path())
-          && !findings.containsKey(file.path())
-          && suspects.add(file.path())) {
-        verify(collection, file, _ -> {}, () -> suspects.remove(file.path()));
+      if (isSuspect.test(file) && !findings.containsKey(file.path())) {
+        suspects.putIfAbsent(
+            file.path(),
+            () ->
+                verify(
+                    collection,
+                    file,
+                    _ -> {},
+                    () -> {
+                      suspects.remove(file.path());
+                      verifyNextSuspect();
+                    }));
       }
     }
+    if (isIdle) {
+      verifyNextSuspect();
+    }
+  }
+
+  private void verifyNextSuspect() {
+    if (!suspects.isEmpty()) {
+      suspects.firstEntry().getValue().run();
+    }
+  }
+
+  /// Verifies a damaged file once more. Fails with PARAMETER_INVALID unless it is still damaged.
+  CompletableFuture<Finding> confirmLoss(String path) {
+    Finding known = requireLoss(path);
+    CompletableFuture<Void> verified = new CompletableFuture<>();
+    verify(known.collection(), known.file(), _ -> {}, () -> verified.complete(null));
+    return verified.thenApply(_ -> requireLoss(path));
+  }
+
+  private Finding requireLoss(String path) {
+    Finding finding = findings.get(path);
+    if (finding == null || !finding.isLoss()) {
+      throw DbException.invalid("path", "a file that has failed verification", path);
+    }
+    return finding;
   }
 
   /// Summarizes the damage for health checks; empty if none is known. It names no collection,
@@ -229,8 +289,14 @@ public final class Scrubber {
                 .formatted(losses.size(), losses.getFirst().file().path()));
   }
 
+  /// Returns the losses that affect clients, which those of a retained collection do not.
   private List<Finding> losses() {
-    return findings.values().stream().filter(Finding::isLoss).toList();
+    return findings.values().stream()
+        .filter(Finding::isLoss)
+        .filter(each ->
+            each.collection().equals(NO_COLLECTION)
+                || deps.catalog().collection(each.collection()) != null)
+        .toList();
   }
 
   private Map<String, DataFile> filesOf(CollectionId id) {
@@ -241,7 +307,7 @@ public final class Scrubber {
           .forEach(each -> files.put(each.contentPath(), DataFile.of(each)));
       return files;
     }
-    CollectionMeta collection = deps.catalog().collection(id);
+    CollectionMeta collection = deps.catalog().storedCollection(id);
     if (collection == null) {
       return Map.of();
     }
@@ -261,6 +327,29 @@ public final class Scrubber {
             onFailure(new Finding(collection, file, error));
           } else {
             findings.remove(file.path());
+          }
+          quarantine(file, then);
+        });
+  }
+
+  /// Tells all QueryNodes of a damaged segment, until they have responded or left.
+  private void quarantine(DataFile file, Runnable then) {
+    Finding finding = findings.get(file.path());
+    SegmentMeta segment = file.segment();
+    if (finding == null || !finding.isLoss() || segment == null) {
+      then.run();
+      return;
+    }
+    loop.call(
+        "quarantine segment " + segment.id(),
+        QUARANTINE_TIMEOUT,
+        context ->
+            Futures.allOf(
+                    queryNodes.nodes(), node -> queryNodes.node(node).quarantine(context, segment))
+                .thenApply(_ -> true),
+        outcome -> {
+          if (outcome instanceof CallOutcome.Failure<Boolean>) {
+            loop.schedule(PRUNE_INTERVAL, () -> quarantine(file, () -> {}));
           }
           then.run();
         });
@@ -285,6 +374,9 @@ public final class Scrubber {
       isPruning = true;
       // Findings are kept only in memory, so a successor has to find them again.
       store.delete(LAST_PASS_KEY);
+      if (!pass.isRunning) {
+        schedulePass(MIN_DELAY);
+      }
       loop.scheduler()
           .poll(PRUNE_INTERVAL, this::prune, () -> false)
           .thenRun(() -> isPruning = false);
@@ -293,7 +385,7 @@ public final class Scrubber {
 
   private boolean isReferenced(Finding finding) {
     SegmentMeta segment = finding.file().segment();
-    if (segment != null && deps.catalog().collection(finding.collection()) != null) {
+    if (segment != null && deps.catalog().storedCollection(finding.collection()) != null) {
       // Listing the collection for each of many missing segments would stall the loop.
       SegmentRecord record = deps.segments().of(finding.collection()).record(segment.id());
       if (record != null && record.isLive() && record.meta().equals(segment)) {
@@ -304,7 +396,7 @@ public final class Scrubber {
   }
 
   /// Forgets the damage in dropped data, and returns whether none remains.
-  private boolean prune() {
+  boolean prune() {
     Map<CollectionId, Map<String, DataFile>> referenced = new TreeMap<>();
     findings
         .values()
@@ -313,7 +405,7 @@ public final class Scrubber {
                 && !referenced
                     .computeIfAbsent(each.collection(), this::filesOf)
                     .containsKey(each.file().path()));
-    return losses().isEmpty();
+    return findings.values().stream().noneMatch(Finding::isLoss);
   }
 
   /// One walk through all collections. It lists the files of each only when it reaches it.
@@ -330,7 +422,7 @@ public final class Scrubber {
     void begin() {
       isRunning = true;
       collections.add(NO_COLLECTION);
-      for (CollectionMeta collection : deps.catalog().collections()) {
+      for (CollectionMeta collection : deps.catalog().storedCollections()) {
         collections.add(collection.id());
         totalBytes +=
             filesOf(collection.id()).values().stream().mapToLong(DataFile::sizeBytes).sum();

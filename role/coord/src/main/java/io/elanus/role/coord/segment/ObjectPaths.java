@@ -3,6 +3,7 @@ package io.elanus.role.coord.segment;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.IndexId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.engine.storage.object.ObjectVerifier;
 
 /// The layout of collection data in the object store.
 ///
@@ -32,5 +33,15 @@ public final class ObjectPaths {
   /// Returns `path` with a trailing slash, for use as a key prefix.
   public static String asDirectory(String path) {
     return path.endsWith("/") ? path : path + "/";
+  }
+
+  /// Returns the format of the segment, delta log or file resource at `path`.
+  public static ObjectVerifier.Format formatOf(String path) {
+    if (path.startsWith(SEGMENTS)) {
+      return ObjectVerifier.Format.SEGMENT;
+    }
+    return path.startsWith(DELTAS)
+        ? ObjectVerifier.Format.DELTA_LOG
+        : ObjectVerifier.Format.FILE_RESOURCE;
   }
 }

@@ -6,6 +6,7 @@ import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.meta.SegmentState;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -65,6 +66,13 @@ public record SegmentRecord(
   public SegmentRecord withDeletes(SegmentDeletes newDeletes) {
     return new SegmentRecord(
         meta, replacedBy, attempts, newDeletes.equals(SegmentDeletes.NONE) ? null : newDeletes);
+  }
+
+  /// Returns a copy that refers to none of the delta logs `lost`. The next match counts its deleted
+  /// rows again.
+  public SegmentRecord withoutDeltas(Set<Long> lost) {
+    List<Long> logs = new ArrayList<>(knownDeletes().logs());
+    return logs.removeAll(lost) ? withDeletes(SegmentDeletes.inherited(logs)) : this;
   }
 
   /// Returns a copy marked as compacted into `successors`, without task history.

@@ -53,7 +53,10 @@ public final class SnapshotCapturer {
   private final SegmentSealer sealer;
   private final Supplier<Set<SegmentId>> unready;
   private final TreeMap<CollectionId, Held> held = new TreeMap<>();
-  private final TreeMap<CollectionId, List<SnapshotMeta.Contents>> pinned = new TreeMap<>();
+  private final TreeMap<CollectionId, List<Pin>> pinned = new TreeMap<>();
+
+  /// The files of a collection at a sync point, and the snapshots that it had then.
+  private record Pin(SnapshotMeta.Contents contents, List<SnapshotMeta> snapshots) {}
 
   /// The objects of a collection's recent captures, each with the time in nanoseconds at which its
   /// protection ends. Its size does not depend on the number of captures.
@@ -214,14 +217,18 @@ public final class SnapshotCapturer {
             .toList();
     SnapshotMeta.Contents contents =
         new SnapshotMeta.Contents(Collections.max(ticks.values()), before, deltas);
-    pinned.computeIfAbsent(collection.id(), _ -> new ArrayList<>()).add(contents);
+    pinned
+        .computeIfAbsent(collection.id(), _ -> new ArrayList<>())
+        .add(new Pin(contents, catalog.snapshots(collection.id())));
     return contents;
   }
 
   /// Undoes one [#pin].
   public void unpin(CollectionId collection, SnapshotMeta.Contents contents) {
     pinned.computeIfPresent(
-        collection, (_, all) -> all.remove(contents) && all.isEmpty() ? null : all);
+        collection,
+        (_, all) ->
+            all.removeIf(pin -> pin.contents().equals(contents)) && all.isEmpty() ? null : all);
   }
 
   /// Returns whether [#pin] protects files of the collection.
@@ -230,7 +237,11 @@ public final class SnapshotCapturer {
   }
 
   private List<SnapshotMeta.Contents> retainedContents(CollectionId collection) {
-    List<SnapshotMeta.Contents> all = new ArrayList<>(pinned.getOrDefault(collection, List.of()));
+    List<SnapshotMeta.Contents> all = new ArrayList<>();
+    for (Pin pin : pinned.getOrDefault(collection, List.of())) {
+      all.add(pin.contents());
+      pin.snapshots().forEach(snapshot -> all.add(snapshot.contents()));
+    }
     catalog.snapshots(collection).forEach(snapshot -> all.add(snapshot.contents()));
     return all;
   }

@@ -236,7 +236,8 @@ class DdlValidationTest {
             defaults.broadcasts(),
             defaults.users(),
             defaults.roles(),
-            defaults.groups());
+            defaults.groups(),
+            defaults.drops());
     CoordinatorFixture.Instance limited = small.start();
     limited.ddl(new CreateDatabase("other", Map.of()));
     DbException databases = limited.expectFailure(new CreateDatabase("third", Map.of()));
@@ -275,7 +276,8 @@ class DdlValidationTest {
             defaults.broadcasts(),
             defaults.users(),
             defaults.roles(),
-            defaults.groups());
+            defaults.groups(),
+            defaults.drops());
     CoordinatorFixture.Instance limited = small.start();
     var sent =
         List.of(
@@ -887,6 +889,7 @@ class DdlValidationTest {
     CollectionMeta meta = instance.collection("c");
 
     instance.ddl(drop("c"));
+    instance.purgeDropped();
 
     assertThat(instance.coordinator.catalogView().indexes(meta.id())).isEmpty();
     assertThat(instance.coordinator.catalogView().load(meta.id())).isNull();

@@ -114,6 +114,7 @@ class MetadataLimitTest {
     assertThat(usage.value()).isBetween(0.9, 1.4);
 
     IntStream.range(0, admitted).forEach(i -> instance.ddl(drop("c" + i)));
+    instance.purgeDropped();
     assertThat(usage.value()).isLessThan(0.5);
   }
 
@@ -122,6 +123,7 @@ class MetadataLimitTest {
     int single = fill(start(LIMIT_BYTES), i -> newCollection("c" + i));
     Instance instance = start(LIMIT_BYTES);
     IntStream.range(0, single).forEach(i -> instance.ddl(drop("c" + i)));
+    instance.purgeDropped();
 
     assertThat(fill(instance, i -> newCollection(schema("c" + i), /* shards= */ 8)))
         .isBetween(1, single / 3);

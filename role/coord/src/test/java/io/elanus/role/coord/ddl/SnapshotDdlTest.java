@@ -149,6 +149,7 @@ class SnapshotDdlTest {
     instance.ddl(newCollection("a"));
     snapshot(instance, "a", "s");
     instance.ddl(drop("a"));
+    instance.purgeDropped();
     instance.ddl(newCollection("a"));
 
     assertThat(names(instance, "a")).isEmpty();

@@ -90,7 +90,8 @@ class UserDdlTest {
             defaults.broadcasts(),
             new CoordConfig.Users(/* maxUsers= */ 2, "Milvus"),
             defaults.roles(),
-            defaults.groups());
+            defaults.groups(),
+            defaults.drops());
     Instance instance = fixture.start();
     instance.ddl(new CreateCredential("ann", "hash", ""));
 

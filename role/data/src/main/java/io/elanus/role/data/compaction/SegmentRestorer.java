@@ -2,6 +2,7 @@ package io.elanus.role.data.compaction;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.memory.Workspace;
+import io.elanus.base.time.HybridTs;
 import io.elanus.engine.segment.format.SegmentWriter;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.wire.meta.SegmentMeta;
@@ -10,7 +11,7 @@ import java.util.List;
 
 /// Copies the rows of a segment that were visible in a snapshot into another collection. The rows
 /// get a new timestamp, so later writes to that collection are ordered after them and their TTL
-/// restarts.
+/// restarts. If that timestamp is zero, they keep their own instead.
 ///
 /// Not thread-safe. Methods block the calling thread.
 public final class SegmentRestorer {
@@ -31,7 +32,10 @@ public final class SegmentRestorer {
       return copy(request, path);
     } catch (RuntimeException e) {
       try {
-        store.deleteAll(path + "/");
+        // The attempts of such a copy share their path, so a later one may have succeeded.
+        if (!request.ts().equals(HybridTs.ZERO)) {
+          store.deleteAll(path + "/");
+        }
       } catch (DbException leftovers) {
         // Report the original failure. Garbage collection removes the remaining files.
         e.addSuppressed(leftovers);
@@ -50,11 +54,17 @@ public final class SegmentRestorer {
       }
       inputs.verify();
       SegmentWriter writer = new SegmentWriter(store, path, request.collection().schema());
-      // All rows get one timestamp, so only their order tells which row of a key is the newest.
-      int[] places = rows.segment().placesInVersionOrder(rows.rows());
-      writer.add(
-          new RowGatherer(workspace).take(request.collection().schema(), List.of(rows), places),
-          request.ts());
+      if (request.ts().equals(HybridTs.ZERO)) {
+        writer.add(
+            new RowGatherer(workspace).take(request.collection().schema(), rows),
+            rows.timestamps());
+      } else {
+        // All rows get one timestamp, so only their order tells which row of a key is the newest.
+        int[] places = rows.segment().placesInVersionOrder(rows.rows());
+        writer.add(
+            new RowGatherer(workspace).take(request.collection().schema(), List.of(rows), places),
+            request.ts());
+      }
       return List.of(
           SegmentMeta.flushed(request.id(), request.location(), path, writer.finish(workspace)));
     }

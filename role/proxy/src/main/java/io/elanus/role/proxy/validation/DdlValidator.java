@@ -16,6 +16,8 @@ public final class DdlValidator {
       case DdlRequest.CreateDatabase create -> NameValidator.checkDatabase(create.name());
       case DdlRequest.DropDatabase drop -> NameValidator.checkDatabase(drop.name());
       case DdlRequest.DropCollection drop -> NameValidator.checkCollection(drop.name());
+      case DdlRequest.UndropCollection undrop when !undrop.name().isEmpty() ->
+          NameValidator.checkCollection(undrop.name());
       case DdlRequest.TruncateCollection truncate -> NameValidator.checkCollection(truncate.name());
       case DdlRequest.RenameCollection rename -> NameValidator.checkCollection(rename.newName());
       case DdlRequest.AlterCollection alter -> {

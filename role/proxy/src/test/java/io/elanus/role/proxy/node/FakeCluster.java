@@ -529,6 +529,16 @@ public final class FakeCluster {
     }
 
     @Override
+    public CompletableFuture<DroppedList> dropped(CallContext context, ListDropped request) {
+      return unexpectedCall();
+    }
+
+    @Override
+    public CompletableFuture<VersionStatus> version(CallContext context, FindVersion request) {
+      return unexpectedCall();
+    }
+
+    @Override
     public CompletableFuture<DdlResponse> ddl(CallContext context, DdlRequest request) {
       return unexpectedCall();
     }

@@ -101,7 +101,7 @@ final class DeleteApplier {
           List<Entry> deletes = source.get();
           apply(deletes, segments);
           onLoop(() -> onApplied.accept(deletes));
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | InternalError e) {
           onLoop(() -> onFailure.accept(e));
         } finally {
           release.run();

@@ -264,7 +264,7 @@ final class ShardDelegator implements WalTail.Listener {
       if (from > 0) {
         Objects.requireNonNull(subscription).resume();
       }
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | InternalError e) {
       onBatchFailed(e);
     }
   }
@@ -311,6 +311,10 @@ final class ShardDelegator implements WalTail.Listener {
         schema = schema.withCollection(alter.after());
         yield true;
       }
+      // The collection has been undropped since, or this delegator would not have been started.
+      case Message.DropCollection drop
+          when drop.retains() && catchUpTo.isAfter(message.timeTick()) ->
+          false;
       case Message.DropCollection drop -> {
         close(DbException.withFields(ErrorCode.COLLECTION_NOT_FOUND, "collection", drop.name()));
         yield false;

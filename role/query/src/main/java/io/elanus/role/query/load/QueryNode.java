@@ -34,6 +34,7 @@ import io.elanus.role.query.search.SegmentTarget;
 import io.elanus.role.query.search.SegmentWork;
 import io.elanus.role.query.search.TermStatsScan;
 import io.elanus.wire.message.Message;
+import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.Done;
 import io.elanus.wire.service.QueryNodeService;
@@ -107,6 +108,11 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
   }
 
   @Override
+  public CompletableFuture<Done> quarantine(CallContext context, SegmentMeta segment) {
+    return segments.quarantine(segment.id());
+  }
+
+  @Override
   public CompletableFuture<HeldSegments> segments(CallContext context, ListHeldSegments request) {
     return CompletableFuture.completedFuture(new HeldSegments(segments.list(request)));
   }
@@ -137,7 +143,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
         }
       }
       return CompletableFuture.completedFuture(Done.INSTANCE);
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | InternalError e) {
       return CompletableFuture.failedFuture(e);
     }
   }
@@ -173,7 +179,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
     Job<T> job;
     try {
       job = planner.get();
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | InternalError e) {
       indexes.close();
       throw e;
     }
@@ -252,7 +258,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
             return new SearchJob(
                 work, searched, targets, strategy, hasStringKeys(request.snapshot()));
           });
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | InternalError e) {
       LoadedSegment.releaseAll(acquired);
       return CompletableFuture.failedFuture(e);
     }
@@ -320,7 +326,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
               context.span());
       ScanJob job = new ScanJob(work, acquired, request);
       return read(context, acquired, () -> job);
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | InternalError e) {
       LoadedSegment.releaseAll(acquired);
       return CompletableFuture.failedFuture(e);
     }
@@ -370,7 +376,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
                   filter(acquired, request.snapshot(), request.filter()),
                   targets(acquired, request.snapshot())));
       return read(context, acquired, () -> job);
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | InternalError e) {
       LoadedSegment.releaseAll(acquired);
       return CompletableFuture.failedFuture(e);
     }

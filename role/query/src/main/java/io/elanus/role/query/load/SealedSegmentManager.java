@@ -94,6 +94,23 @@ final class SealedSegmentManager implements AutoCloseable {
         .thenApply(_ -> Done.INSTANCE);
   }
 
+  CompletableFuture<Done> quarantine(SegmentId id) {
+    addPending(id);
+    return runPending(
+        id,
+        () -> {
+          LoadedSegment loaded = acquire(id);
+          if (loaded != null) {
+            try {
+              loaded.segment().quarantineIfChanged();
+            } finally {
+              loaded.segment().release();
+            }
+          }
+          return Done.INSTANCE;
+        });
+  }
+
   /// Lists the segments in order of id. One that is listed with its state stays loaded until this
   /// coordinator or a later one releases it.
   synchronized List<HeldSegment> list(ListHeldSegments request) {
@@ -108,7 +125,11 @@ final class SealedSegmentManager implements AutoCloseable {
       }
       held.add(
           new HeldSegment(
-              segment.id(), segment.location(), state, List.copyOf(segment.corruptIndexes)));
+              segment.id(),
+              segment.location(),
+              state,
+              List.copyOf(segment.corruptIndexes),
+              segment.segment().setSuspect(false)));
     }
     return held;
   }
@@ -172,7 +193,7 @@ final class SealedSegmentManager implements AutoCloseable {
         () -> {
           try {
             result.complete(runThenRemovePending(id, work));
-          } catch (RuntimeException e) {
+          } catch (RuntimeException | InternalError e) {
             result.completeExceptionally(e);
           }
         },
@@ -247,7 +268,7 @@ final class SealedSegmentManager implements AutoCloseable {
       segment.files.repair();
       segment.files.restore();
       read.run();
-    } catch (DbException e) {
+    } catch (DbException | InternalError e) {
       // Logging is enough: reads that need this file fail with the same error.
       log.atWarn()
           .addKeyValue("segment", segment.id())

@@ -6,6 +6,7 @@ import io.elanus.base.column.Column;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
+import io.elanus.base.id.IndexId;
 import io.elanus.base.memory.MemoryUse;
 import io.elanus.engine.expr.index.ScalarIndex;
 import io.elanus.engine.expr.index.ScalarIndexFormat;
@@ -87,12 +88,20 @@ public final class SegmentLoader {
       }
     } catch (DbException e) {
       throw loadFailed(request, e);
+    } catch (InternalError e) {
+      throw loadFailed(request, unreadable(request.segment().path(), e));
     }
   }
 
   /// Returns whether the error may be due to bytes that were damaged before they were cached.
   private static boolean isCorruption(DbException error) {
     return error.code() == ErrorCode.DATA_INTEGRITY || error.code() == ErrorCode.IO_UNEXPECTED_EOF;
+  }
+
+  private static DbException unreadable(String path, InternalError fault) {
+    return DbException.withMessageSuffix(
+            ErrorCode.DATA_INTEGRITY, "object " + path + " is truncated or unreadable")
+        .causedBy(fault);
   }
 
   /// Returns whether loads wait for a remote store.
@@ -119,7 +128,7 @@ public final class SegmentLoader {
         segment.files().stream().filter(file -> file.kind() != StoredFile.Kind.KEY).forEach(warmUp);
         update(loaded, request);
         return loaded;
-      } catch (RuntimeException e) {
+      } catch (RuntimeException | InternalError e) {
         segment.release();
         throw e;
       }
@@ -193,6 +202,17 @@ public final class SegmentLoader {
       }
     }
     loaded.indexes.forEach((path, field) -> {
+      // Such a file leaves without a replacement only if it is damaged.
+      if (!requestedPaths.contains(path) && path.equals(loaded.vectorIndexes.get(field))) {
+        loaded.segment().discardIndex(field);
+      }
+      if (!requestedPaths.contains(path)
+          && loaded.termFiles.contains(path)
+          && request.segment().indexes().stream()
+              .noneMatch(index -> index.indexId().equals(IndexId.ofTerms(field)))) {
+        loaded.segment().detachTerms(field);
+      }
+
       if (!requestedPaths.contains(path)
           && !loaded.segment().isVector(field)
           && !loaded.termFiles.contains(path)) {
@@ -327,6 +347,8 @@ public final class SegmentLoader {
               || e.code() == ErrorCode.IO_KEY_NOT_FOUND
               || (e.code() == ErrorCode.DATA_INTEGRITY && message.contains("object "));
       throw isNamed ? e : e.inContext("object " + path);
+    } catch (InternalError e) {
+      throw unreadable(path, e);
     }
   }
 

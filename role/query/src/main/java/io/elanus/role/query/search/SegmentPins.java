@@ -8,6 +8,7 @@ import io.elanus.engine.segment.sealed.SealedSegment;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Keeps the indexes and the cached pages that one read uses valid, even if they are replaced or
 /// due for eviction. The caller holds the references to the segments.
@@ -38,7 +39,7 @@ public final class SegmentPins implements AutoCloseable {
     if (segments.isEmpty()) {
       return read;
     }
-    return read.handle((_, _) -> isIntact())
+    return read.handle((_, failure) -> isIntact(failure))
         .thenCompose(isIntact ->
             isIntact
                 ? read
@@ -48,8 +49,23 @@ public final class SegmentPins implements AutoCloseable {
                         "a cached file was damaged or lost during the read")));
   }
 
-  private boolean isIntact() {
-    return segments.stream().allMatch(pinned -> pinned.segment.faults() == pinned.faults);
+  private boolean isIntact(@Nullable Throwable failure) {
+    if (!segments.stream().allMatch(pinned -> pinned.segment.faults() == pinned.faults)) {
+      return false;
+    }
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      if (cause instanceof InternalError
+          || (cause instanceof DbException error && error.code() == ErrorCode.DATA_INTEGRITY)) {
+        segments.forEach(pinned -> pinned.segment.setSuspect(true));
+      }
+      if (cause instanceof InternalError) {
+        throw DbException.withMessageSuffix(
+                ErrorCode.DATA_INTEGRITY,
+                "a file of the collection is truncated or unreadable; run 'elanus verify'")
+            .causedBy(cause);
+      }
+    }
+    return true;
   }
 
   @Override

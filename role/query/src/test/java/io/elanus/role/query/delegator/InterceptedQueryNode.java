@@ -1,5 +1,6 @@
 package io.elanus.role.query.delegator;
 
+import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.Done;
 import io.elanus.wire.service.QueryNodeService;
@@ -110,5 +111,10 @@ final class InterceptedQueryNode implements QueryNodeService {
   @Override
   public CompletableFuture<FetchedRows> fetch(CallContext context, FetchRows request) {
     return intercept("fetch", () -> node.fetch(context, request));
+  }
+
+  @Override
+  public CompletableFuture<Done> quarantine(CallContext context, SegmentMeta segment) {
+    return node.quarantine(context, segment);
   }
 }

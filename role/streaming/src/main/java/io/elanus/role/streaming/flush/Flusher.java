@@ -488,7 +488,7 @@ public final class Flusher {
     if (vchannel.isControlChannel()) {
       return null;
     }
-    if (message.body() instanceof Message.DropCollection) {
+    if (message.body() instanceof Message.DropCollection drop && !drop.retains()) {
       // Even if the shard is gone: a resync may create it again, and must not find it cancelled.
       tail.clearDropped(vchannel);
     }
@@ -538,6 +538,9 @@ public final class Flusher {
       case Message.TruncateCollection _ -> {
         shard.truncate(unit.tick());
         return checkpointer.save(List.of(shard));
+      }
+      case Message.DropCollection drop when drop.retains() -> {
+        return uploader.flushDeltas(shard);
       }
       case Message.DropCollection _ -> {
         shard.discard();

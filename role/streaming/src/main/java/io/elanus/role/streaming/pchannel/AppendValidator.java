@@ -11,6 +11,7 @@ import io.elanus.wire.message.Message;
 import io.elanus.wire.message.ReplicateHeader;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.meta.ReplicateCheckpoint;
+import io.elanus.wire.meta.ReplicationState;
 import io.elanus.wire.service.StreamingService.AppendRequest;
 import org.jspecify.annotations.Nullable;
 
@@ -126,7 +127,10 @@ final class AppendValidator {
       if (source != null && !isLocalToSecondary(message.body(), source)) {
         throw DbException.withExactMessage(
             ErrorCode.UNEXPECTED,
-            "cluster is not primary, cannot write: it is a secondary of " + source.clusterId());
+            source.clusterId().startsWith(ReplicationState.BACKUP_SOURCE)
+                ? "cannot write until 'elanus restore' has completed"
+                : "cluster is not primary, cannot write: it is a secondary of "
+                    + source.clusterId());
       }
       return;
     }

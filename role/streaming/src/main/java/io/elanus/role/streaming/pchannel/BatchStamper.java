@@ -77,7 +77,8 @@ final class BatchStamper {
       }
       boolean seals =
           message.body() instanceof Message.ManualFlush
-              || message.body() instanceof Message.AlterCollection;
+              || message.body() instanceof Message.AlterCollection
+              || message.body() instanceof Message.DropCollection;
       growing = seals && shard != null ? shard.growing().size() : growing;
     }
     // Per message: itself, a CreateSegment and a Flush. Per append: begin, commit and one spare.
@@ -125,8 +126,8 @@ final class BatchStamper {
         .allMatch(body -> body instanceof Message.Insert || body instanceof Message.Delete);
   }
 
-  /// Seals the shard's growing segments if `body` is a ManualFlush or a schema change. Returns the
-  /// body to write, which for a ManualFlush lists those segments.
+  /// Seals the shard's growing segments if `body` is a ManualFlush, a schema change or a drop that
+  /// retains them. Returns the body to write, which for a ManualFlush lists those segments.
   private Message sealFirst(VChannel vchannel, ShardState shard, Message body) {
     if (body instanceof Message.ManualFlush flush) {
       Message.ManualFlush filled =
@@ -137,6 +138,9 @@ final class BatchStamper {
     // Each growing segment retains the schema that it began with, so their variety is bounded too.
     if (body instanceof Message.AlterCollection alter
         && (alter.schemaChanged() || shard.growsUnderSeveralVersions())) {
+      stampSystemMessages(vchannel, assigner.sealAll(shard));
+    }
+    if (body instanceof Message.DropCollection drop && drop.retains()) {
       stampSystemMessages(vchannel, assigner.sealAll(shard));
     }
     return body;

@@ -53,6 +53,7 @@ public final class ChannelState {
   private long logBytes;
   private @Nullable ReplicateCheckpoint source;
   private @Nullable ReplicateCheckpoint salvage;
+  private volatile SourceTimes sourceTimes = SourceTimes.NONE;
 
   private record BroadcastKey(BroadcastId id, VChannel vchannel)
       implements Comparable<BroadcastKey> {
@@ -90,14 +91,25 @@ public final class ChannelState {
       @Nullable ReplicateCheckpoint source,
       List<WriterState.Snapshot> writers,
       long logBytes,
-      @Nullable ReplicateCheckpoint salvage) {
+      @Nullable ReplicateCheckpoint salvage,
+      SourceTimes sourceTimes) {
     public static final Snapshot EMPTY =
         new Snapshot(
-            MessageId.NONE, HybridTs.ZERO, 0, List.of(), List.of(), null, List.of(), 0, null);
+            MessageId.NONE,
+            HybridTs.ZERO,
+            0,
+            List.of(),
+            List.of(),
+            null,
+            List.of(),
+            0,
+            null,
+            SourceTimes.NONE);
 
     public Snapshot {
       // Absent from snapshots that predate write deduplication.
       writers = Objects.requireNonNullElse(writers, List.of());
+      sourceTimes = Objects.requireNonNullElse(sourceTimes, SourceTimes.NONE);
     }
   }
 
@@ -109,6 +121,7 @@ public final class ChannelState {
     state.channelBytes = snapshot.channelBytes();
     state.source = snapshot.source();
     state.salvage = snapshot.salvage();
+    state.sourceTimes = snapshot.sourceTimes();
     state.logBytes = snapshot.logBytes();
     for (ShardState.Snapshot shard : snapshot.shards()) {
       state.shards.put(shard.vchannel(), ShardState.of(shard, snapshot.position()));
@@ -139,7 +152,8 @@ public final class ChannelState {
         source,
         List.copyOf(storedWriters),
         logBytes,
-        salvage);
+        salvage,
+        sourceTimes);
   }
 
   /// Returns an independent, mutable copy.
@@ -168,6 +182,11 @@ public final class ChannelState {
   /// Returns the replication source, or null on a primary cluster.
   public @Nullable ReplicateCheckpoint source() {
     return source;
+  }
+
+  /// Unlike the other methods, this one is thread-safe.
+  public SourceTimes sourceTimes() {
+    return sourceTimes;
   }
 
   /// Returns the parts of the state that replication observes.
@@ -299,7 +318,7 @@ public final class ChannelState {
       shards.putIfAbsent(vchannel, new ShardState(vchannel, id, create.collection()));
       return;
     }
-    if (message.body() instanceof Message.DropCollection) {
+    if (message.body() instanceof Message.DropCollection drop && !drop.retains()) {
       shards.remove(vchannel);
       return;
     }
@@ -313,6 +332,7 @@ public final class ChannelState {
   private void trackReplication(WalMessage message) {
     ReplicateHeader replicate = message.header().replicate();
     if (replicate != null) {
+      sourceTimes = sourceTimes.plus(lastTick, replicate.timeTick());
       source =
           new ReplicateCheckpoint(
               replicate.clusterId(),
@@ -322,6 +342,8 @@ public final class ChannelState {
               replicate.timeTick());
     }
     if (message.body() instanceof Message.AlterReplicateConfig alter) {
+      // The rows of an initial copy keep the timestamps of the primary.
+      sourceTimes = alter.copyId() == 0 ? sourceTimes : SourceTimes.NONE;
       String next = alter.after().sourceOf(message.vchannel().pchannel());
       if (next == null) {
         salvage = alter.forcePromote() && source != null ? source : salvage;

@@ -148,7 +148,8 @@ public final class ChannelTail {
       vchannels.add(unit.vchannel());
       for (WalMessage message : unit.messages()) {
         bytes += message.heapBytes();
-        if (message.body() instanceof Message.DropCollection
+        if (message.body() instanceof Message.DropCollection drop
+            && !drop.retains()
             && !message.vchannel().isControlChannel()) {
           dropOf(message.vchannel())
               .cancel(

@@ -269,7 +269,9 @@ final class ListScanner {
       if (!isTracked && bound < candidates.floor()) {
         continue;
       }
-      int row = NativeMemory.intAt(rowIds + Integer.BYTES * ((long) GROUP * group + lane));
+      int row =
+          NativeMemory.indexAt(
+              rowIds + Integer.BYTES * ((long) GROUP * group + lane), index.positions().length());
       if (filter != null && !filter.contains(row)) {
         continue;
       }

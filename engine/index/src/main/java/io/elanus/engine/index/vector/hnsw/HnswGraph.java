@@ -33,6 +33,7 @@ final class HnswGraph {
   final MemorySegment upperStarts;
   final MemorySegment upperLinks;
   final long linkStrideBytes;
+  private final int upperListCount;
   private final long links0Address;
   private final long upperRowsAddress;
   private final long upperStartsAddress;
@@ -64,6 +65,7 @@ final class HnswGraph {
     this.upperRows = upperRows;
     this.upperStarts = upperStarts;
     this.upperLinks = upperLinks;
+    upperListCount = (int) (upperLinks.byteSize() / (4L * m));
     links0Address = NativeMemory.addressOf(links0.unverified());
     upperRowsAddress = NativeMemory.addressOf(upperRows);
     upperStartsAddress = NativeMemory.addressOf(upperStarts);
@@ -94,11 +96,13 @@ final class HnswGraph {
   }
 
   int upperListIndex(int slot, int level) {
-    return NativeMemory.intAt(upperStartsAddress + 4L * slot) + level - 1;
+    return NativeMemory.indexAt(upperStartsAddress + 4L * slot, upperListCount - level + 1)
+        + level
+        - 1;
   }
 
   int rowOfSlot(int slot) {
-    return NativeMemory.intAt(upperRowsAddress + 4L * slot);
+    return NativeMemory.indexAt(upperRowsAddress + 4L * slot, rows);
   }
 
   /// Returns the slot of a row, or -1 if the row is present at level 0 only.

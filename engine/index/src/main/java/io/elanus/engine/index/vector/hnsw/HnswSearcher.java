@@ -113,7 +113,7 @@ final class HnswSearcher {
     long list = graph.upperList(entrySlot, level);
     int n = 0;
     for (int i = 0; i < graph.m; i++) {
-      int slot = NativeMemory.intAt(list + 4L * i);
+      int slot = NativeMemory.optionalIndexAt(list + 4L * i, graph.upperCount);
       if (slot < 0) {
         break;
       }
@@ -176,7 +176,7 @@ final class HnswSearcher {
     long list = graph.list0(row);
     int n = 0;
     for (int i = 0; i < graph.maxDegree0; i++) {
-      int neighbor = NativeMemory.intAt(list + 4L * i);
+      int neighbor = NativeMemory.optionalIndexAt(list + 4L * i, graph.rows);
       if (neighbor < 0) {
         break;
       }
@@ -226,7 +226,7 @@ final class HnswSearcher {
     long list = graph.upperList(slot, level);
     int n = 0;
     for (int i = 0; i < graph.m; i++) {
-      int neighbor = NativeMemory.intAt(list + 4L * i);
+      int neighbor = NativeMemory.optionalIndexAt(list + 4L * i, graph.upperCount);
       if (neighbor < 0) {
         break;
       }
@@ -246,13 +246,13 @@ final class HnswSearcher {
     int seen = 0;
     long list = graph.list0(entryRow);
     for (int i = 0; i < graph.maxDegree0; i++) {
-      int via = NativeMemory.intAt(list + 4L * i);
+      int via = NativeMemory.optionalIndexAt(list + 4L * i, graph.rows);
       if (via < 0) {
         break;
       }
       long next = graph.list0(via);
       for (int j = 0; j < graph.maxDegree0; j++) {
-        int neighbor = NativeMemory.intAt(next + 4L * j);
+        int neighbor = NativeMemory.optionalIndexAt(next + 4L * j, graph.rows);
         if (neighbor < 0) {
           break;
         }
@@ -303,7 +303,7 @@ final class HnswSearcher {
     long list = graph.list0(row);
     int n = 0;
     for (int i = 0; i < graph.maxDegree0 && n < limit; i++) {
-      int neighbor = NativeMemory.intAt(list + 4L * i);
+      int neighbor = NativeMemory.optionalIndexAt(list + 4L * i, graph.rows);
       if (neighbor < 0) {
         break;
       }
@@ -327,7 +327,7 @@ final class HnswSearcher {
     long list = graph.list0(via);
     int n = from;
     for (int i = 0; i < graph.maxDegree0 && n < limit; i++) {
-      int neighbor = NativeMemory.intAt(list + 4L * i);
+      int neighbor = NativeMemory.optionalIndexAt(list + 4L * i, graph.rows);
       if (neighbor < 0) {
         break;
       }

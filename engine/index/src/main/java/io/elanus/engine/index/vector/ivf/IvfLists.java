@@ -69,12 +69,12 @@ final class IvfLists implements CoarseClustering {
 
   @Override
   public int start(int list) {
-    return NativeMemory.intAt(startsAddress + 4L * list);
+    return NativeMemory.indexAt(startsAddress + 4L * list, rows.count() + 1);
   }
 
   @Override
   public int rowIdAt(int position) {
-    return NativeMemory.intAt(rowIdsAddress + 4L * position);
+    return NativeMemory.indexAt(rowIdsAddress + 4L * position, rows.count());
   }
 
   long sizeBytes() {

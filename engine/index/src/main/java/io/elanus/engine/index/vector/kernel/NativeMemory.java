@@ -1,6 +1,8 @@
 package io.elanus.engine.index.vector.kernel;
 
 import io.elanus.base.column.Column;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.memory.PagedMemory;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -55,6 +57,16 @@ public final class NativeMemory {
     }
   }
 
+  /// Returns [#ALL] for a vector load from `address`, which may be a page of an unreadable file.
+  ///
+  /// HotSpot turns the resulting SIGBUS into an [InternalError] only in compiled code with an
+  /// unsafe access, and it does not count vector loads. The scalar load marks the calling kernel,
+  /// and is then optimized away.
+  static MemorySegment forVectorLoad(long address) {
+    byte _ = ALL.get(ValueLayout.JAVA_BYTE, address);
+    return ALL;
+  }
+
   public static byte byteAt(long address) {
     check(address, Byte.BYTES);
     return ALL.get(ValueLayout.JAVA_BYTE, address);
@@ -88,6 +100,30 @@ public final class NativeMemory {
   public static int intAt(long address) {
     check(address, Integer.BYTES);
     return ALL.get(INT, address);
+  }
+
+  /// Reads an int from which the caller computes an address, and throws DATA_INTEGRITY unless it is
+  /// in `[0, bound)`.
+  ///
+  /// A load from an unreadable page yields an arbitrary value, and the [InternalError] follows only
+  /// later. The check also keeps C2 from emitting a sign-extending load, which HotSpot's signal
+  /// handler cannot skip.
+  public static int indexAt(long address, int bound) {
+    return checkIndex(intAt(address), bound);
+  }
+
+  /// Like [#indexAt], but also accepts -1.
+  public static int optionalIndexAt(long address, int bound) {
+    return checkIndex(intAt(address) + 1, bound + 1) - 1;
+  }
+
+  private static int checkIndex(int index, int bound) {
+    if (Integer.compareUnsigned(index, bound) >= 0) {
+      throw DbException.withMessageSuffix(
+          ErrorCode.DATA_INTEGRITY,
+          "a mapped file has changed or is unreadable; run 'elanus verify'");
+    }
+    return index;
   }
 
   public static long longAt(long address) {

@@ -31,13 +31,15 @@ final class SimdBFloat16Kernels extends NarrowKernels {
   private static FloatVector load(long address) {
     IntVector bits =
         (IntVector)
-            ShortVector.fromMemorySegment(HALF, NativeMemory.ALL, address, ByteOrder.LITTLE_ENDIAN)
+            ShortVector.fromMemorySegment(
+                    HALF, NativeMemory.forVectorLoad(address), address, ByteOrder.LITTLE_ENDIAN)
                 .convertShape(VectorOperators.S2I, IntVector.SPECIES_PREFERRED, 0);
     return bits.lanewise(VectorOperators.LSHL, 16).reinterpretAsFloats();
   }
 
   private static FloatVector loadQuery(long address) {
-    return FloatVector.fromMemorySegment(S, NativeMemory.ALL, address, ByteOrder.LITTLE_ENDIAN);
+    return FloatVector.fromMemorySegment(
+        S, NativeMemory.forVectorLoad(address), address, ByteOrder.LITTLE_ENDIAN);
   }
 
   @Override

@@ -42,7 +42,8 @@ final class SimdFloat16Kernels extends NarrowKernels {
   private static FloatVector load(long address) {
     IntVector bits =
         (IntVector)
-            ShortVector.fromMemorySegment(HALF, NativeMemory.ALL, address, ByteOrder.LITTLE_ENDIAN)
+            ShortVector.fromMemorySegment(
+                    HALF, NativeMemory.forVectorLoad(address), address, ByteOrder.LITTLE_ENDIAN)
                 .convertShape(VectorOperators.S2I, IntVector.SPECIES_PREFERRED, 0);
     // Aligns the 10-bit mantissa with float32's 23 bits and drops the sign.
     IntVector magnitude = bits.lanewise(VectorOperators.LSHL, 13).and(0x7FFF << 13);
@@ -57,7 +58,8 @@ final class SimdFloat16Kernels extends NarrowKernels {
   }
 
   private static FloatVector loadQuery(long address) {
-    return FloatVector.fromMemorySegment(S, NativeMemory.ALL, address, ByteOrder.LITTLE_ENDIAN);
+    return FloatVector.fromMemorySegment(
+        S, NativeMemory.forVectorLoad(address), address, ByteOrder.LITTLE_ENDIAN);
   }
 
   @Override

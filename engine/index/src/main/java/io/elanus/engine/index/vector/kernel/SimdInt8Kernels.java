@@ -41,12 +41,14 @@ final class SimdInt8Kernels extends NarrowKernels {
               .convert(VectorOperators.I2F, 0);
     }
     return (FloatVector)
-        ByteVector.fromMemorySegment(QUARTER, NativeMemory.ALL, address, ByteOrder.LITTLE_ENDIAN)
+        ByteVector.fromMemorySegment(
+                QUARTER, NativeMemory.forVectorLoad(address), address, ByteOrder.LITTLE_ENDIAN)
             .convertShape(VectorOperators.B2F, S, 0);
   }
 
   private static FloatVector loadQuery(long address) {
-    return FloatVector.fromMemorySegment(S, NativeMemory.ALL, address, ByteOrder.LITTLE_ENDIAN);
+    return FloatVector.fromMemorySegment(
+        S, NativeMemory.forVectorLoad(address), address, ByteOrder.LITTLE_ENDIAN);
   }
 
   @Override

@@ -69,7 +69,9 @@ final class PostingsCursor {
   /// Advances to the rows `[base, base + window)` and updates `windowMaxScore`.
   void advanceToWindow(int base, int window) {
     int posting =
-        blocks == 0 ? nextPosting : Math.max(nextPosting, NativeMemory.intAt(blockOf(base)));
+        blocks == 0
+            ? nextPosting
+            : Math.max(nextPosting, NativeMemory.indexAt(blockOf(base), end + 1));
     while (posting < end && postings.rowAt(posting) < base) {
       posting++;
     }
@@ -139,7 +141,7 @@ final class PostingsCursor {
 
   /// Returns the posting of `row`, or -1 if there is none, by scanning the postings.
   private int search(int row) {
-    int posting = blocks == 0 ? nextPosting : NativeMemory.intAt(blockOf(row));
+    int posting = blocks == 0 ? nextPosting : NativeMemory.indexAt(blockOf(row), end + 1);
     while (posting < end && postings.rowAt(posting) < row) {
       posting++;
     }
@@ -152,7 +154,7 @@ final class PostingsCursor {
     if (bitAt(row) == 0) {
       return -1;
     }
-    int posting = NativeMemory.intAt(blockOf(row));
+    int posting = NativeMemory.indexAt(blockOf(row), end + 1);
     int last = row >> 6;
     // Starts at the bitmap word of the block's first row.
     for (int word = row >> shift << shift >> 6; word < last; word++) {

@@ -66,6 +66,6 @@ final class SparseCodec implements IndexCodec {
     for (int i = 0; i < sections.length; i++) {
       sections[i] = file.pagedSection(FIRST_SECTION + i, 4 * counts[i]);
     }
-    return new SparsePostings(sections);
+    return new SparsePostings(sections, file.vectors().rows());
   }
 }

@@ -42,6 +42,7 @@ final class SparsePostings {
 
   final PagedMemory[] sections;
   final int termCount;
+  private final int rowCount;
   private final long terms;
   private final long starts;
   private final long rows;
@@ -54,7 +55,8 @@ final class SparsePostings {
   private final PagedMemory skipPages;
 
   /// Creates the postings from their sections, in the order of the table above.
-  SparsePostings(PagedMemory[] sections) {
+  SparsePostings(PagedMemory[] sections, int rowCount) {
+    this.rowCount = rowCount;
     this.sections = sections;
     termCount = (int) (sections[0].unverified().byteSize() / 4);
     terms = NativeMemory.addressOf(sections[0].unverified());
@@ -129,15 +131,15 @@ final class SparsePostings {
   }
 
   private long skipOffset(int ordinal) {
-    return 4L * NativeMemory.intAt(skipStarts + 4L * ordinal);
+    return 4L * NativeMemory.indexAt(skipStarts + 4L * ordinal, skipDataLength() + 1);
   }
 
   int start(int ordinal) {
-    return NativeMemory.intAt(starts + 4L * ordinal);
+    return NativeMemory.indexAt(starts + 4L * ordinal, postingCount() + 1);
   }
 
   int rowAt(int posting) {
-    return NativeMemory.intAt(rows + 4L * posting);
+    return NativeMemory.indexAt(rows + 4L * posting, rowCount);
   }
 
   float valueAt(int posting) {

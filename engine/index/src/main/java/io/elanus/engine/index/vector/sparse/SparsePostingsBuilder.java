@@ -72,7 +72,7 @@ final class SparsePostingsBuilder {
     writePostings(sections, next);
     SparsePostings filled =
         new SparsePostings(
-            Arrays.stream(sections).map(PagedMemory::of).toArray(PagedMemory[]::new));
+            Arrays.stream(sections).map(PagedMemory::of).toArray(PagedMemory[]::new), rows.count());
     for (int i = 0; i < size; i++) {
       workspace.checkCancelled();
       writeSkipData(filled, i);

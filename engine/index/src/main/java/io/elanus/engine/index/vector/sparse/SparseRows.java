@@ -28,11 +28,13 @@ public final class SparseRows {
   final Column column;
   private final PagedMemory data;
   private final MemorySegment offsets;
+  private final int dataBytes;
 
   private SparseRows(Column column, PagedMemory data, MemorySegment offsets) {
     this.column = column;
     this.data = data;
     this.offsets = offsets;
+    this.dataBytes = Math.clamp(data.unverified().byteSize(), 0, Integer.MAX_VALUE - 1);
   }
 
   /// Wraps a column, copying it if it is on the heap. Null rows have no entries and never match.
@@ -71,7 +73,7 @@ public final class SparseRows {
   }
 
   private int offsetOf(int row) {
-    return NativeMemory.intAt(NativeMemory.addressOf(offsets) + 4L * row);
+    return NativeMemory.indexAt(NativeMemory.addressOf(offsets) + 4L * row, dataBytes + 1);
   }
 
   /// Returns the sum of a row's values, which for term frequencies is the document length.

@@ -1,0 +1,75 @@
+package io.elanus.dist.backup;
+
+import io.elanus.adapter.s3.S3Config;
+import io.elanus.adapter.s3.S3ObjectStore;
+import io.elanus.cli.UsageException;
+import io.elanus.engine.storage.object.LocalObjectStore;
+import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.server.node.PrivateDirectory;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/// Opens the object store of a [BackupRepository]: a local directory, or `s3://BUCKET/PREFIX`.
+public final class BackupLocation {
+  private static final Pattern S3 = Pattern.compile("s3://([^/]+)/(.*[^/])/*");
+
+  private BackupLocation() {}
+
+  /// Opens `location`. S3 is configured by the variables of the AWS command line in `environment`,
+  /// and by the default credentials chain. Throws [UsageException] if the location is malformed.
+  ///
+  /// @param create whether to create a missing directory, which only its owner can read
+  public static ObjectStore open(String location, Map<String, String> environment, boolean create)
+      throws IOException {
+    if (location.contains("://")) {
+      return openBucket(location, environment);
+    }
+    Path directory = Path.of(location);
+    if (create) {
+      PrivateDirectory.create(directory);
+    } else if (!Files.isDirectory(directory)) {
+      throw new IOException(location + " is not a directory");
+    }
+    return create ? new LocalObjectStore(directory) : LocalObjectStore.openReadOnly(directory);
+  }
+
+  private static ObjectStore openBucket(String location, Map<String, String> environment)
+      throws IOException {
+    Matcher parts = S3.matcher(location);
+    if (!parts.matches()) {
+      throw new UsageException(
+          "expected a directory or s3://BUCKET/PREFIX, got '" + location + "'");
+    }
+    String region = environment.getOrDefault("AWS_REGION", "us-east-1");
+    URI endpoint =
+        URI.create(
+            environment.getOrDefault(
+                "AWS_ENDPOINT_URL", "https://s3." + region + ".amazonaws.com"));
+    if (endpoint.getAuthority() == null) {
+      throw new UsageException("AWS_ENDPOINT_URL must start with http:// or https://");
+    }
+    boolean usesTls = !"http".equals(endpoint.getScheme());
+    S3Config config =
+        new S3Config(
+            endpoint.getAuthority(),
+            usesTls ? 443 : 80,
+            /* accessKeyId= */ "",
+            /* secretAccessKey= */ "",
+            /* useIam= */ true,
+            usesTls,
+            parts.group(1),
+            parts.group(2),
+            region,
+            /* useVirtualHost= */ false,
+            Duration.ofMinutes(1));
+    Path staging = Files.createTempDirectory("elanus-backup");
+    staging.toFile().deleteOnExit();
+    return S3ObjectStore.open(config, staging);
+  }
+}

@@ -1,0 +1,110 @@
+package io.elanus.dist.backup;
+
+import io.elanus.base.bytes.Sha256;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.FormatErrors;
+import io.elanus.cli.client.CommandException;
+import io.elanus.cli.terminal.Progress;
+import io.elanus.cli.terminal.Terminal;
+import io.elanus.engine.segment.format.ChecksumVerifier;
+import io.elanus.engine.storage.object.ObjectStat;
+import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.role.coord.replication.BackupLayout;
+import io.elanus.role.coord.replication.BackupLayout.Entry;
+import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.meta.ClusterVersion;
+import io.elanus.wire.service.BackupManifest;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/// A directory or an S3 prefix with any number of backups, which share their files. A backup exists
+/// once its manifest does. See docs/internals/format/backup-repository.md.
+///
+/// Not thread-safe. Methods block, and throw [CommandException] or [DbException].
+public final class BackupRepository {
+  private static final int CHECKSUM_CHARS = 64;
+
+  private final ObjectStore store;
+
+  private record Header(int version) {}
+
+  /// Opens the repository in `store`, which the caller closes.
+  public BackupRepository(ObjectStore store) {
+    this.store = store;
+  }
+
+  ObjectStore store() {
+    return store;
+  }
+
+  /// Returns the names of the complete backups, oldest first.
+  public List<String> names() {
+    return store.list(BackupLayout.MANIFESTS).stream()
+        .map(each -> each.key().substring(BackupLayout.MANIFESTS.length()))
+        .filter(name -> name.matches("[0-9T.]+Z-[0-9]+"))
+        .toList();
+  }
+
+  BackupManifest read(String name) {
+    byte[] stored = store.get(BackupLayout.MANIFESTS + name);
+    byte[] json =
+        Arrays.copyOfRange(stored, Math.min(stored.length, CHECKSUM_CHARS + 1), stored.length);
+    if (json.length == 0
+        || !Sha256.hex(json)
+            .equals(new String(stored, 0, CHECKSUM_CHARS, StandardCharsets.US_ASCII))) {
+      throw new CommandException("the manifest " + BackupLayout.MANIFESTS + name + " is corrupt");
+    }
+    return parse(json);
+  }
+
+  static BackupManifest parse(byte[] json) {
+    int version = WireJson.read(json, Header.class).version();
+    if (version > ClusterVersion.LATEST) {
+      throw FormatErrors.versionTooNew("the backup", version, ClusterVersion.LATEST);
+    }
+    return WireJson.read(json, BackupManifest.class);
+  }
+
+  /// Throws unless all files of a backup are intact.
+  public void verify(String name, Terminal terminal) {
+    List<Entry> entries = BackupLayout.entriesOf(read(name)).stream().distinct().toList();
+    try (Progress progress = new Progress(terminal, "verifying", "files")) {
+      for (int i = 0; i < entries.size(); i++) {
+        try {
+          new ChecksumVerifier(store).verify(entries.get(i).format(), entries.get(i).path());
+        } catch (DbException e) {
+          throw e.inContext("the backup " + name + " failed verification");
+        }
+        progress.update(i, entries.size());
+      }
+    }
+  }
+
+  /// Deletes all backups except `newest` and the latest others up to a total of `count`, and the
+  /// files that only they or interrupted backups have.
+  public void prune(String newest, int count) {
+    List<String> names = new ArrayList<>(names());
+    names.remove(newest);
+    names.add(newest);
+    int firstKept = Math.max(0, names.size() - count);
+    Set<String> needed = new HashSet<>();
+    for (String name : names.subList(firstKept, names.size())) {
+      BackupLayout.entriesOf(read(name)).forEach(entry -> needed.add(digestOf(entry.path())));
+    }
+    names.subList(0, firstKept).forEach(name -> store.delete(BackupLayout.MANIFESTS + name));
+    for (ObjectStat object : store.list(BackupLayout.FILES)) {
+      String digest = digestOf(object.key());
+      if (digest.length() == CHECKSUM_CHARS && !needed.contains(digest)) {
+        store.delete(object.key());
+      }
+    }
+  }
+
+  private static String digestOf(String key) {
+    return key.split("/", 3)[1];
+  }
+}

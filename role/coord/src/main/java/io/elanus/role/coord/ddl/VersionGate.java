@@ -1,0 +1,48 @@
+package io.elanus.role.coord.ddl;
+
+import io.elanus.base.error.DbException;
+import io.elanus.role.coord.context.MetadataGuard;
+import io.elanus.role.coord.replication.TopologyChecks;
+import io.elanus.wire.meta.ClusterVersion;
+import io.elanus.wire.service.CatalogService;
+import io.elanus.wire.service.ServiceRegistry;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/// Raises the [ClusterVersion] once all processes and secondaries support it (rule S-08). The
+/// version is local to a cluster, so it is not broadcast.
+///
+/// Thread-safe.
+record VersionGate(MetadataGuard guard, TopologyChecks topology, ServiceRegistry<?> members) {
+  CompletableFuture<CatalogService.VersionStatus> serve(boolean raise) {
+    if (guard.version() == ClusterVersion.LATEST) {
+      return CompletableFuture.completedFuture(status(List.of()));
+    }
+    return topology
+        .outdatedSecondaries()
+        .thenCompose(secondaries ->
+            guard
+                .outdatedProcesses()
+                .thenApply(
+                    processes -> Stream.concat(processes.stream(), secondaries.stream()).toList()))
+        .thenCompose(obstacles ->
+            raise ? raise(obstacles) : CompletableFuture.completedFuture(status(obstacles)));
+  }
+
+  private CompletableFuture<CatalogService.VersionStatus> raise(List<String> obstacles) {
+    if (!obstacles.isEmpty()) {
+      throw DbException.invalid(
+          "cannot raise the cluster version: " + String.join("; ", obstacles));
+    }
+    // The refresh takes the work from an outdated process that has joined since the check.
+    return guard
+        .raiseVersion()
+        .thenCompose(_ -> members.refresh())
+        .thenApply(_ -> status(obstacles));
+  }
+
+  private CatalogService.VersionStatus status(List<String> obstacles) {
+    return new CatalogService.VersionStatus(guard.version(), ClusterVersion.LATEST, obstacles);
+  }
+}

@@ -1,0 +1,222 @@
+package io.elanus.role.coord.replication;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.VChannel;
+import io.elanus.base.time.HybridTs;
+import io.elanus.base.time.Timers;
+import io.elanus.engine.storage.object.ObjectStat;
+import io.elanus.role.coord.broadcast.AckedBroadcast;
+import io.elanus.role.coord.segment.ObjectPaths;
+import io.elanus.role.coord.task.CallOutcome;
+import io.elanus.role.coord.task.DataLoop;
+import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.message.MessageCodec;
+import io.elanus.wire.message.WalMessage;
+import io.elanus.wire.meta.ReplicationState;
+import io.elanus.wire.meta.SnapshotMeta;
+import io.elanus.wire.service.BackupManifest;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.ReplicationRequest.BroadcastSyncPoint;
+import io.elanus.wire.service.ReplicationRequest.ListBackup;
+import io.elanus.wire.service.ReplicationRequest.ReadBackup;
+import io.elanus.wire.service.ReplicationResponse.AllocatedIds;
+import io.elanus.wire.service.ReplicationResponse.BackupObjects;
+import io.elanus.wire.service.ReplicationResponse.BackupPart;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SequencedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/// Serves the state at a sync point to `elanus backup` (rule S-07). A backup exists only in memory,
+/// and keeps its files from garbage collection until it ends or its client falls silent.
+///
+/// Confined to the replication loop.
+final class BackupSource {
+  private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(10);
+  private static final int MAX_BACKUPS = 4;
+  private static final int PART_BYTES = 2 << 20;
+
+  private final ReplicationDeps deps;
+  private final DataLoop loop;
+  private final SyncPoints syncPoints;
+
+  /// The most recently used backup is the last.
+  private final SequencedMap<Long, Backup> backups = new LinkedHashMap<>();
+
+  private static final class Backup {
+    final SyncPoints.Expectation point;
+    byte[] manifest = new byte[0];
+    Timers.Cancellable expiry = () -> {};
+
+    Backup(SyncPoints.Expectation point) {
+      this.point = point;
+    }
+  }
+
+  BackupSource(ReplicationDeps deps, DataLoop loop, SyncPoints syncPoints) {
+    this.deps = deps;
+    this.loop = loop;
+    this.syncPoints = syncPoints;
+  }
+
+  CompletableFuture<AllocatedIds> begin(CallContext context) {
+    if (deps.state().copyId() != 0) {
+      throw DbException.invalid(
+          "cannot back up a cluster whose restore or initial copy is incomplete");
+    }
+    return Calls.during(
+        loop,
+        context,
+        calls ->
+            calls
+                .once(Calls.TIMEOUT, _ -> deps.timestamp(1))
+                .thenCompose(now -> begin(calls, now)));
+  }
+
+  private CompletableFuture<AllocatedIds> begin(Calls calls, HybridTs start) {
+    // Rejecting the new one instead would let killed clients block their successors.
+    if (backups.size() == MAX_BACKUPS) {
+      end(backups.firstEntry().getKey());
+    }
+    long id = start.value();
+    Backup backup = new Backup(syncPoints.expect(id, /* withRetained= */ false));
+    backups.put(id, backup);
+    return calls
+        .once(SyncPoints.MAX_WAIT, context -> capture(context, backup.point))
+        .thenCompose(capture ->
+            calls.once(
+                SyncPoints.MAX_WAIT,
+                _ -> loop.blocking(() -> WireJson.write(manifestOf(capture, start)))))
+        .thenApply(manifest -> {
+          renew(id).manifest = manifest;
+          return new AllocatedIds(id);
+        })
+        .whenComplete((_, failure) -> {
+          if (failure != null) {
+            end(id);
+          }
+        });
+  }
+
+  /// Only the primary can place a sync point between its DDL operations.
+  private CompletableFuture<SyncPoints.Capture> capture(
+      CallContext context, SyncPoints.Expectation point) {
+    ReplicationState state = deps.state();
+    String source = state.source();
+    if (source == null) {
+      return point.broadcast(context);
+    }
+    PeerClient primary =
+        new PeerClient(
+            deps, Objects.requireNonNull(state.config().cluster(source)), state.config());
+    return primary
+        .send(context, new BroadcastSyncPoint(deps.clusterId(), point.id()))
+        .whenComplete((_, _) -> primary.close())
+        .exceptionally(failure -> {
+          throw CallOutcome.errorOf(failure)
+              .inContext("the backup of a secondary needs its primary " + source);
+        })
+        .thenCompose(_ -> point.captured());
+  }
+
+  /// The sync point has another tick on each PChannel, and all of them are complete up to the
+  /// lowest.
+  private BackupManifest manifestOf(SyncPoints.Capture capture, HybridTs start) {
+    HybridTs ts =
+        Collections.min(capture.copies().values().stream().map(AckedBroadcast.Copy::tick).toList());
+    if (start.isAfter(ts)) {
+      throw DbException.withMessageSuffix(
+          ErrorCode.TOO_MANY_REQUESTS, "a channel is behind the start of the backup");
+    }
+    return manifestOf(deps, capture.image(), capture.files().values(), ts);
+  }
+
+  static BackupManifest manifestOf(
+      ReplicationDeps deps,
+      CatalogImage image,
+      Collection<SnapshotMeta.Contents> contents,
+      HybridTs ts) {
+    VChannel control = deps.pchannels().getFirst().controlChannel();
+    Function<Message, byte[]> encoder =
+        message -> MessageCodec.encode(WalMessage.of(control, message));
+    Map<String, byte[]> access = new TreeMap<>();
+    image.access().forEach((name, message) -> access.put(name, encoder.apply(message)));
+    return new BackupManifest(
+        ts,
+        deps.version(),
+        deps.pchannels(),
+        deps.queryNodeCount(),
+        image.definitions().values().stream().map(encoder).toList(),
+        access,
+        image.loads().values().stream().map(encoder).toList(),
+        contents.stream()
+            .flatMap(files -> files.segments().stream())
+            .filter(each -> ts.isAtLeast(each.stats().minTs()))
+            .toList(),
+        contents.stream()
+            .flatMap(files -> files.deltas().stream())
+            .filter(each -> ts.isAtLeast(each.minTs()))
+            .toList());
+  }
+
+  CompletableFuture<BackupObjects> list(ListBackup request) {
+    renew(request.id());
+    String path = ObjectAssembler.validate(request.path());
+    return loop.blocking(() ->
+        new BackupObjects(
+            ObjectPaths.formatOf(path).list(deps.objects(), path).stream()
+                .map(ObjectStat::key)
+                .filter(key -> !ObjectAssembler.isPart(key))
+                .toList()));
+  }
+
+  CompletableFuture<BackupPart> read(ReadBackup request) {
+    byte[] manifest = renew(request.id()).manifest;
+    boolean isManifest = request.key().equals(BackupManifest.KEY);
+    long offset = request.offset();
+    return loop.blocking(() -> {
+      long size =
+          isManifest
+              ? manifest.length
+              : deps.objects().sizeOrFail(ObjectAssembler.validate(request.key()));
+      if (offset < 0 || offset > size) {
+        throw DbException.outOfRange("offset", offset, 0, size);
+      }
+      int length = (int) Math.min(PART_BYTES, size - offset);
+      return new BackupPart(
+          isManifest
+              ? Arrays.copyOfRange(manifest, (int) offset, (int) offset + length)
+              : deps.objects().getRange(request.key(), offset, length),
+          offset + length == size);
+    });
+  }
+
+  private Backup renew(long id) {
+    Backup backup = backups.get(id);
+    if (backup == null) {
+      throw DbException.invalid("the backup has expired, or the coordinator has restarted");
+    }
+    backups.putLast(id, backup);
+    backup.expiry.cancel();
+    backup.expiry = loop.schedule(IDLE_TIMEOUT, () -> end(id));
+    return backup;
+  }
+
+  CompletableFuture<Void> end(long id) {
+    Backup backup = backups.remove(id);
+    if (backup != null) {
+      backup.expiry.cancel();
+      backup.point.close();
+    }
+    return Calls.done();
+  }
+}

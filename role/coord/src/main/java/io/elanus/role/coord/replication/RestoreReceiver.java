@@ -1,0 +1,127 @@
+package io.elanus.role.coord.replication;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.id.PChannel;
+import io.elanus.base.time.HybridTs;
+import io.elanus.role.coord.segment.ObjectPaths;
+import io.elanus.role.coord.task.DataLoop;
+import io.elanus.wire.meta.ClusterVersion;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.ReplicateConfig;
+import io.elanus.wire.meta.ReplicateConfig.Cluster;
+import io.elanus.wire.meta.ReplicateConfig.Connection;
+import io.elanus.wire.meta.ReplicationState;
+import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.DataNodeService.RestoreSegment;
+import io.elanus.wire.service.ReplicationRequest.BeginCopy;
+import io.elanus.wire.service.ReplicationRequest.BeginRestore;
+import io.elanus.wire.service.ReplicationRequest.FinishRestore;
+import io.elanus.wire.service.ReplicationRequest.RestoreCatalog;
+import io.elanus.wire.service.ReplicationRequest.RestoreSegmentAsOf;
+import io.elanus.wire.service.ReplicationRequest.VerifyUpload;
+import io.elanus.wire.service.ReplicationResponse.RestoreTarget;
+import io.elanus.wire.service.ReplicationResponse.Uploaded;
+import io.elanus.wire.service.TsoService;
+import io.elanus.wire.service.TsoService.AllocId;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/// Restores a backup as an initial copy (rule S-07). Until it is complete, the cluster is the
+/// secondary of a primary that is named after the backup, so it rejects writes and remembers the
+/// restore across restarts.
+///
+/// Confined to the replication loop.
+record RestoreReceiver(ReplicationDeps deps, DataLoop loop, CopyReceiver copies) {
+  private static final int MAX_IDS = 1 << 26;
+
+  CompletableFuture<RestoreTarget> begin(CallContext context, BeginRestore request) {
+    ClusterVersion.require(
+        Math.max(ClusterVersion.RECOVERY, request.version()), deps.version(), "this restore");
+    if (request.idCount() < 0 || request.idCount() > MAX_IDS) {
+      throw DbException.outOfRange("id count", request.idCount(), 0, MAX_IDS);
+    }
+    String source = ReplicationState.BACKUP_SOURCE + request.ts().value();
+    ReplicationState state = deps.state();
+    if (!deps.catalog().retentions().isEmpty() && deps.contents().isEmpty()) {
+      throw DbException.invalid(
+          "the server is not empty: it retains dropped collections; 'elanus undrop' lists and restores them, and --purge erases them");
+    }
+    CompletableFuture<Long> first =
+        source.equals(state.source())
+            ? CompletableFuture.completedFuture(state.copyId())
+            : deps.tso()
+                .advanceIdsToNow()
+                .thenCompose(_ -> deps.tso().allocId(context, new AllocId(request.idCount() + 2)))
+                .thenApply(TsoService.IdRange::first);
+    // The id is even, because the state holds its predecessor while the cluster is being emptied.
+    return first
+        .thenApply(id -> id + id % 2)
+        .thenCompose(id ->
+            loop.submit(
+                    () -> copies.begin(new BeginCopy(topology(source), id, /* discard= */ false)))
+                .thenApply(_ -> new RestoreTarget(id, deps.pchannels(), deps.queryNodeCount())));
+  }
+
+  private ReplicateConfig topology(String source) {
+    List<PChannel> channels =
+        deps.pchannels().stream().map(each -> new PChannel("backup-" + each.name())).toList();
+    return new ReplicateConfig(
+        List.of(
+            new Cluster(source, new Connection("http://backup.invalid", ""), channels),
+            new Cluster(
+                deps.clusterId(), new Connection("http://localhost", ""), deps.pchannels())),
+        List.of(new ReplicateConfig.Link(source, deps.clusterId())));
+  }
+
+  CompletableFuture<?> verify(VerifyUpload request) {
+    return copies.enqueue(
+        request.copyId(),
+        () ->
+            loop.blocking(() ->
+                new Uploaded(
+                    ObjectAssembler.verifyOrDelete(
+                        deps.objects(),
+                        deps.verifier(),
+                        ObjectPaths.formatOf(request.path()),
+                        request.path()))));
+  }
+
+  CompletableFuture<?> restore(CallContext context, RestoreSegmentAsOf request) {
+    SegmentMeta uploaded = request.uploaded();
+    String directory = ObjectPaths.asDirectory(ObjectAssembler.validate(uploaded.path()));
+    return copies.enqueue(
+        request.copyId(),
+        () ->
+            deps.segments()
+                .isRegistered(uploaded.location().collectionId(), request.id())
+                .thenCompose(
+                    isDone -> isDone ? Calls.done() : rewrite(context, request).thenAccept(_ -> {}))
+                .thenCompose(_ -> loop.blocking(() -> deps.objects().deleteAll(directory))));
+  }
+
+  private CompletableFuture<?> rewrite(CallContext context, RestoreSegmentAsOf request) {
+    SegmentMeta.Location location = request.uploaded().location();
+    CollectionMeta collection = deps.catalog().collection(location.collectionId());
+    if (collection == null || !collection.vchannels().contains(location.vchannel())) {
+      throw DbException.invalid("the segment belongs to no shard of the restored collections");
+    }
+    RestoreSegment.Origin origin =
+        new RestoreSegment.Origin(collection, request.uploaded(), List.of(), request.ts());
+    return deps.dataNode(request.id().value())
+        .restoreSegment(
+            context, new RestoreSegment(collection, origin, request.id(), location, HybridTs.ZERO))
+        .thenCompose(
+            written -> deps.segments().register(collection.id(), written.segments(), List.of()));
+  }
+
+  CompletableFuture<?> finish(FinishRestore request) {
+    long id = request.copyId();
+    return copies
+        .restore(new RestoreCatalog(id, request.users()))
+        .thenCompose(_ ->
+            loop.submit(() ->
+                copies.enqueue(
+                    id, () -> copies.complete(id, request.access(), ReplicateConfig.NONE))));
+  }
+}

@@ -1,0 +1,133 @@
+package io.elanus.role.coord.replication;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.id.PChannel;
+import io.elanus.base.time.HybridTs;
+import io.elanus.engine.storage.object.ObjectKeys;
+import io.elanus.engine.storage.object.ObjectStat;
+import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.engine.storage.object.ObjectWriter;
+import io.elanus.role.coord.broadcast.BroadcastResult;
+import io.elanus.role.coord.task.DataLoop;
+import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.message.MessageCodec;
+import io.elanus.wire.service.BackupManifest;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Keeps the data that a resync replaces as a backup in the object store, until the new copy is
+/// complete (rule S-01).
+///
+/// Thread-safe, provided that one step runs at a time.
+record ResyncBackup(ReplicationDeps deps, DataLoop loop) {
+  private static final Logger log = LoggerFactory.getLogger(ResyncBackup.class);
+  private static final String ROOT = ObjectKeys.QUARANTINE + "/resync/";
+
+  /// Exists while the backup is due. Once the cluster is fenced, nothing else distinguishes its
+  /// data from an incomplete copy.
+  private static final String PENDING = ROOT + "pending";
+
+  /// Makes a backup due.
+  CompletableFuture<?> request() {
+    return loop.blocking(() -> deps.objects().putIfAbsent(PENDING, new byte[0]));
+  }
+
+  /// Writes or resumes a backup that is due, after flushing the fenced cluster with `syncPoint`.
+  CompletableFuture<?> write(Supplier<CompletableFuture<BroadcastResult>> syncPoint) {
+    return loop.blocking(this::isDue)
+        .thenCompose(isDue ->
+            isDue
+                ? syncPoint.get().thenCompose(point -> capture(point.largestTick()))
+                : Calls.done());
+  }
+
+  CompletableFuture<?> delete() {
+    return loop.blocking(() -> deps.objects().deleteAll(ROOT));
+  }
+
+  private CompletableFuture<Void> capture(HybridTs ts) {
+    log.atInfo().addKeyValue("location", ROOT).log("backing up the data that a resync replaces");
+    CatalogImage image = CatalogImage.of(deps.catalog(), /* withRetained= */ false);
+    Map<PChannel, HybridTs> ticks = new TreeMap<>();
+    deps.pchannels().forEach(each -> ticks.put(each, ts));
+    return deps.segments()
+        .pin(image.collections(), ticks)
+        .thenCompose(files ->
+            loop.blocking(() -> BackupSource.manifestOf(deps, image, files.values(), ts))
+                .thenCompose(this::store)
+                .whenComplete((_, _) -> deps.segments().unpin(files)));
+  }
+
+  private CompletableFuture<Void> store(BackupManifest manifest) {
+    Set<BackupLayout.Entry> damaged = ConcurrentHashMap.newKeySet();
+    return Calls.forEach(
+            BackupLayout.entriesOf(manifest),
+            entry -> loop.blocking(() -> !isDue() || copy(entry) || damaged.add(entry)))
+        .thenCompose(_ -> loop.blocking(() -> isDue() && commit(without(manifest, damaged))))
+        .thenAccept(_ -> {});
+  }
+
+  /// An operator cancels the backup by deleting its directory.
+  private boolean isDue() {
+    return deps.objects().exists(PENDING);
+  }
+
+  private boolean commit(BackupManifest manifest) {
+    BackupLayout.commit(deps.objects(), ROOT, manifest.ts(), WireJson.write(manifest));
+    return deps.objects().delete(PENDING);
+  }
+
+  /// Damage is a common reason for a resync, and must not make the other data unrestorable.
+  private static BackupManifest without(BackupManifest all, Set<BackupLayout.Entry> damaged) {
+    return new BackupManifest(
+        all.ts(),
+        all.version(),
+        all.pchannels(),
+        all.queryNodes(),
+        all.definitions().stream()
+            .filter(each ->
+                Collections.disjoint(
+                    damaged, BackupLayout.entriesOf(MessageCodec.decode(each).body())))
+            .toList(),
+        all.access(),
+        all.loads(),
+        all.segments().stream()
+            .filter(each -> !damaged.contains(BackupLayout.Entry.of(each)))
+            .toList(),
+        all.deltas().stream()
+            .filter(each -> !damaged.contains(BackupLayout.Entry.of(each)))
+            .toList());
+  }
+
+  /// Returns false if the file is damaged.
+  private boolean copy(BackupLayout.Entry entry) {
+    ObjectStore objects = deps.objects();
+    try {
+      if (!deps.verifier().isIntact(entry.format(), entry.source())) {
+        log.atError()
+            .addKeyValue("path", entry.source())
+            .log("the backup before a resync omits a damaged file");
+        return false;
+      }
+      for (ObjectStat object : entry.format().list(objects, entry.source())) {
+        String key = ROOT + entry.path() + object.key().substring(entry.source().length());
+        if (!objects.exists(key)) {
+          objects.put(key, ObjectWriter.copyOf(objects, object));
+        }
+      }
+      return true;
+    } catch (DbException e) {
+      // Not retriable, so that the operator learns of it.
+      throw DbException.invalid(
+          "cluster %s cannot back up its old data: %s; correct that, or delete %s from its object store to do without, and resync again"
+              .formatted(deps.clusterId(), e.getMessage(), ROOT));
+    }
+  }
+}

@@ -1,0 +1,36 @@
+package io.elanus.wire.service;
+
+import io.elanus.base.id.PChannel;
+import io.elanus.base.time.HybridTs;
+import io.elanus.wire.meta.DeltaLogMeta;
+import io.elanus.wire.meta.SegmentMeta;
+import java.util.List;
+import java.util.Map;
+
+/// The state of a whole deployment at one timestamp. The catalog consists of the broadcasts that
+/// would create it, in the WAL encoding and in a valid order.
+///
+/// @param ts the timestamp at which the rows are read; files may also contain later rows and
+///   deletes
+/// @param version the cluster version of the source
+/// @param pchannels its PChannels in index order
+/// @param queryNodes the number of its QueryNodes
+/// @param definitions everything that rows depend on
+/// @param access the users, roles, grants and privilege groups, by a name that is the same on all
+///   clusters
+/// @param loads the load configurations
+/// @param segments the segments of all collections
+/// @param deltas their delta logs
+public record BackupManifest(
+    HybridTs ts,
+    int version,
+    List<PChannel> pchannels,
+    int queryNodes,
+    List<byte[]> definitions,
+    Map<String, byte[]> access,
+    List<byte[]> loads,
+    List<SegmentMeta> segments,
+    List<DeltaLogMeta> deltas) {
+  /// The key under which [ReplicationRequest.ReadBackup] serves the manifest's JSON.
+  public static final String KEY = "manifest";
+}
