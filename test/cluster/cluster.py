@@ -55,6 +55,18 @@ class Member(Process):
         return self.get("/readyz") is not None if self.is_role else is_listening(PORT, self.address)
 
 
+def configure_s3(server, secret):
+    (name, path), address = find_program("versitygw", "minio"), f"{server.address}:{PORT}"
+    server.data.mkdir()
+    if name == "versitygw":
+        server.command = [path, "--port", address, "--quiet", "posix", server.data]
+        server.environment = {"ROOT_ACCESS_KEY": "elanus", "ROOT_SECRET_KEY": secret}
+    else:
+        server.command = [path, "server", server.data, "--address", address]
+        server.environment = {"MINIO_ROOT_USER": "elanus", "MINIO_ROOT_PASSWORD": secret, "MINIO_BROWSER": "off",
+                              "MINIO_UPDATE": "off", "HOME": str(server.data.parent)}
+
+
 class Cluster(Workspace):
     def __init__(self, network, roles, store_replicas, settings=(), keep=False):
         super().__init__("cluster", keep)
@@ -62,7 +74,7 @@ class Cluster(Workspace):
         self.secret = secrets.token_hex(16)
         self.add_etcd(store_replicas)
         self.add_kafka(store_replicas)
-        self.add_s3()
+        configure_s3(self.add("s3", 1)[0], self.secret)
         for role, count in roles.items():
             for process in self.add(role, count):
                 self.configure_role(process, settings)
@@ -107,17 +119,6 @@ class Cluster(Workspace):
             file = broker.data.with_suffix(".properties")
             file.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
             broker.command = [*kafka_command(), "kafka.Kafka", file]
-
-    def add_s3(self):
-        [server], (name, path) = self.add("s3", 1), find_program("versitygw", "minio")
-        server.data.mkdir()
-        if name == "versitygw":
-            server.command = [path, "--port", self.endpoints("s3"), "--quiet", "posix", server.data]
-            server.environment = {"ROOT_ACCESS_KEY": "elanus", "ROOT_SECRET_KEY": self.secret}
-        else:
-            server.command = [path, "server", server.data, "--address", self.endpoints("s3")]
-            server.environment = {"MINIO_ROOT_USER": "elanus", "MINIO_ROOT_PASSWORD": self.secret, "MINIO_BROWSER": "off",
-                                  "MINIO_UPDATE": "off", "HOME": str(self.directory)}
 
     def configure_role(self, process, settings):
         process.is_role = True

@@ -3,12 +3,16 @@
 
 First checks that a second streaming node gets 8 ± 1 of the 16 channels within 30 s of joining. The table shows the
 longest wait of a client in seconds. Requires pymilvus, HAProxy and the stores of `elanus cluster`.
+
+With --previous, the cluster starts on that build and is upgraded to this one. One process of each role is rolled back and
+upgraded again. Then the cluster version is raised, after which the previous build must refuse to start.
 """
 import signal
+import subprocess
 import time
 
 from cluster import Cluster
-from harness import Failure
+from harness import ELANUS, Failure
 from harness.cli import run_script, workspace_parser
 from harness.process import wait_for
 from network import Loopback
@@ -30,13 +34,14 @@ def join(cluster, node):
     print(f"channels per streaming node {time.monotonic() - joined:.1f} s after the join: {counts}", flush=True)
 
 
-def restart_all(cluster, workload):
-    print_header("restarted")
+def restart(cluster, workload, processes, label="restarted", launcher=ELANUS):
+    print_header(label)
     # The active coordinator goes first, so that the leadership is handed over twice.
     active = cluster.active_coordinator()
-    for process in sorted(cluster.roles(), key=lambda process: process != active):
+    for process in sorted(processes, key=lambda process: process != active):
         start = time.monotonic()
         process.stop(signal.SIGTERM)
+        process.command[0] = launcher
         process.start()
         cluster.await_ready()
         # Gives the load balancer the time to see that a proxy is back, before the other one stops.
@@ -44,18 +49,50 @@ def restart_all(cluster, workload):
         print_row(process.name, workload.unavailable(start), len(workload.errors(start)))
 
 
+def raise_version(cluster):
+    return subprocess.call([ELANUS, "upgrade", "--yes", "--uri", cluster.endpoints("haproxy")]) == 0
+
+
+def upgrade(cluster, workload, previous):
+    restart(cluster, workload, cluster.roles(), "upgraded")
+    # The standby coordinator is rolled back, and leads once the active one has restarted.
+    active = cluster.active_coordinator()
+    sample = [next(each for each in cluster.of(role) if each != active) for role in ROLES]
+    restart(cluster, workload, sample, "rolled back", previous)
+    restart(cluster, workload, [active])
+    restart(cluster, workload, [each for each in sample if each.kind != "datanode"], "upgraded again")
+    if raise_version(cluster):
+        raise Failure("the version was raised although a process of the previous build was running")
+    restart(cluster, workload, cluster.of("datanode")[:1], "upgraded again")
+    if not raise_version(cluster):
+        raise Failure("the version was not raised")
+    workload.await_steady()
+
+    node = cluster.of("datanode")[0]
+    node.stop()
+    node.start([previous, *node.command[1:]])
+    if node.child.wait(60) == 0 or "requires a newer release" not in node.output():
+        raise Failure(f"the previous build did not refuse the data; see {node.log}")
+
+
 def main():
     parser = workspace_parser(__doc__)
     parser.add_argument("--seed", type=int, default=int(time.time()))
+    parser.add_argument("--previous", metavar="LAUNCHER", help="bin/elanus of a build with the preceding cluster version")
     options = parser.parse_args()
     print(f"seed {options.seed}", flush=True)
     with Cluster(Loopback(), ROLES, store_replicas=1, settings=options.set, keep=options.keep) as cluster:
+        for process in cluster.roles():
+            process.command[0] = options.previous or ELANUS
         late = cluster.of("streamingnode")[1]
         cluster.start(except_for=[late])
         workload = Workload(cluster, options.seed, CALL_TIMEOUT_SECONDS)
         workload.start()
         join(cluster, late)
-        restart_all(cluster, workload)
+        if options.previous:
+            upgrade(cluster, workload, options.previous)
+        else:
+            restart(cluster, workload, cluster.roles())
         workload.verify()
         if errors := workload.errors():
             print_errors(errors)

@@ -94,10 +94,14 @@ class Client:
         self.call("Insert", milvus.InsertRequest(collection_name=name, fields_data=columns(keys, version), num_rows=len(keys)))
 
     def upsert(self, name, keys, version):
-        self.call("Upsert", milvus.UpsertRequest(collection_name=name, fields_data=columns(keys, version), num_rows=len(keys)))
+        request = milvus.UpsertRequest(collection_name=name, fields_data=columns(keys, version), num_rows=len(keys))
+        return self.call("Upsert", request).timestamp
 
     def delete(self, name, keys):
-        self.call("Delete", milvus.DeleteRequest(collection_name=name, expr=f"id in {keys}"))
+        return self.call("Delete", milvus.DeleteRequest(collection_name=name, expr=f"id in {keys}")).timestamp
+
+    def timestamp(self):
+        return self.call("AllocTimestamp", milvus.AllocTimestampRequest()).timestamp
 
     def select(self, name, keys, *outputs):
         request = milvus.QueryRequest(collection_name=name, expr=f"id in {keys}", output_fields=outputs, **STRONG)
