@@ -1,7 +1,6 @@
 package io.elanus.sim;
 
 import io.elanus.base.random.Rng;
-import io.elanus.engine.storage.object.ObjectStore;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -37,5 +36,5 @@ interface Deployment {
   Map<String, Integer> startCounts();
 
   /// Returns the object store, in which import files are placed.
-  ObjectStore objects();
+  SimObjects objects();
 }

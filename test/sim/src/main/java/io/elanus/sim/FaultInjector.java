@@ -1,11 +1,12 @@
 package io.elanus.sim;
 
 import io.elanus.base.random.Rng;
+import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Injects faults at seeded random intervals: process crashes and pauses, thread stalls, clock
-/// jumps, and those of [Deployment#injectFault].
+/// jumps, a full object store, corrupt indexes, and those of [Deployment#injectFault].
 ///
 /// Confined to the simulation thread.
 final class FaultInjector {
@@ -49,6 +50,7 @@ final class FaultInjector {
   void stop() {
     stopped = true;
     deployment.heal();
+    deployment.objects().setFull(false);
     for (String host : deployment.hosts()) {
       SimMachine machine = deployment.machine(host);
       if (machine != null && machine.isPaused()) {
@@ -66,17 +68,19 @@ final class FaultInjector {
     return (long) (-Math.log(1 - rng.nextDouble()) * meanMs * 1_000_000);
   }
 
-  /// Injects one fault and schedules the next: 40% crashes, 20% pauses, 10% clock jumps and 30%
-  /// deployment-specific faults.
+  /// Injects one fault and schedules the next.
   private void injectNext() {
     if (stopped) {
       return;
     }
     injected++;
-    switch (rng.nextInt(10)) {
+    switch (rng.nextInt(13)) {
       case 0, 1, 2, 3 -> deployment.crash(randomHost());
       case 4, 5 -> pause();
       case 6 -> jumpClock();
+      case 7 -> stepClockFarAhead();
+      case 8 -> fillObjectStore();
+      case 9 -> deployment.objects().corruptIndexes(rng);
       default -> deployment.injectFault(rng);
     }
     scheduler.after(randomDelayNanos(MEAN_INTERVAL_MS), this::injectNext);
@@ -103,5 +107,21 @@ final class FaultInjector {
   /// Shifts a random host's wall clock by up to five seconds in either direction.
   private void jumpClock() {
     deployment.jumpClock(randomHost(), rng.nextInt(10_000) - 5_000L);
+  }
+
+  /// Sets the clock of a running process a year ahead for a few seconds.
+  private void stepClockFarAhead() {
+    SimMachine machine = randomMachine();
+    if (machine != null) {
+      long stepMs = Duration.ofDays(365).toMillis();
+      machine.clock(); // A process trusts the clock at its start.
+      machine.jumpClock(stepMs);
+      scheduler.after(randomDelayNanos(3_000), () -> machine.jumpClock(-stepMs));
+    }
+  }
+
+  private void fillObjectStore() {
+    deployment.objects().setFull(true);
+    scheduler.after(randomDelayNanos(1_500), () -> deployment.objects().setFull(false));
   }
 }

@@ -10,6 +10,9 @@ import io.elanus.engine.storage.meta.Compare;
 import io.elanus.engine.storage.meta.Put;
 import io.elanus.engine.storage.meta.RangeResult;
 import io.elanus.engine.storage.meta.Txn;
+import io.elanus.server.cluster.Session;
+import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageHeader;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.meta.LoadModes;
@@ -93,6 +96,12 @@ enum Mutation {
   CHECKPOINTS_RUN_AHEAD("W-10", Scenario.CLUSTER_CRASH, Checker.KEY_HISTORY),
   /// The object store loses objects that hold acknowledged rows.
   OBJECTS_ARE_LOST("P-01", Scenario.CLUSTER_CRASH, Checker.LIVENESS),
+  /// QueryNodes are not told of a damaged segment.
+  DAMAGE_IS_NOT_QUARANTINED("S-05", Scenario.QUARANTINE, Checker.RECOVERY),
+  /// The shards of a retained collection discard their rows.
+  RETAINED_SHARDS_LOSE_ROWS("S-06", Scenario.UNDROP, Checker.RECOVERY),
+  /// Every process claims to support the latest cluster version.
+  OLD_PROCESSES_ARE_OVERLOOKED("S-08", Scenario.UPGRADE, Checker.RECOVERY),
   /// The replication stream omits the delete of an upsert.
   STREAM_LOSES_DELETES("X-01", Scenario.STEADY_REPLICATION, Checker.REPLICA_VERIFICATION),
   /// The replication stream occasionally repeats an insert.
@@ -138,6 +147,7 @@ enum Mutation {
       case DELETES_ARE_NOT_FORWARDED -> method.equals("applyDeletes");
       case FLUSHES_ARE_NOT_REPORTED -> method.equals("reportFlushed");
       case DELTAS_ARE_NOT_REPORTED -> method.equals("reportDelta");
+      case DAMAGE_IS_NOT_QUARANTINED -> method.equals("quarantine");
       default -> false;
     };
   }
@@ -179,6 +189,18 @@ enum Mutation {
       case SECOND_REPLICA_MISSES_DELETES ->
           request instanceof UpdateView update && update.replica() == 1
               ? withComponent(update, withAllDeletesLoaded(update.view()))
+              : request;
+      case RETAINED_SHARDS_LOSE_ROWS ->
+          request instanceof AppendRequest append
+                  && append.messages().getFirst().body() instanceof Message.DropCollection drop
+              ? new AppendRequest(
+                  append.vchannel(),
+                  List.of(
+                      append
+                          .messages()
+                          .getFirst()
+                          .withBody(new Message.TruncateCollection(drop.collectionId()))),
+                  append.atomic())
               : request;
       default -> request;
     };
@@ -243,8 +265,24 @@ enum Mutation {
               txn.compares().stream().filter(compare -> !isTerm(compare)).toList(),
               txn.puts(),
               txn.deletes());
+      case OLD_PROCESSES_ARE_OVERLOOKED ->
+          new Txn(
+              txn.compares(),
+              txn.puts().stream().map(Mutation::withLatestVersion).toList(),
+              txn.deletes());
       default -> txn;
     };
+  }
+
+  private static Put withLatestVersion(Put put) {
+    if (!put.key().matches("session/node/[0-9]+")) {
+      return put;
+    }
+    Session.Member member = WireJson.read(put.value(), Session.Member.class);
+    return new Put(
+        put.key(),
+        WireJson.write(new Session.Member(member.node(), member.roles(), member.address())),
+        put.lease());
   }
 
   private static boolean isBound(Put put) {

@@ -2,6 +2,7 @@ package io.elanus.sim;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.id.CollectionId;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.ConsistencyLevel;
@@ -17,6 +18,7 @@ import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -254,6 +256,7 @@ final class ReplicatedWorkload {
     primary
         .deployment()
         .objects()
+        .store()
         .put(file, (rng.nextInt(8) == 0 ? "[{}]" : json).getBytes(StandardCharsets.UTF_8));
     DdlRequest.Import request =
         new DdlRequest.Import(DATABASE, ROWS, "", List.of(List.of(file)), Map.of());
@@ -299,7 +302,7 @@ final class ReplicatedWorkload {
     }
     String name = collections.get(rng.nextInt(collections.size()));
     String unique = "n" + ++counter;
-    return switch (rng.nextInt(14)) {
+    return switch (rng.nextInt(16)) {
       case 0, 1, 2 -> createMarked();
       case 3, 4 -> {
         collections.remove(name);
@@ -324,8 +327,25 @@ final class ReplicatedWorkload {
               .thenCompose(_ ->
                   ddl(new DdlRequest.RestoreSnapshot(DATABASE, name, unique, DATABASE, unique)));
       case 12 -> proxy(primary).flush(context(), DATABASE, ROWS);
+      case 13, 14 -> undropOrPurge(unique);
       default -> insert(primary, name, spread(), 0);
     };
+  }
+
+  private CompletableFuture<?> undropOrPurge(String name) {
+    return proxy(primary)
+        .read(context(), CatalogService.listDropped())
+        .thenCompose(dropped -> {
+          if (dropped.collections().isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+          }
+          CollectionId id =
+              dropped.collections().get(rng.nextInt(dropped.collections().size())).id();
+          return ddl(rng.nextInt(3) == 0
+                  ? new DdlRequest.PurgeCollection(id)
+                  : new DdlRequest.UndropCollection(id, "", name))
+              .thenAccept(_ -> {});
+        });
   }
 
   /// Returns enough new keys to reach every shard.

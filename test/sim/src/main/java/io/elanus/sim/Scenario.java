@@ -35,6 +35,14 @@ enum Scenario {
   ROLLING_RESTART(90),
   /// Like [#ROLLING_RESTART], for only one StreamingNode.
   STREAMING_NODE_RESTART(90),
+  /// No faults, and a collection is dropped and undropped repeatedly, as it is under
+  /// [#RANDOM_FAULTS].
+  UNDROP(1),
+  /// A loaded segment is damaged, verified and repaired.
+  QUARANTINE(1),
+  /// The processes of a cluster are upgraded in turn, and each time an operator tries to raise its
+  /// version.
+  UPGRADE(3),
   /// A [ReplicationSimulation], which has its own phases.
   REPLICATION(0),
   /// The first phase of [#REPLICATION], without faults.
@@ -57,7 +65,7 @@ enum Scenario {
 
   /// A compaction could repair the damage of a crash before the final check sees it.
   boolean compacts() {
-    return this != CLUSTER_CRASH;
+    return this != CLUSTER_CRASH && this != QUARANTINE;
   }
 
   boolean runsOnlyDdl() {

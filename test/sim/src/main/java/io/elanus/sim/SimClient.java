@@ -242,6 +242,9 @@ final class SimClient {
             : isNew ? insert(history.key(), value) : upsert(COLLECTION, history.key(), value);
     return response.thenAccept(written -> {
       history.recordAck(now(), written.timestamp());
+      if (written.timestamp().physicalMs() > SimMachine.EPOCH_MS + Duration.ofDays(1).toMillis()) {
+        report(Checker.RECOVERY, "the timestamps have followed a wrong clock");
+      }
       lastWrite = HybridTs.max(lastWrite, written.timestamp());
     });
   }
@@ -428,6 +431,15 @@ final class SimClient {
             report(Checker.DDL_HISTORY, "a " + level + " read was rejected: " + failure);
           }
         });
+  }
+
+  /// Returns the values of all rows of another collection by key.
+  CompletableFuture<Map<Long, Long>> read(String collection) {
+    ReadTarget target =
+        new ReadTarget(DATABASE, collection, List.of(), "id > 0", Map.of(), List.of("id", "value"));
+    return proxy()
+        .query(context(), new QueryRequest(target, Map.of(), consistency(Level.STRONG)))
+        .thenApply(this::rows);
   }
 
   private Consistency consistency(Level level) {

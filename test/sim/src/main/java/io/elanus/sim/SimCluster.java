@@ -1,5 +1,6 @@
 package io.elanus.sim;
 
+import io.elanus.base.config.Settings;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
@@ -7,7 +8,6 @@ import io.elanus.base.trace.Tracer;
 import io.elanus.engine.log.WalBackend;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
-import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.node.ProxyNode;
 import io.elanus.server.cluster.Role;
@@ -84,6 +84,10 @@ final class SimCluster implements Deployment {
     int failedStarts;
 
     long clockOffsetMs;
+
+    /// Whether the next process supports the latest cluster version, whatever the settings say.
+    boolean isUpgraded;
+
     @Nullable SimMachine machine;
     @Nullable ClusterProcess process;
 
@@ -100,7 +104,7 @@ final class SimCluster implements Deployment {
   private final MetaStore meta;
   private final WalBackend wal;
   private final Mutation mutation;
-  private final ObjectStore objects;
+  private final SimObjects objects;
   private final ChannelOwnership channels;
   private final SimIdentity identity;
   private final NodeSettings settings;
@@ -116,7 +120,7 @@ final class SimCluster implements Deployment {
     this.identity = identity;
     this.settings = identity.bind();
     this.mutation = mutation;
-    this.objects = MutatedStores.objectStore(mutation);
+    this.objects = new SimObjects(mutation);
     this.scheduler = scheduler;
     this.network = network;
     this.rng = rng;
@@ -170,7 +174,7 @@ final class SimCluster implements Deployment {
             connection,
             new SimWal(
                 wal, scheduler, network, machine, rng.split(machine.name() + "/wal"), mutation),
-            objects);
+            objects.store());
     ClusterProcess process =
         new ClusterProcess(
             new Host(
@@ -183,7 +187,7 @@ final class SimCluster implements Deployment {
                 MemoryBudget.unlimited(),
                 identity.peers().apply(machine)),
             storage,
-            settings,
+            slot.isUpgraded ? NodeSettings.bind(Settings.of(SETTINGS)) : settings,
             id,
             slot.roles,
             network.connectorOf(machine),
@@ -239,6 +243,12 @@ final class SimCluster implements Deployment {
     return done;
   }
 
+  /// Restarts a process gracefully with support for the latest cluster version.
+  CompletableFuture<?> upgrade(String host) {
+    slot(host).isUpgraded = true;
+    return restart(slot(host));
+  }
+
   private CompletableFuture<Void> restart(Slot slot) {
     long startNanos = scheduler.nowNanos();
     CompletableFuture<Void> ready = new CompletableFuture<>();
@@ -279,7 +289,7 @@ final class SimCluster implements Deployment {
   }
 
   @Override
-  public ObjectStore objects() {
+  public SimObjects objects() {
     return objects;
   }
 

@@ -6,6 +6,7 @@ import io.elanus.base.loop.Threads;
 import io.elanus.base.loop.WorkPool;
 import io.elanus.base.random.Rng;
 import io.elanus.base.time.Clock;
+import io.elanus.base.time.SteadyClock;
 import io.elanus.base.time.Timers;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// Confined to the simulation thread.
 final class SimMachine implements Threads {
   /// The arbitrary wall-clock time at which a simulation starts.
-  private static final long EPOCH_MS = 1_750_000_000_000L;
+  static final long EPOCH_MS = 1_750_000_000_000L;
 
   private final SimScheduler scheduler;
   private final Rng rng;
@@ -30,6 +31,7 @@ final class SimMachine implements Threads {
   private final List<TaskQueue> queues = new ArrayList<>();
   private final TaskQueue networkExecutor;
   private long wallOffsetMs;
+  private @Nullable Clock clock;
   private boolean dead;
   private boolean paused;
   private @Nullable TaskQueue running;
@@ -146,6 +148,15 @@ final class SimMachine implements Threads {
 
   @Override
   public Clock clock() {
+    if (clock == null) {
+      clock =
+          new SteadyClock(
+              systemClock(), () -> scheduler.nowNanos() / 1_000_000, Duration.ofMinutes(5));
+    }
+    return clock;
+  }
+
+  private Clock systemClock() {
     return new Clock() {
       @Override
       public long wallMs() {

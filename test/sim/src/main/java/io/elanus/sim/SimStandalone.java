@@ -9,7 +9,6 @@ import io.elanus.engine.log.embedded.EmbeddedWal;
 import io.elanus.engine.log.embedded.EmbeddedWalOptions;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
-import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.server.node.Host;
@@ -45,7 +44,7 @@ final class SimStandalone implements Deployment {
   private final Violations violations;
   private final Mutation mutation;
   private final MetaStore meta;
-  private final ObjectStore objects;
+  private final SimObjects objects;
   private final FaultyDirectory disk = new FaultyDirectory();
 
   /// Uses log files of 2 to 64 KB, so that the WAL rolls often.
@@ -76,7 +75,7 @@ final class SimStandalone implements Deployment {
     this.rng = rng;
     this.violations = violations;
     this.mutation = mutation;
-    this.objects = MutatedStores.objectStore(mutation);
+    this.objects = new SimObjects(mutation);
     SimMachine stores =
         new SimMachine(scheduler, rng.split("stores"), "stores", violations::reportFault);
     this.meta = new MemoryMetaStore(stores.clock(), stores.timers());
@@ -107,7 +106,7 @@ final class SimStandalone implements Deployment {
             new OpenStorageBackends(
                 new SimMetaStore(storeOf(started), scheduler, network, started, mutation),
                 new EmbeddedWal(disk, started, walOptions),
-                objects),
+                objects.store()),
             settings);
     network.serve(started, Map.of(ProxyApi.class, roles.proxy().clientApi()));
     roles.start().whenComplete((_, failure) -> onStarted(started, failure));
@@ -167,7 +166,7 @@ final class SimStandalone implements Deployment {
   }
 
   @Override
-  public ObjectStore objects() {
+  public SimObjects objects() {
     return objects;
   }
 

@@ -2,6 +2,7 @@ package io.elanus.sim;
 
 import io.elanus.base.random.Rng;
 import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.ReplicationConnector;
 import java.time.Duration;
@@ -83,6 +84,9 @@ public final class Simulation {
         || (scenario == Scenario.RANDOM_FAULTS && SimCluster.closesIdleCollections(seed))) {
       settings.putAll(SimCluster.IDLE_SETTINGS);
     }
+    if (scenario == Scenario.UPGRADE) {
+      settings.put("elanus.cluster.maxVersion", Integer.toString(ClusterVersion.INITIAL));
+    }
     SimIdentity identity = new SimIdentity(settings, _ -> ReplicationConnector.NONE);
     this.deployment =
         scenario == Scenario.POWER_FAILURE
@@ -151,7 +155,15 @@ public final class Simulation {
       startFaults();
       long until = scheduler.nowNanos() + scenario.duration().toNanos();
       clients.forEach(client -> client.runWhile(() -> scheduler.nowNanos() < until));
-      scheduler.run(scenario.duration(), () -> !violations.isEmpty());
+      if (scenario == Scenario.RANDOM_FAULTS) {
+        scheduler.after(scenario.duration().toNanos(), faults::stop); // A drill may outlast them.
+      }
+      if (new RecoveryDrills(scheduler, deployment, violations, clients.getFirst())
+          .run(scenario, until)) {
+        scheduler.run(
+            Duration.ofNanos(Math.max(0, until - scheduler.nowNanos())),
+            () -> !violations.isEmpty());
+      }
     }
     if (!violations.isEmpty()) {
       return;
@@ -199,6 +211,9 @@ public final class Simulation {
       case METADATA_OUTAGE ->
           afterMs(3_000, () -> cluster().interruptMetaStore(SimCluster.TTL.multipliedBy(3)));
       case STEADY_LOAD,
+          UNDROP,
+          QUARANTINE,
+          UPGRADE,
           IDLE_CLOSING,
           ROLLING_RESTART,
           STREAMING_NODE_RESTART,

@@ -2,6 +2,7 @@ package io.elanus.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -70,6 +71,15 @@ class SimulationTest {
 
     assertThat(outcome.violations()).isEmpty();
     assertThat(outcome.startCounts().values()).containsOnly(2);
+  }
+
+  @ParameterizedTest
+  @MethodSource("scenarioSeeds")
+  @Tag("full")
+  void recoveryDrillsSucceed(long seed) {
+    for (Scenario scenario : List.of(Scenario.UNDROP, Scenario.QUARANTINE, Scenario.UPGRADE)) {
+      assertThat(SimRuns.outcome(seed, scenario).violations()).as("%s", scenario).isEmpty();
+    }
   }
 
   /// Guards against settings or timings under which the runs no longer exercise handovers.
