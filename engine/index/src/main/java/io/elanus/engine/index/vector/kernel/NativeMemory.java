@@ -34,6 +34,8 @@ public final class NativeMemory {
   private static final ValueLayout.OfLong LONG =
       ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
+  private static final long MARKER_ADDRESS = Arena.global().allocate(1).address();
+
   private NativeMemory() {}
 
   @SuppressWarnings("restricted")
@@ -57,13 +59,13 @@ public final class NativeMemory {
     }
   }
 
-  /// Returns [#ALL] for a vector load from `address`, which may be a page of an unreadable file.
+  /// Returns [#ALL] for a vector load, which may hit a page of an unreadable file.
   ///
   /// HotSpot turns the resulting SIGBUS into an [InternalError] only in compiled code with an
   /// unsafe access, and it does not count vector loads. The scalar load marks the calling kernel,
-  /// and is then optimized away.
-  static MemorySegment forVectorLoad(long address) {
-    byte _ = ALL.get(ValueLayout.JAVA_BYTE, address);
+  /// and is then optimized away. Its address is constant, so that no bounds check remains.
+  static MemorySegment forVectorLoad() {
+    byte _ = ALL.get(ValueLayout.JAVA_BYTE, MARKER_ADDRESS);
     return ALL;
   }
 

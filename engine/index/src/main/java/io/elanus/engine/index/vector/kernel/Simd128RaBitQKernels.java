@@ -56,7 +56,7 @@ final class Simd128RaBitQKernels implements RaBitQKernels {
   /// Returns the sums of the entries for both nibbles of 16 bytes.
   private static ByteVector lookUp(long address, byte[] entries, int from) {
     ByteVector signs =
-        ByteVector.fromMemorySegment(BYTES, NativeMemory.forVectorLoad(address), address, LE);
+        ByteVector.fromMemorySegment(BYTES, NativeMemory.forVectorLoad(), address, LE);
     ByteVector shifted =
         signs.reinterpretAsShorts().lanewise(VectorOperators.LSHR, 4).reinterpretAsBytes();
     // selectFrom wraps its indexes, which discards the high nibble.
@@ -71,10 +71,7 @@ final class Simd128RaBitQKernels implements RaBitQKernels {
     for (int v = first; v < GROUP; v += 8) {
       IntVector factors =
           IntVector.fromMemorySegment(
-              IntVector.SPECIES_128,
-              NativeMemory.forVectorLoad(group + 4L * v),
-              group + 4L * v,
-              LE);
+              IntVector.SPECIES_128, NativeMemory.forVectorLoad(), group + 4L * v, LE);
       FloatVector estimates =
           FloatVector.fromArray(FloatVector.SPECIES_128, out, pos + v)
               .mul(table.step)

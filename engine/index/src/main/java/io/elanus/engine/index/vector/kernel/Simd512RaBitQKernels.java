@@ -54,7 +54,7 @@ final class Simd512RaBitQKernels implements RaBitQKernels {
   /// Returns the sums of the entries for both nibbles of two rows.
   private static ByteVector lookUp(long address, byte[] entries, int from) {
     ByteVector signs =
-        ByteVector.fromMemorySegment(BYTES, NativeMemory.forVectorLoad(address), address, LE);
+        ByteVector.fromMemorySegment(BYTES, NativeMemory.forVectorLoad(), address, LE);
     ByteVector shifted =
         signs.reinterpretAsShorts().lanewise(VectorOperators.LSHR, 4).reinterpretAsBytes();
     ByteVector tables = ByteVector.fromArray(BYTES, entries, from);
@@ -81,7 +81,7 @@ final class Simd512RaBitQKernels implements RaBitQKernels {
       long address, SignTable table, float base, float floor, float[] out, int pos) {
     IntVector factors =
         IntVector.fromMemorySegment(
-            IntVector.SPECIES_512, NativeMemory.forVectorLoad(address), address, LE);
+            IntVector.SPECIES_512, NativeMemory.forVectorLoad(), address, LE);
     FloatVector estimates =
         FloatVector.fromArray(FloatVector.SPECIES_512, out, pos)
             .mul(table.step)

@@ -32,14 +32,14 @@ final class SimdBFloat16Kernels extends NarrowKernels {
     IntVector bits =
         (IntVector)
             ShortVector.fromMemorySegment(
-                    HALF, NativeMemory.forVectorLoad(address), address, ByteOrder.LITTLE_ENDIAN)
+                    HALF, NativeMemory.forVectorLoad(), address, ByteOrder.LITTLE_ENDIAN)
                 .convertShape(VectorOperators.S2I, IntVector.SPECIES_PREFERRED, 0);
     return bits.lanewise(VectorOperators.LSHL, 16).reinterpretAsFloats();
   }
 
   private static FloatVector loadQuery(long address) {
     return FloatVector.fromMemorySegment(
-        S, NativeMemory.forVectorLoad(address), address, ByteOrder.LITTLE_ENDIAN);
+        S, NativeMemory.forVectorLoad(), address, ByteOrder.LITTLE_ENDIAN);
   }
 
   @Override

@@ -14,7 +14,7 @@ public final class SimdFastScanKernels implements FastScanKernels {
   private static final ByteOrder LE = ByteOrder.LITTLE_ENDIAN;
 
   private static ByteVector load(long address) {
-    return ByteVector.fromMemorySegment(BYTES, NativeMemory.forVectorLoad(address), address, LE);
+    return ByteVector.fromMemorySegment(BYTES, NativeMemory.forVectorLoad(), address, LE);
   }
 
   /// Looks up the low nibble of each byte in the table of `subspace`.

@@ -43,7 +43,7 @@ final class SimdFloat16Kernels extends NarrowKernels {
     IntVector bits =
         (IntVector)
             ShortVector.fromMemorySegment(
-                    HALF, NativeMemory.forVectorLoad(address), address, ByteOrder.LITTLE_ENDIAN)
+                    HALF, NativeMemory.forVectorLoad(), address, ByteOrder.LITTLE_ENDIAN)
                 .convertShape(VectorOperators.S2I, IntVector.SPECIES_PREFERRED, 0);
     // Aligns the 10-bit mantissa with float32's 23 bits and drops the sign.
     IntVector magnitude = bits.lanewise(VectorOperators.LSHL, 13).and(0x7FFF << 13);
@@ -59,7 +59,7 @@ final class SimdFloat16Kernels extends NarrowKernels {
 
   private static FloatVector loadQuery(long address) {
     return FloatVector.fromMemorySegment(
-        S, NativeMemory.forVectorLoad(address), address, ByteOrder.LITTLE_ENDIAN);
+        S, NativeMemory.forVectorLoad(), address, ByteOrder.LITTLE_ENDIAN);
   }
 
   @Override

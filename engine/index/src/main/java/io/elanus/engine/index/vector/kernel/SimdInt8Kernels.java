@@ -42,13 +42,13 @@ final class SimdInt8Kernels extends NarrowKernels {
     }
     return (FloatVector)
         ByteVector.fromMemorySegment(
-                QUARTER, NativeMemory.forVectorLoad(address), address, ByteOrder.LITTLE_ENDIAN)
+                QUARTER, NativeMemory.forVectorLoad(), address, ByteOrder.LITTLE_ENDIAN)
             .convertShape(VectorOperators.B2F, S, 0);
   }
 
   private static FloatVector loadQuery(long address) {
     return FloatVector.fromMemorySegment(
-        S, NativeMemory.forVectorLoad(address), address, ByteOrder.LITTLE_ENDIAN);
+        S, NativeMemory.forVectorLoad(), address, ByteOrder.LITTLE_ENDIAN);
   }
 
   @Override

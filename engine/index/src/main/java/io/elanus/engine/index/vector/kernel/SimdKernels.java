@@ -44,7 +44,7 @@ public final class SimdKernels implements VectorKernels {
   }
 
   private static FloatVector load(long address) {
-    return FloatVector.fromMemorySegment(S, NativeMemory.forVectorLoad(address), address, LE);
+    return FloatVector.fromMemorySegment(S, NativeMemory.forVectorLoad(), address, LE);
   }
 
   /// Zeroes all lanes except the last `count`.
