@@ -164,6 +164,40 @@ def test_a_truncation_within_a_page_does_not_shorten_reads(tmp_path):
             server.rest("entities/query", collectionName="notes", filter="id > 5")
 
 
+def test_files_that_are_overwritten_after_their_first_use_do_not_change_reads(tmp_path):
+    def nearest():
+        return [int(hit["id"]) for hit in server.rest("entities/search", collectionName="notes", data=[[1, 0]], limit=3, filter="id < 4000")]
+
+    def overwrite(path, start, end):
+        with open(path, "r+b") as file:
+            file.seek(start)
+            file.write(bytes(end - start))
+
+    with standalone(tmp_path) as server:
+        fields = [{"fieldName": "id", "dataType": "Int64", "isPrimary": True},
+                  {"fieldName": "vector", "dataType": "FloatVector", "elementTypeParams": {"dim": 2}}]
+        server.rest("collections/create", collectionName="notes", schema={"fields": fields},
+                    indexParams=[{"fieldName": "vector", "indexType": "HNSW", "metricType": "L2"},
+                                 {"fieldName": "id", "indexType": "STL_SORT"}])
+        server.rest("entities/insert", collectionName="notes", data=[{"id": key, "vector": [1, key]} for key in range(6000)])
+        server.rest("collections/flush", collectionName="notes")
+        directory = server.data / "objects/indexes"
+        wait_for("the indexes", lambda: sum(file.is_file() for file in directory.rglob("*")) == 2)
+        restart(server)
+        assert wait_for("the load", nearest, tolerate=CallFailed) == [0, 1, 2]
+
+        compound = f"{min(segments(server))}/compound"
+        os.utime(compound)
+        for index in [file for file in directory.rglob("*") if file.is_file()]:
+            overwrite(index, 64, index.stat().st_size)
+        assert nearest() == [0, 1, 2]
+        assert server.rest("entities/query", collectionName="notes", filter="id > 9", outputFields=["count(*)"]) == [{"count(*)": 5990}]
+
+        overwrite(compound, 64, 128)
+        with pytest.raises(CallFailed, match="quarantined"):
+            nearest()
+
+
 @pytest.mark.skipif(not os.environ.get("LONG"), reason="waits for the JIT compiler")
 def test_indexes_that_become_unreadable_under_searches_are_rebuilt(tmp_path):
     def vectors(kind, count):
@@ -201,22 +235,40 @@ def test_indexes_that_become_unreadable_under_searches_are_rebuilt(tmp_path):
 
 
 def test_rows_that_reach_a_secondary_late_expire_with_those_of_the_primary(tmp_path):
-    with (standalone(tmp_path / "primary") as primary,
+    def set_ttl(server, seconds):
+        server.rest("collections/alter_properties", collectionName="notes", properties={"collection.ttl.seconds": seconds})
+
+    def since_the_writes():
+        return int(time.monotonic() - written) - 1
+
+    def await_ttl(seconds):
+        set_ttl(primary, seconds)
+        expected = {"key": "collection.ttl.seconds", "value": str(seconds)}
+        wait_for("the TTL", lambda: expected in secondary.rest("collections/describe", collectionName="notes")["properties"])
+
+    (tmp_path / "rows.json").write_text('[{"id": 3, "vector": [1, 3]}]')
+    with (standalone(tmp_path / "primary", f"elanus.import.folder={tmp_path}") as primary,
           standalone(tmp_path / "secondary", WEST) as secondary):
-        client = client_of(primary)
-        client.create("notes")
-        client.index_and_load("notes", 1)
         primary.run("replication", "add", "--target", secondary.uri)
         secondary.kill()
-        client.insert("notes", [1], 1)
+        create(primary, "notes", [1, 2])
+        primary.rest("entities/delete", collectionName="notes", filter="id == 2")
+        primary.rest("jobs/import/create", collectionName="notes", files=[["rows.json"]])
+        wait_for("the import", lambda: keys_of(primary, "notes") == [1, 3])
         written = time.monotonic()
-        wait_for("the row to age", lambda: time.monotonic() > written + 10)
-        secondary.start()
-        secondary.await_ready()
-        wait_for("the row", lambda: await_rows(secondary, "notes"))
-        secondary.rest("collections/flush", collectionName="notes")
+        with standalone(tmp_path / "restored") as restored:
+            wait_for("the rows to age", lambda: since_the_writes() > 9)
+            secondary.start()
+            secondary.await_ready()
+            wait_for("the rows", lambda: keys_of(secondary, "notes") == [1, 3])
+            secondary.run("backup", "--to", tmp_path / "backup")
+            await_ttl(since_the_writes())
+            assert keys_of(secondary, "notes") == []
 
-        ttl = int(time.monotonic() - written) - 2
-        primary.rest("collections/alter_properties", collectionName="notes", properties={"collection.ttl.seconds": ttl})
-        wait_for("the TTL", lambda: "ttl" in str(secondary.rest("collections/describe", collectionName="notes")))
-        assert await_rows(secondary, "notes") == []
+            restored.run("restore", "--from", tmp_path / "backup")
+            restored.rest("collections/compact", collectionName="notes")
+            wait_for("the compaction", lambda: len(segments(restored)) > 2)
+            restart(restored)
+            assert keys_of(restored, "notes") == [1, 3]
+            set_ttl(restored, since_the_writes())
+            assert keys_of(restored, "notes") == []

@@ -123,7 +123,12 @@ public final class BlockChecksums {
   /// Verifies again the blocks that have matched before, because a mapped file can change under its
   /// readers.
   public void reverify() {
-    for (int block = 0; block < blocks(); block++) {
+    reverify(0, bytes.byteSize());
+  }
+
+  /// Like [#reverify()], for the range `[from, to)`.
+  public void reverify(long from, long to) {
+    for (int block = blockOf(from); from < to && block <= blockOf(to - 1); block++) {
       if ((verified[block >> 6] & (1L << block)) != 0 && !matches(block)) {
         throw mismatch.apply(block);
       }

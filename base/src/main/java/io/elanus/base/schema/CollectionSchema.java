@@ -2,6 +2,7 @@ package io.elanus.base.schema;
 
 import io.elanus.base.id.FieldId;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +30,19 @@ public record CollectionSchema(
 
   /// The system field that holds each row's MVCC timestamp.
   public static final FieldId TIMESTAMP = new FieldId(1);
+
+  /// The system field that holds when the primary cluster wrote a replicated row, in epoch
+  /// milliseconds, and 0 for other rows. Only segments with replicated rows have it (rule T-06).
+  public static final FieldSchema SOURCE_TIME =
+      new FieldSchema(
+          new FieldId(3),
+          "$source_time",
+          "",
+          DataType.INT64,
+          /* elementType= */ null,
+          FieldSchema.Flags.NONE,
+          Map.of(),
+          new FieldSchema.DefaultValue.Integral(0));
 
   /// The id of the first user field. Lower ids are reserved for system fields.
   public static final long FIRST_USER_FIELD_ID = 100;

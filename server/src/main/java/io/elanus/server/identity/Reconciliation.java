@@ -170,8 +170,7 @@ public final class Reconciliation {
                       : sourceAfterLoss(),
                   /* writers= */ List.of(),
                   base.logBytes(),
-                  base.salvage(),
-                  base.sourceTimes()))
+                  base.salvage()))
           .join();
     }
   }

@@ -5,11 +5,13 @@ import io.elanus.base.time.HybridTs;
 /// The MVCC snapshot of a read. It sees the rows with a timestamp in `(expired, readTs]` that are
 /// not deleted at `readTs`.
 ///
-/// @param expired the TTL cutoff, or zero if rows do not expire
-public record ReadPoint(HybridTs readTs, HybridTs expired) {
+/// @param expired the TTL cutoff or the tick of a truncation, or zero if there is neither
+/// @param cutoffMs the TTL cutoff in epoch milliseconds, or 0. It also hides the replicated rows
+///   that the primary wrote by then.
+public record ReadPoint(HybridTs readTs, HybridTs expired, long cutoffMs) {
   /// Returns a snapshot in which rows do not expire.
   public static ReadPoint at(HybridTs readTs) {
-    return new ReadPoint(readTs, HybridTs.ZERO);
+    return new ReadPoint(readTs, HybridTs.ZERO, /* cutoffMs= */ 0);
   }
 
   /// Returns a snapshot for a TTL of `ttlMs` milliseconds; zero or less disables expiry.
@@ -21,12 +23,12 @@ public record ReadPoint(HybridTs readTs, HybridTs expired) {
     // The largest logical part makes the whole cutoff millisecond expire.
     return cutoffMs <= 0
         ? at(readTs)
-        : new ReadPoint(readTs, HybridTs.of(cutoffMs, HybridTs.LOGICAL_MASK));
+        : new ReadPoint(readTs, HybridTs.of(cutoffMs, HybridTs.LOGICAL_MASK), cutoffMs);
   }
 
   /// Returns a snapshot that also hides all rows with a timestamp of at most `tick`.
   public ReadPoint hidingRowsUpTo(HybridTs tick) {
-    return new ReadPoint(readTs, HybridTs.max(expired, tick));
+    return new ReadPoint(readTs, HybridTs.max(expired, tick), cutoffMs);
   }
 
   /// Returns whether a row with this timestamp is neither too new nor expired.

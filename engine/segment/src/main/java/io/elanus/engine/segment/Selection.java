@@ -5,6 +5,7 @@ import io.elanus.base.column.VectorOrdinals;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.RowSet;
 import java.util.Arrays;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /// The rows of a segment that a read may see, represented as a prefix, a bit set or a short sorted
@@ -88,6 +89,20 @@ public final class Selection {
     long[] removed = other.words();
     for (int w = 0; w < Math.min(words.length, removed.length); w++) {
       words[w] &= ~removed[w];
+    }
+    return of(RowSet.of(words, bound));
+  }
+
+  /// Returns the selected rows that pass `test`.
+  public Selection filter(IntPredicate test) {
+    if (list != null) {
+      return ofList(bound, Arrays.stream(list).filter(test).toArray());
+    }
+    long[] words = words().clone();
+    for (int row = 0; row < bound; row++) {
+      if ((words[row >> 6] & (1L << row)) != 0 && !test.test(row)) {
+        words[row >> 6] &= ~(1L << row);
+      }
     }
     return of(RowSet.of(words, bound));
   }

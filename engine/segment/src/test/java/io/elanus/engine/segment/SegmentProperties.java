@@ -257,7 +257,8 @@ class SegmentProperties {
       List<Integer> expected = history.visible(readTs, expired, filter);
       Selection selection =
           segment.select(
-              new ReadPoint(new HybridTs(readTs), new HybridTs(Math.max(0, expired))), compiled);
+              ReadPoint.at(new HybridTs(readTs)).hidingRowsUpTo(new HybridTs(Math.max(0, expired))),
+              compiled);
       assertThat(selection.toRows())
           .as("%s at %d", filter.text, readTs)
           .containsExactly(expected.stream().mapToInt(Integer::intValue).toArray());

@@ -393,11 +393,6 @@ public final class StreamingNode implements StreamingService, WalTail, AutoClose
     return sequencerOf(vchannel).lastTick();
   }
 
-  @Override
-  public HybridTs writtenBy(VChannel vchannel, long timeMs) {
-    return sequencerOf(vchannel).sourceTimes().writtenBy(timeMs);
-  }
-
   private PChannelSequencer sequencerOf(VChannel vchannel) {
     OwnedChannel channel = serving.get(vchannel.pchannel());
     if (channel == null) {

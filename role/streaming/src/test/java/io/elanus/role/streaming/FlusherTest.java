@@ -488,7 +488,7 @@ final class FlusherTest {
 
       try (GrowingRows rows =
           harness.rows.open(insert.segmentId(), message.timeTick(), collection.schema())) {
-        rows.append(insert.rows(), message.timeTick());
+        rows.append(insert.rows(), message.timeTick(), message.sourceTimeMs());
         assertThat(pool.reservedBytes()).isEqualTo(oneCopy);
         harness.appendOne(manualFlush(1));
         harness.threads.pump();

@@ -11,7 +11,6 @@ import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
 import io.elanus.role.streaming.recovery.RecoveryStore;
 import io.elanus.role.streaming.shard.ChannelState;
 import io.elanus.role.streaming.shard.ShardState;
-import io.elanus.role.streaming.shard.SourceTimes;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.CollectionMeta;
@@ -53,8 +52,7 @@ class StoredStateTest {
         null,
         List.of(),
         /* logBytes= */ 0,
-        /* salvage= */ null,
-        SourceTimes.NONE);
+        /* salvage= */ null);
   }
 
   @Test

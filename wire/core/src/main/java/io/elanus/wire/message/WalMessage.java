@@ -111,6 +111,13 @@ public final class WalMessage {
     return header.timeTick();
   }
 
+  /// Returns when the primary cluster wrote the message, in epoch milliseconds, or 0 if it was not
+  /// replicated.
+  public long sourceTimeMs() {
+    ReplicateHeader replicate = header.replicate();
+    return replicate == null ? 0 : replicate.timeTick().physicalMs();
+  }
+
   /// Returns an estimate of the size on the heap, which also covers the encoded form of rows.
   public long heapBytes() {
     return HEADER_HEAP_BYTES

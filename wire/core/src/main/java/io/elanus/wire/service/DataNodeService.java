@@ -230,8 +230,9 @@ public interface DataNodeService {
   record StopImport(HybridTs ts) {}
 
   /// Requests that all rows of the imported `segments` of `collection` get the commit timestamp
-  /// `ts`.
-  record StampSegments(CollectionMeta collection, List<SegmentMeta> segments, HybridTs ts) {
+  /// `ts`. On a secondary, `sourceTimeMs` is the time of the primary's commit, and otherwise 0.
+  record StampSegments(
+      CollectionMeta collection, List<SegmentMeta> segments, HybridTs ts, long sourceTimeMs) {
     public StampSegments {
       segments = List.copyOf(segments);
     }

@@ -32,11 +32,6 @@ public interface WalTail {
   ///   here
   HybridTs lastTick(VChannel vchannel);
 
-  /// Returns a time tick up to which all rows were written by `timeMs`, in epoch milliseconds, on
-  /// the cluster that they were replicated from. Returns zero if no such rows arrived late. Fails
-  /// like [#lastTick].
-  HybridTs writtenBy(VChannel vchannel, long timeMs);
-
   /// Requests a time tick of at least `atLeast` on the channel's PChannel. It is published as soon
   /// as all earlier messages are durable, without waiting for the periodic tick (rule W-05).
   void demandTick(VChannel vchannel, HybridTs atLeast);

@@ -216,6 +216,18 @@ public final class MappedFile {
     return pagesOf(section).hold();
   }
 
+  /// Like [#sectionOrFail], but copies the section of a local file to the heap, where it cannot
+  /// change.
+  public MemorySegment copyOf(int section) {
+    MemorySegment held = sectionOrFail(section);
+    if (PagedMemory.of(bytes).isRemote()) {
+      return held;
+    }
+    byte[] copy = held.toArray(ValueLayout.JAVA_BYTE);
+    checksums.reverify(entry.offsetOf(section), entry.offsetOf(section) + copy.length);
+    return MemorySegment.ofArray(copy);
+  }
+
   /// Returns a section without reading it. Fails with DATA_INTEGRITY if it is missing.
   public PagedMemory pagesOf(int section) {
     if (!entry.has(section)) {

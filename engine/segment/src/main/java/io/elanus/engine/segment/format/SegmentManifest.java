@@ -24,11 +24,14 @@ import java.util.zip.CRC32C;
 ///   field varint, compound flag u8, file count varint.
 /// - Per file: name string, field varint, type u8, dim varint, size varint, four pairs of section
 ///   offset and length varints, table offset varint, checksum count varint, CRC32C i32 each.
+/// - The source time i64, unless it is 0. Earlier builds ignore it.
 /// - The CRC32C of all preceding bytes, i32.
 ///
 /// Immutable, provided that the arrays are not modified.
 ///
 /// @param isCompound whether the files are concatenated in one object instead of being one each
+/// @param sourceTimeMs the [CollectionSchema#SOURCE_TIME] of all rows of a replicated import,
+///   otherwise 0
 public record SegmentManifest(
     int rows,
     int schemaVersion,
@@ -36,7 +39,8 @@ public record SegmentManifest(
     HybridTs maxTs,
     FieldId keyField,
     boolean isCompound,
-    List<FileEntry> files) {
+    List<FileEntry> files,
+    long sourceTimeMs) {
   private static final int MAGIC = 0x4D534C45; // "ELSM"
   private static final int VERSION = 4;
   private static final int FIRST_COMPOUND_VERSION = 3;
@@ -103,13 +107,14 @@ public record SegmentManifest(
   }
 
   /// Returns the manifest of the same segment with the timestamp `ts` for every row.
-  SegmentManifest withTimestamp(HybridTs ts) {
+  SegmentManifest withTimestamp(HybridTs ts, long newSourceTimeMs) {
     // Earlier builds rewrote a separate timestamp column first, so it may not match its checksums.
     List<FileEntry> kept =
         files.stream()
             .filter(file -> isCompound || !file.field.equals(CollectionSchema.TIMESTAMP))
             .toList();
-    return new SegmentManifest(rows, schemaVersion, ts, ts, keyField, isCompound, kept);
+    return new SegmentManifest(
+        rows, schemaVersion, ts, ts, keyField, isCompound, kept, newSourceTimeMs);
   }
 
   /// Returns the objects in the segment directory `path`. Their files are in the order of [#files].
@@ -157,6 +162,9 @@ public record SegmentManifest(
         out.i32(checksum);
       }
     }
+    if (sourceTimeMs != 0) {
+      out.i64(sourceTimeMs);
+    }
     CRC32C crc = new CRC32C();
     crc.update(out.buffer(), 0, out.size());
     out.i32((int) crc.getValue());
@@ -197,7 +205,15 @@ public record SegmentManifest(
     for (int i = 0; i < count; i++) {
       files.add(readFile(in, version));
     }
-    return new SegmentManifest(rows, schemaVersion, minTs, maxTs, keyField, isCompound, files);
+    return new SegmentManifest(
+        rows,
+        schemaVersion,
+        minTs,
+        maxTs,
+        keyField,
+        isCompound,
+        files,
+        in.remaining() == 0 ? 0 : in.i64());
   }
 
   private static FileEntry readFile(ByteReader in, int version) {

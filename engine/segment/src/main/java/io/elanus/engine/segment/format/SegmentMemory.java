@@ -39,9 +39,14 @@ public interface SegmentMemory extends AutoCloseable {
   /// this.
   default void repair() {}
 
-  /// Returns a number that changes when cached files turn out to be unusable. Any thread may call
-  /// this, and it does not wait for the object store.
+  /// Returns a number that changes when files have been modified or lost. Any thread may call this,
+  /// and it does not wait for the object store.
   default long faults() {
+    return 0;
+  }
+
+  /// Returns how often [#faults] has found a local data file modified. Any thread may call this.
+  default long modifications() {
     return 0;
   }
 

@@ -142,7 +142,8 @@ public final class SegmentWriter {
             max,
             schema.primaryKey().id(),
             /* isCompound= */ true,
-            files);
+            files,
+            /* sourceTimeMs= */ 0);
     int manifestBytes = write(store, path, manifest);
     return new SegmentStats(
         rows,
@@ -156,6 +157,10 @@ public final class SegmentWriter {
   private void writeFiles(BlockSink sink, boolean needsTimestamps) throws IOException {
     for (FieldSchema field : schema.fields()) {
       files.add(writeField(sink, field));
+    }
+    if (batches.stream()
+        .anyMatch(batch -> batch.column(CollectionSchema.SOURCE_TIME.id()) != null)) {
+      files.add(writeField(sink, CollectionSchema.SOURCE_TIME));
     }
     if (needsTimestamps) {
       files.add(writeTimestamps(sink));
@@ -190,8 +195,11 @@ public final class SegmentWriter {
 
   /// Sets the timestamp of every row of the segment in the directory `path` to `ts`. Only the
   /// manifest is rewritten, so the change is atomic and idempotent. The segment must not be open.
-  public static void rewriteTimestamps(ObjectStore store, String path, HybridTs ts) {
-    write(store, path, SegmentManifest.read(store, path).withTimestamp(ts));
+  ///
+  /// @param sourceTimeMs the [CollectionSchema#SOURCE_TIME] of every row
+  public static void rewriteTimestamps(
+      ObjectStore store, String path, HybridTs ts, long sourceTimeMs) {
+    write(store, path, SegmentManifest.read(store, path).withTimestamp(ts, sourceTimeMs));
   }
 
   /// Returns the field's columns in the order of addition, with defaults for the batches that lack

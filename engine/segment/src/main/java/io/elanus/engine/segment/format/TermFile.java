@@ -88,7 +88,8 @@ public final class TermFile {
                 HybridTs.ZERO,
                 field,
                 /* isCompound= */ true,
-                List.of(file))
+                List.of(file),
+                /* sourceTimeMs= */ 0)
             .encode();
     sink.bytes(manifest, 0, manifest.length);
     sink.i32(manifest.length);

@@ -3,7 +3,10 @@ package io.elanus.engine.segment.growing;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.id.FieldId;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.time.HybridTs;
 import io.elanus.engine.expr.index.ScalarIndex;
 import io.elanus.engine.expr.source.ColumnSource;
 import io.elanus.engine.segment.memory.DefaultColumns;
@@ -44,6 +47,9 @@ final class GrowingChunk {
 
   /// An int64 timestamp per row, followed by the regions of the columns.
   private volatile SegmentArena.Block block = SegmentArena.Block.EMPTY;
+
+  /// The values of [CollectionSchema#SOURCE_TIME], or null until a replicated row arrives.
+  private volatile @Nullable MemorySegment sourceTimes;
 
   private final Map<FieldId, TermIndex> terms = new ConcurrentHashMap<>();
 
@@ -123,6 +129,25 @@ final class GrowingChunk {
   /// The rows `[from, from + count)` of a batch, to be written at `offset` within the chunk.
   record Slice(int from, int count, int offset) {}
 
+  /// Stores the source time of a slice that is about to be appended.
+  void setSourceTime(Slice slice, long timeMs) {
+    MemorySegment times = sourceTimes;
+    if (times == null) {
+      times = arena.allocate(8L * capacity).fill((byte) 0);
+      sourceTimes = times;
+    }
+    for (int i = 0; i < slice.count; i++) {
+      times.set(LONG, 8L * (slice.offset + i), timeMs);
+    }
+  }
+
+  /// Returns when a row was first written, on this or the primary cluster, in epoch milliseconds.
+  long writtenMsAt(int index) {
+    MemorySegment times = sourceTimes;
+    long sourceMs = times == null ? 0 : times.get(LONG, 8L * index);
+    return sourceMs == 0 ? new HybridTs(tsAt(index)).physicalMs() : sourceMs;
+  }
+
   long tsAt(int index) {
     return block.memory().get(LONG, 8L * index);
   }
@@ -151,6 +176,17 @@ final class GrowingChunk {
     Map<FieldId, Column> all = new TreeMap<>();
     for (int i = 0; i < ids.length; i++) {
       all.put(ids[i], columns[i].view(rows));
+    }
+    MemorySegment times = sourceTimes;
+    if (times != null) {
+      all.put(
+          CollectionSchema.SOURCE_TIME.id(),
+          Column.fixed(
+              DataType.INT64,
+              /* dim= */ 0,
+              rows,
+              times.asSlice(0, 8L * rows),
+              /* validity= */ null));
     }
     return new ColumnBatch(rows, all);
   }

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /// Stores the rows of a growing segment in off-heap chunks. Chunk capacity doubles from 256 rows
@@ -59,7 +60,7 @@ final class GrowingChunks {
   }
 
   /// Stores `batch` as the rows from `firstRow` on, skipping those that are already written.
-  synchronized void write(ColumnBatch batch, long ts, int firstRow) {
+  synchronized void write(ColumnBatch batch, long ts, long sourceTimeMs, int firstRow) {
     int done = Math.min(batch.rows(), rows - firstRow);
     Invariant.check(
         done == 0 || (done > 0 && rowTsAt(firstRow) == ts),
@@ -71,7 +72,11 @@ final class GrowingChunks {
       int offset = firstRow + done - chunk.firstRow;
       int count = Math.min(batch.rows() - done, chunk.capacity - offset);
       GrowingChunk previous = target.length > 1 ? target[target.length - 2] : null;
-      chunk.append(batch, fields, new GrowingChunk.Slice(done, count, offset), ts, previous);
+      GrowingChunk.Slice slice = new GrowingChunk.Slice(done, count, offset);
+      if (sourceTimeMs != 0) {
+        chunk.setSourceTime(slice, sourceTimeMs);
+      }
+      chunk.append(batch, fields, slice, ts, previous);
       if (offset == 0) {
         arena.addHeapBytes(CHUNK_HEAP_BYTES + (long) COLUMN_HEAP_BYTES * fields.size());
       }
@@ -173,14 +178,28 @@ final class GrowingChunks {
   /// Returns how many of the first `count` rows have a timestamp of at most `ts`. Timestamps never
   /// decrease, so these rows form a prefix.
   int countUpTo(int count, long ts) {
-    if (count == 0 || Long.compareUnsigned(rowTsAt(count - 1), ts) <= 0) {
+    return prefixLength(count, row -> Long.compareUnsigned(rowTsAt(row), ts) <= 0);
+  }
+
+  /// Like [#countUpTo], for the rows that were first written by `timeMs`.
+  int countWrittenBy(int count, long timeMs) {
+    return prefixLength(
+        count,
+        row -> {
+          GrowingChunk chunk = chunkOf(row);
+          return chunk.writtenMsAt(row - chunk.firstRow) <= timeMs;
+        });
+  }
+
+  private static int prefixLength(int count, IntPredicate isInPrefix) {
+    if (count == 0 || isInPrefix.test(count - 1)) {
       return count;
     }
     int low = 0;
     int high = count - 1;
     while (low < high) {
       int middle = (low + high) >>> 1;
-      if (Long.compareUnsigned(rowTsAt(middle), ts) <= 0) {
+      if (isInPrefix.test(middle)) {
         low = middle + 1;
       } else {
         high = middle;

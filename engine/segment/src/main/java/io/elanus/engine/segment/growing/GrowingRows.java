@@ -33,10 +33,11 @@ public final class GrowingRows implements AutoCloseable {
 
   /// Appends a batch. Missing fields get their function output, their default or null.
   ///
+  /// @param sourceTimeMs the value of [CollectionSchema#SOURCE_TIME]
   /// @throws io.elanus.base.error.DbException if both memory and the spill disk are full; the same
   ///   batch can then be appended again
-  public void append(ColumnBatch batch, HybridTs ts) {
-    chunks.write(FunctionBackfill.complete(batch, schema), ts.value(), rows);
+  public void append(ColumnBatch batch, HybridTs ts, long sourceTimeMs) {
+    chunks.write(FunctionBackfill.complete(batch, schema), ts.value(), sourceTimeMs, rows);
     rows += batch.rows();
   }
 

@@ -180,6 +180,11 @@ public final class GrowingSegment implements Segment {
   /// @param batch the rows; missing fields get their function output, their default or null
   /// @param ts the rows' timestamp, which must not be below that of any earlier insert or delete
   public void append(ColumnBatch batch, HybridTs ts) {
+    append(batch, ts, /* sourceTimeMs= */ 0);
+  }
+
+  /// Like [#append(ColumnBatch, HybridTs)], with the rows' [CollectionSchema#SOURCE_TIME].
+  public void append(ColumnBatch batch, HybridTs ts, long sourceTimeMs) {
     boolean inOrder =
         Long.compareUnsigned(ts.value(), lastTs) >= 0
             && Long.compareUnsigned(ts.value(), lastDeleteTs) >= 0;
@@ -194,7 +199,7 @@ public final class GrowingSegment implements Segment {
       throw DbException.withMessageSuffix(
           ErrorCode.SERVICE_INTERNAL, "batch has no primary key column");
     }
-    content.append(batch, ts);
+    content.append(batch, ts, sourceTimeMs);
     keys.add(keyColumn, rows);
     rows = content.rows();
   }
@@ -250,6 +255,9 @@ public final class GrowingSegment implements Segment {
       return Selection.all(0);
     }
     int first = point.expired().value() == 0 ? 0 : chunks.countUpTo(bound, point.expired().value());
+    if (point.cutoffMs() != 0) {
+      first = Math.max(first, chunks.countWrittenBy(bound, point.cutoffMs()));
+    }
     if (filter != null && filter.lookup() != null) {
       return selectKeys(point.readTs().value(), first, bound, filter);
     }

@@ -69,12 +69,13 @@ public final class LazyIndex<T> {
     attempted = true;
   }
 
-  /// Stops handing out an open index that has turned out to be corrupt.
+  /// Stops handing out an index that has turned out to be corrupt.
   public void discard(DbException error) {
     WorkScope.lock(lock);
     try {
-      if (index != null) {
+      if (index != null || !attempted) {
         index = null;
+        attempted = true;
         onFailure.accept(error);
       }
     } finally {

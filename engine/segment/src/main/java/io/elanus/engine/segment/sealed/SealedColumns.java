@@ -27,6 +27,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntToLongFunction;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +49,9 @@ final class SealedColumns {
   private final Map<FieldId, TermIndex> terms = new ConcurrentHashMap<>();
   private volatile @Nullable SortedKeyIndex keyIndex;
   private volatile @Nullable Column timestamps;
+
+  /// The result of [#minSourceTimeMs], or 0 until it is known.
+  private volatile long minSourceTimeMs;
 
   /// Opens every file of the manifest and checks its size and header.
   SealedColumns(String path, SegmentManifest manifest, SegmentMemory memory) {
@@ -161,11 +166,11 @@ final class SealedColumns {
     return computed == null ? null : computed.view(rows());
   }
 
-  /// Returns all columns except the timestamps.
+  /// Returns all columns except those of system fields.
   ColumnBatch toBatch() {
     Map<FieldId, Column> all = new TreeMap<>();
     for (FieldId id : files.keySet()) {
-      if (!id.equals(CollectionSchema.TIMESTAMP)) {
+      if (!id.equals(CollectionSchema.TIMESTAMP) && !id.equals(CollectionSchema.SOURCE_TIME.id())) {
         all.put(id, columnOrFail(id));
       }
     }
@@ -181,6 +186,31 @@ final class SealedColumns {
 
   long rowTsAt(int row) {
     return manifest.hasUniformTimestamps() ? manifest.minTs().value() : timestamps().longAt(row);
+  }
+
+  /// Returns the [CollectionSchema#SOURCE_TIME] by row, or null if no row was replicated.
+  @Nullable IntToLongFunction sourceTimes() {
+    if (manifest.sourceTimeMs() != 0) {
+      return _ -> manifest.sourceTimeMs();
+    }
+    FieldId field = CollectionSchema.SOURCE_TIME.id();
+    return files.containsKey(field) ? columnOrFail(field)::longAt : null;
+  }
+
+  /// Returns the earliest source time of a replicated row, or `Long.MAX_VALUE` if there is none.
+  long minSourceTimeMs() {
+    if (minSourceTimeMs == 0) {
+      IntToLongFunction times = sourceTimes();
+      minSourceTimeMs =
+          times == null
+              ? Long.MAX_VALUE
+              : IntStream.range(0, rows())
+                  .mapToLong(times)
+                  .filter(time -> time != 0)
+                  .min()
+                  .orElse(Long.MAX_VALUE);
+    }
+    return minSourceTimeMs;
   }
 
   private Column timestamps() {
@@ -202,7 +232,7 @@ final class SealedColumns {
       return null;
     }
     return zones.computeIfAbsent(
-        field, id -> new ZoneMap(file.sectionOrFail(SegmentManifest.ZONES), zoneCount()));
+        field, id -> new ZoneMap(file.copyOf(SegmentManifest.ZONES), zoneCount()));
   }
 
   int zoneCount() {

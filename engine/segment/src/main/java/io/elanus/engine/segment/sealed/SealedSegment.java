@@ -50,10 +50,12 @@ import io.elanus.engine.storage.object.ObjectReader;
 import io.elanus.engine.storage.object.ObjectStore;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.function.IntToLongFunction;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -83,6 +85,8 @@ public final class SealedSegment implements Segment {
 
   /// Why the segment is quarantined, or null.
   private volatile @Nullable String damage;
+
+  private volatile long verifiedModifications;
 
   private SealedSegment(String path, SegmentManifest manifest, SegmentMemory memory) {
     this.manifest = manifest;
@@ -172,6 +176,21 @@ public final class SealedSegment implements Segment {
     return damage != null;
   }
 
+  /// Throws DATA_INTEGRITY unless the blocks that earlier reads have verified are still intact.
+  /// Blocks if a file has been modified.
+  private void checkIntact() {
+    if (!detectDamage() && memory.modifications() != verifiedModifications) {
+      synchronized (this) {
+        long modifications = memory.modifications();
+        if (modifications != verifiedModifications) {
+          quarantineIfChanged();
+          verifiedModifications = modifications;
+        }
+      }
+    }
+    checkNotQuarantined();
+  }
+
   /// Throws DATA_INTEGRITY if the segment is quarantined.
   private void checkNotQuarantined() {
     if (damage != null) {
@@ -228,7 +247,7 @@ public final class SealedSegment implements Segment {
     return columns.column(field);
   }
 
-  /// Returns all columns except the timestamps; valid while the segment is retained.
+  /// Returns all columns except those of system fields; valid while the segment is retained.
   public ColumnBatch columns() {
     return columns.toBatch();
   }
@@ -275,8 +294,8 @@ public final class SealedSegment implements Segment {
     return indexReads;
   }
 
-  /// Returns a number that differs before and after a read if the cached files that it used have
-  /// been damaged or lost meanwhile.
+  /// Returns a number that differs before and after a read if the files that it used have been
+  /// modified or lost meanwhile.
   public long faults() {
     return memory.faults();
   }
@@ -411,6 +430,11 @@ public final class SealedSegment implements Segment {
       return damage != null
           || filters.mayMatch(filter)
           || detectDamage(); // Its zone maps may be damaged too.
+    } catch (DbException e) {
+      if (e.code() != ErrorCode.DATA_INTEGRITY) {
+        throw e;
+      }
+      return true; // The read of the segment reports it.
     } catch (InternalError e) {
       onUnreadable();
       return true;
@@ -419,9 +443,27 @@ public final class SealedSegment implements Segment {
 
   @Override
   public Selection select(ReadPoint point, @Nullable SegmentFilter filter) {
-    detectDamage();
-    checkNotQuarantined();
+    checkIntact();
     memory.restore();
+    Selection selected = selectByTimestamp(point, filter);
+    if (point.cutoffMs() == 0
+        || selected.isEmpty()
+        || columns.minSourceTimeMs() > point.cutoffMs()) {
+      return selected;
+    }
+    IntToLongFunction times = Objects.requireNonNull(sourceTimes());
+    return selected.filter(row -> {
+      long timeMs = times.applyAsLong(row);
+      return timeMs == 0 || timeMs > point.cutoffMs();
+    });
+  }
+
+  /// Returns the [CollectionSchema#SOURCE_TIME] by row, or null if no row was replicated.
+  public @Nullable IntToLongFunction sourceTimes() {
+    return columns.sourceTimes();
+  }
+
+  private Selection selectByTimestamp(ReadPoint point, @Nullable SegmentFilter filter) {
     if (coversNone(point)) {
       return Selection.ofList(rows(), new int[0]);
     }
@@ -444,18 +486,8 @@ public final class SealedSegment implements Segment {
         words[w] &= alive[w];
       }
     }
-    if (!all) {
-      clearUncovered(words, point);
-    }
-    return Selection.of(RowSet.of(words, rows()));
-  }
-
-  private void clearUncovered(long[] words, ReadPoint point) {
-    for (int row = 0; row < rows(); row++) {
-      if (!point.covers(rowTsAt(row))) {
-        words[row >> 6] &= ~(1L << row);
-      }
-    }
+    Selection undeleted = Selection.of(RowSet.of(words, rows()));
+    return all ? undeleted : undeleted.filter(row -> point.covers(rowTsAt(row)));
   }
 
   /// Evaluates a primary key filter through the key index instead of a scan.
@@ -616,6 +648,7 @@ public final class SealedSegment implements Segment {
 
   @Override
   public FieldReader reader(FieldSchema field) {
+    checkIntact();
     memory.restore();
     Column column = column(field.id());
     return column == null ? FieldReader.ofDefault(field) : FieldReader.of(column);

@@ -132,8 +132,8 @@ class SegmentFilesTest {
     write(store, /* stringKeys= */ false, 3000);
     long size = sizeBytes(store);
 
-    SegmentWriter.rewriteTimestamps(store, PATH, new HybridTs(99));
-    SegmentWriter.rewriteTimestamps(store, PATH, new HybridTs(99));
+    SegmentWriter.rewriteTimestamps(store, PATH, new HybridTs(99), 0);
+    SegmentWriter.rewriteTimestamps(store, PATH, new HybridTs(99), 0);
 
     assertThat(sizeBytes(store)).isEqualTo(size);
     SealedSegment segment = SealedSegment.open(store, PATH);
@@ -365,7 +365,7 @@ class SegmentFilesTest {
 
     // An earlier build may have been killed between rewriting this column and the manifest.
     store.put(PATH + "/f1.col", new byte[1]);
-    SegmentWriter.rewriteTimestamps(store, PATH, new HybridTs(999));
+    SegmentWriter.rewriteTimestamps(store, PATH, new HybridTs(999), 0);
     SealedSegment stamped = SealedSegment.open(store, PATH);
     stamped.verifyAll();
     assertThat(stamped.rowTsAt(0)).isEqualTo(999);

@@ -122,10 +122,10 @@ class GrowingRowStoreTest {
   void secondConsumerTakesNoMemoryAndKeepsTheRows() {
     GrowingRows flusher = store.open(SEGMENT, FIRST, SCHEMA);
     GrowingRows delegator = store.open(SEGMENT, FIRST, SCHEMA);
-    flusher.append(batch(0, 1000), FIRST);
+    flusher.append(batch(0, 1000), FIRST, 0);
     long oneCopy = offHeapBytes();
 
-    delegator.append(batch(0, 1000), FIRST);
+    delegator.append(batch(0, 1000), FIRST, 0);
     assertThat(offHeapBytes()).isEqualTo(oneCopy);
 
     flusher.close();
@@ -138,11 +138,11 @@ class GrowingRowStoreTest {
   @Test
   void segmentSeesOnlyTheRowsThatItHasAppended() {
     GrowingRows flusher = store.open(SEGMENT, FIRST, SCHEMA);
-    flusher.append(batch(0, 10), FIRST);
-    flusher.append(batch(10, 500), FIRST.plus(1));
+    flusher.append(batch(0, 10), FIRST, 0);
+    flusher.append(batch(10, 500), FIRST.plus(1), 0);
     GrowingSegment segment = new GrowingSegment(store.open(SEGMENT, FIRST, SCHEMA));
 
-    segment.append(batch(0, 10), FIRST);
+    segment.append(batch(0, 10), FIRST, 0);
 
     assertThat(segment.rows()).isEqualTo(10);
     assertThat(segment.select(HybridTs.MAX, null).toRows()).hasSize(10);
@@ -151,11 +151,11 @@ class GrowingRowStoreTest {
   @Test
   void consumerThatStartsInTheMiddleHasItsOwnRows() {
     GrowingRows whole = store.open(SEGMENT, FIRST, SCHEMA);
-    whole.append(batch(0, 2), FIRST);
-    whole.append(batch(2, 1), FIRST.plus(1));
+    whole.append(batch(0, 2), FIRST, 0);
+    whole.append(batch(2, 1), FIRST.plus(1), 0);
 
     GrowingRows partial = store.open(SEGMENT, FIRST.plus(1), SCHEMA);
-    partial.append(batch(2, 1), FIRST.plus(1));
+    partial.append(batch(2, 1), FIRST.plus(1), 0);
 
     assertThat(verify(partial)).containsExactly(2L);
     assertThat(verify(whole)).containsExactly(0L, 1L, 2L);
@@ -183,7 +183,7 @@ class GrowingRowStoreTest {
         consumers[i] = store.open(SEGMENT, FIRST, SCHEMA);
         next[i] = 0;
       } else if (next[i] < inserts.size()) {
-        consumers[i].append(inserts.get(next[i]), FIRST.plus(next[i]));
+        consumers[i].append(inserts.get(next[i]), FIRST.plus(next[i]), 0);
         next[i]++;
       }
     }
@@ -197,12 +197,12 @@ class GrowingRowStoreTest {
   @Test
   void outgrownBlockIsFreedWhenItsReadersAreDone() {
     GrowingRows rows = store.open(SEGMENT, FIRST, SCHEMA);
-    rows.append(batch(0, 20), FIRST);
+    rows.append(batch(0, 20), FIRST, 0);
     ReadEpochs.Pin early = store.pin();
     List<Column> seen = new ArrayList<>();
     rows.forEachChunk((batch, _) -> seen.add(Objects.requireNonNull(batch.column(KEY))));
 
-    rows.append(batch(20, 20), FIRST);
+    rows.append(batch(20, 20), FIRST, 0);
     try (var _ = store.pin()) {
       assertThat(seen.getFirst().longAt(19)).isEqualTo(19);
       early.close();
@@ -216,7 +216,7 @@ class GrowingRowStoreTest {
     long raw = 0;
     for (int key = 0; key < 30_000; key += 3) {
       ColumnBatch batch = batch(key, 3);
-      rows.append(batch, FIRST);
+      rows.append(batch, FIRST, 0);
       raw += batch.sizeBytes();
       long spare = Math.min(raw * 3 / 4, raw / 12 + (5 << 20));
       assertThat(offHeapBytes()).isLessThan(raw + spare + (16 << 10));
@@ -236,7 +236,7 @@ class GrowingRowStoreTest {
     List<GrowingSegment> segments = new ArrayList<>();
     for (int id = 0; id < 1024; id++) {
       segments.add(new GrowingSegment(store.open(new SegmentId(id), FIRST, schemaOf(fields))));
-      segments.getLast().append(new ColumnBatch(3, columns), FIRST);
+      segments.getLast().append(new ColumnBatch(3, columns), FIRST, 0);
     }
 
     assertThat(offHeapBytes()).isLessThan(2 * 1024 * 3 * 23 * Long.BYTES);
@@ -252,11 +252,12 @@ class GrowingRowStoreTest {
     // Leaves room for the first chunk of the batch only.
     others.force(small.pool(MemoryUse.SEGMENTS).limitBytes() / 3 * 2 - (400 << 10));
     try (GrowingRows rows = new GrowingRowStore(small).open(SEGMENT, FIRST, SCHEMA)) {
-      assertThatThrownBy(() -> rows.append(batch(0, 1000), FIRST)).isInstanceOf(DbException.class);
+      assertThatThrownBy(() -> rows.append(batch(0, 1000), FIRST, 0))
+          .isInstanceOf(DbException.class);
       assertThat(rows.rows()).isZero();
 
       others.close();
-      rows.append(batch(0, 1000), FIRST);
+      rows.append(batch(0, 1000), FIRST, 0);
 
       assertThat(verify(rows)).isEqualTo(keysUpTo(1000));
     }

@@ -106,7 +106,8 @@ class KeyVersionsTest {
         assertThat(segment.deleteTickAt(row)).isEqualTo(deletedAt[row]);
       }
       int readTs = 1 + rng.nextInt(70);
-      ReadPoint point = new ReadPoint(new HybridTs(readTs), new HybridTs(rng.nextInt(readTs)));
+      ReadPoint point =
+          ReadPoint.at(new HybridTs(readTs)).hidingRowsUpTo(new HybridTs(rng.nextInt(readTs)));
       String filter = "pk == " + (stringKeys ? '"' + names[0] + '"' : Long.toString(keys[0]));
       assertThat(segment.select(point, SegmentFilter.compile(filter, schema)).toRows())
           .isEqualTo(

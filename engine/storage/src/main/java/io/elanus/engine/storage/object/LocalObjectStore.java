@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.fs.DiskBudget;
 import io.elanus.base.fs.LocalDirectory;
+import java.io.File;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -30,6 +31,7 @@ import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// An [ObjectStore] that keeps each object as a file under a root directory.
@@ -391,6 +393,16 @@ public final class LocalObjectStore implements ObjectStore {
   public MemorySegment map(String key, Arena arena) {
     return read(
         key, channel -> channel.map(FileChannel.MapMode.READ_ONLY, 0, channel.size(), arena));
+  }
+
+  @Override
+  public LongSupplier modificationStamp(String key) {
+    File file = pathOf(key).toFile();
+    long initial = file.lastModified();
+    return () -> {
+      long current = file.lastModified();
+      return current == 0 ? initial : current; // A deletion does not affect mappings.
+    };
   }
 
   @Override

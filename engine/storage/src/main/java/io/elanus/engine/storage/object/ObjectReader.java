@@ -3,6 +3,7 @@ package io.elanus.engine.storage.object;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 
 /// Reads immutable objects, either from an [ObjectStore] or through a cache. Methods block, and
 /// throw IO_KEY_NOT_FOUND for a missing object and IO_FAILED if the store fails.
@@ -24,4 +25,10 @@ public interface ObjectReader {
   /// @param sizeBytes the expected size, which saves a request, or -1
   /// @param closers may receive an action, which the caller must run when it closes `arena`
   MemorySegment mapLazily(String key, long sizeBytes, Arena arena, Consumer<Runnable> closers);
+
+  /// Returns a cheap source of a number that changes when another program writes to an object in
+  /// place, which its mappings would show.
+  default LongSupplier modificationStamp(String key) {
+    return () -> 0;
+  }
 }

@@ -15,7 +15,14 @@ import java.util.List;
 /// @param copies one per target, in target order
 public record AckedBroadcast(BroadcastId id, Message.Broadcast message, List<Copy> copies) {
   /// The WAL position and time tick of the message on one VChannel.
-  public record Copy(VChannel vchannel, MessageId position, HybridTs tick) {}
+  ///
+  /// @param sourceTimeMs when the primary cluster wrote the broadcast, in epoch milliseconds, or 0
+  ///   if it is local
+  public record Copy(VChannel vchannel, MessageId position, HybridTs tick, long sourceTimeMs) {
+    public Copy(VChannel vchannel, MessageId position, HybridTs tick) {
+      this(vchannel, position, tick, /* sourceTimeMs= */ 0);
+    }
+  }
 
   public AckedBroadcast {
     copies = List.copyOf(copies);

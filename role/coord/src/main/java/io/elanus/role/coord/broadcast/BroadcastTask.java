@@ -270,7 +270,14 @@ final class BroadcastTask {
   }
 
   AckedBroadcast toAcked() {
-    return new AckedBroadcast(id(), body(), positions());
+    return new AckedBroadcast(
+        id(),
+        body(),
+        copies.stream()
+            .map(copy ->
+                new AckedBroadcast.Copy(
+                    copy.vchannel, copy.position, copy.tick, message.sourceTimeMs()))
+            .toList());
   }
 
   Message.Broadcast body() {

@@ -264,7 +264,8 @@ final class ImportFileScheduler {
             unstamped.stream()
                 .filter(segment -> job.get().timestampOf(segment).equals(ts))
                 .toList(),
-            ts);
+            ts,
+            job.get().commit().isEmpty() ? 0 : job.get().commit().getFirst().sourceTimeMs());
     submit(
         "commit " + nameOf(index),
         index,

@@ -200,7 +200,7 @@ public final class FileImporter {
     List<SegmentMeta> stamped = new ArrayList<>();
     for (SegmentMeta segment : request.segments()) {
       workspace.checkCancelled();
-      SegmentWriter.rewriteTimestamps(store, segment.path(), request.ts());
+      SegmentWriter.rewriteTimestamps(store, segment.path(), request.ts(), request.sourceTimeMs());
       stamped.add(segment.withStats(segment.stats().withTimestamp(request.ts())));
     }
     return stamped;

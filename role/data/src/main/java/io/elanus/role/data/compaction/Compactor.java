@@ -75,11 +75,7 @@ public final class Compactor {
       }
       inputs.verify();
       for (LiveRows input : live) {
-        input.segment().updateSchema(schema);
-        boolean isWhole = input.rows().length == input.segment().rows();
-        writer.add(
-            isWhole ? input.segment().columns() : new RowGatherer(workspace).take(schema, input),
-            input.timestamps());
+        writer.add(new RowGatherer(workspace).take(schema, input), input.timestamps());
       }
       return List.of(finish(request, output, writer, workspace));
     }

@@ -12,6 +12,7 @@ import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.service.DataNodeService.Compact;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /// Identifies the rows that are invisible at and after `readTs`, because they were deleted or have
@@ -52,6 +53,11 @@ record DeadRowFilter(
 
   boolean hasExpired(SealedSegment segment, int row) {
     long now = readTs.physicalMs();
+    IntToLongFunction sourceTimes = ttlMs > 0 ? segment.sourceTimes() : null;
+    long sourceMs = sourceTimes == null ? 0 : sourceTimes.applyAsLong(row);
+    if (sourceMs != 0 && sourceMs + ttlMs <= now) {
+      return true;
+    }
     if (ttlMs > 0 && new HybridTs(segment.rowTsAt(row)).physicalMs() + ttlMs <= now) {
       return true;
     }

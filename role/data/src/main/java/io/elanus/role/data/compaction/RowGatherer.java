@@ -8,6 +8,7 @@ import io.elanus.base.id.FieldId;
 import io.elanus.base.memory.PageAdvice;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.segment.memory.DefaultColumns;
 import java.lang.foreign.MemorySegment;
@@ -18,6 +19,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.IntToLongFunction;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// Copies selected rows of segments to native memory, because a compaction may exceed the heap.
@@ -27,6 +30,9 @@ import org.jspecify.annotations.Nullable;
 final class RowGatherer {
   private static final ValueLayout.OfInt INT =
       ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
+
+  private static final ValueLayout.OfLong LONG =
+      ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
   /// A buffer of this size has a spill file, and thus a mapping, of its own.
   private static final long MIN_ADVISED_BYTES = 32 << 20;
@@ -38,17 +44,44 @@ final class RowGatherer {
     this.workspace = workspace;
   }
 
-  /// Copies the rows of one segment in their original order.
-  ColumnBatch take(CollectionSchema schema, LiveRows sources) {
-    int[] positions = new int[sources.rows().length];
-    for (int i = 0; i < positions.length; i++) {
-      positions[i] = i;
+  /// Returns the rows of one segment in their original order. A whole segment is not copied, so it
+  /// must stay open.
+  ColumnBatch take(CollectionSchema schema, LiveRows source) {
+    int[] positions = IntStream.range(0, source.rows().length).toArray();
+    if (positions.length < source.segment().rows()) {
+      return take(schema, List.of(source), positions);
     }
-    return take(schema, List.of(sources), positions);
+    source.segment().updateSchema(schema);
+    return withSourceTimes(source.segment().columns(), List.of(source), positions);
   }
 
   /// Copies row `i` of the concatenated `sources` to output position `positions[i]`.
   ColumnBatch take(CollectionSchema schema, List<LiveRows> sources, int[] positions) {
+    return withSourceTimes(takeValues(schema, sources, positions), sources, positions);
+  }
+
+  private ColumnBatch withSourceTimes(ColumnBatch values, List<LiveRows> sources, int[] positions) {
+    if (positions.length == 0
+        || sources.stream().allMatch(source -> source.segment().sourceTimes() == null)) {
+      return values;
+    }
+    MemorySegment data = workspace.allocate((long) Long.BYTES * positions.length);
+    int i = 0;
+    for (LiveRows source : sources) {
+      IntToLongFunction times = source.segment().sourceTimes();
+      for (int row : source.rows()) {
+        data.setAtIndex(LONG, positions[i++], times == null ? 0 : times.applyAsLong(row));
+      }
+    }
+    Map<FieldId, Column> all = new TreeMap<>(values.columns());
+    all.put(
+        CollectionSchema.SOURCE_TIME.id(),
+        Column.fixed(DataType.INT64, /* dim= */ 0, positions.length, data, /* validity= */ null));
+    return new ColumnBatch(positions.length, all);
+  }
+
+  /// Like `take`, but omits the rows' source times.
+  ColumnBatch takeValues(CollectionSchema schema, List<LiveRows> sources, int[] positions) {
     sources.forEach(rows -> rows.segment().updateSchema(schema));
     Map<FieldId, Column> gathered = new TreeMap<>();
     for (FieldSchema field : schema.fields()) {

@@ -62,7 +62,8 @@ public final class SegmentRestorer {
         // All rows get one timestamp, so only their order tells which row of a key is the newest.
         int[] places = rows.segment().placesInVersionOrder(rows.rows());
         writer.add(
-            new RowGatherer(workspace).take(request.collection().schema(), List.of(rows), places),
+            new RowGatherer(workspace)
+                .takeValues(request.collection().schema(), List.of(rows), places),
             request.ts());
       }
       return List.of(

@@ -38,7 +38,7 @@ final class GrowingSegmentSet {
   }
 
   /// Appends rows and returns whether this created a segment.
-  boolean insert(Message.Insert insert, CollectionSchema schema, HybridTs tick) {
+  boolean insert(Message.Insert insert, CollectionSchema schema, HybridTs tick, long sourceTimeMs) {
     SegmentId id = insert.segmentId();
     if (retired.contains(id) || droppedPartitions.contains(insert.partitionId())) {
       return false;
@@ -55,7 +55,7 @@ final class GrowingSegmentSet {
       existing = new Growing(insert.partitionId(), new GrowingSegment(rows));
       growing.put(id, existing);
     }
-    existing.segment.append(insert.rows(), tick);
+    existing.segment.append(insert.rows(), tick, sourceTimeMs);
     return isNew;
   }
 

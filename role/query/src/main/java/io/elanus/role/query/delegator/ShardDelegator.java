@@ -282,7 +282,8 @@ final class ShardDelegator implements WalTail.Listener {
     return switch (message.body()) {
       case Message.Insert insert -> {
         markActive();
-        boolean isNew = growing.insert(insert, schema.schema(), message.timeTick());
+        boolean isNew =
+            growing.insert(insert, schema.schema(), message.timeTick(), message.sourceTimeMs());
         GrowingSegment segment = growing.get(insert.segmentId());
         if (segment != null) {
           encoder.onAppended(segment, schema);

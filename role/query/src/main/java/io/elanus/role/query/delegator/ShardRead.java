@@ -86,9 +86,6 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
   private HybridTs readTs = HybridTs.ZERO;
   private String filter = "";
 
-  /// The rows up to this tick were truncated, or have expired on the primary cluster.
-  private HybridTs hiddenTs = HybridTs.ZERO;
-
   ShardRead(ShardDelegator shard, CallContext context, ReadRequest request, HybridTs caughtUpAt) {
     this.shard = shard;
     this.callerCancellation = context.cancellation();
@@ -216,16 +213,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
     try {
       checkPartitionsOfIterator();
       ShardSchema schema = view().schema();
-      hiddenTs = schema.truncationTick(readTs);
-      if (schema.ttlMs() > 0) {
-        hiddenTs =
-            HybridTs.max(
-                hiddenTs,
-                shard
-                    .deps()
-                    .tail()
-                    .writtenBy(shard.vchannel(), readTs.physicalMs() - schema.ttlMs()));
-      }
+
       filter =
           RowExpiry.excludeExpired(request.filter(), schema.schema(), schema.expiryField(), readTs);
       SegmentFilter compiled;
@@ -302,7 +290,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
   /// Returns the snapshot that remote nodes must read at.
   ReadSnapshot readSnapshot() {
     ShardSchema schema = view().schema();
-    return new ReadSnapshot(readTs, hiddenTs, schema.schema(), schema.ttlMs());
+    return new ReadSnapshot(readTs, schema.truncationTick(readTs), schema.schema(), schema.ttlMs());
   }
 
   /// Builds the request to query `segments` on a remote node.
@@ -314,7 +302,8 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
   /// Returns the local segments to read, after pruning by partition and filter.
   private List<SegmentTarget> targets(@Nullable SegmentFilter compiled) {
     ShardSchema schema = view().schema();
-    ReadPoint readPoint = ReadPoint.of(readTs, schema.ttlMs()).hidingRowsUpTo(hiddenTs);
+    ReadPoint readPoint =
+        ReadPoint.of(readTs, schema.ttlMs()).hidingRowsUpTo(schema.truncationTick(readTs));
     List<PartitionId> partitions = request.scope().partitions();
     List<SegmentTarget> targets = new ArrayList<>(view().local().size());
     int skipped = 0;

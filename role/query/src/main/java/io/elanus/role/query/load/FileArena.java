@@ -8,6 +8,8 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 
 /// Loaded objects that are freed together, with their share of the memory and mapping budgets. An
 /// object is *mapped*, or *resident*: copied into memory.
@@ -27,6 +29,13 @@ final class FileArena implements AutoCloseable {
   private final LoadedDataMemory memory;
   private final Arena arena = Arena.ofShared();
   private final List<Runnable> closers = new ArrayList<>(0);
+  private volatile List<LongSupplier> stamps = List.of();
+
+  /// The sum of `stamps` when they were last read.
+  private volatile long lastStamp;
+
+  private volatile long modifications;
+
   private long residentBytes;
   private long mappedBytes;
   private int mappings;
@@ -90,10 +99,37 @@ final class FileArena implements AutoCloseable {
 
   private MemorySegment map(String key, long expectedBytes) {
     mappings++;
+    watch(store.modificationStamp(key));
     MemorySegment bytes = store.mapLazily(key, expectedBytes, arena, closers::add);
     memory.addMapped(bytes.byteSize());
     mappedBytes += bytes.byteSize();
     return bytes;
+  }
+
+  private synchronized void watch(LongSupplier stamp) {
+    lastStamp += stamp.getAsLong();
+    stamps = Stream.concat(stamps.stream(), Stream.of(stamp)).toList();
+  }
+
+  /// Checks whether a mapped object has been modified, and returns the updated [#modifications].
+  /// Thread-safe.
+  long pollModifications() {
+    long sum = 0;
+    for (LongSupplier stamp : stamps) {
+      sum += stamp.getAsLong();
+    }
+    if (sum != lastStamp) {
+      synchronized (this) {
+        modifications++;
+        lastStamp = sum;
+      }
+    }
+    return modifications;
+  }
+
+  /// Returns how often a poll has found a mapped object modified. Thread-safe.
+  long modifications() {
+    return modifications;
   }
 
   private MemorySegment read(String key, long sizeBytes) {

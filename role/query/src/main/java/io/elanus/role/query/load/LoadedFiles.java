@@ -4,6 +4,7 @@ import io.elanus.base.column.SegmentStats;
 import io.elanus.base.error.DbException;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.PagedMemory;
+import io.elanus.engine.segment.format.SegmentManifest;
 import io.elanus.engine.segment.format.SegmentMemory;
 import io.elanus.engine.segment.format.StoredFile;
 import io.elanus.engine.segment.format.StoredObject;
@@ -18,7 +19,10 @@ import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.meta.WarmupPolicy;
 import java.lang.foreign.MemorySegment;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -36,6 +40,11 @@ final class LoadedFiles implements SegmentMemory {
 
   /// The indexes by object key. Each has its own arena so that it can be freed alone.
   private final Map<String, IndexFile> indexes = new TreeMap<>();
+
+  /// The local indexes in use, with the actions that discard them.
+  private final Map<FileArena, Runnable> watchedIndexes = new ConcurrentHashMap<>();
+
+  private final AtomicLong discardedIndexes = new AtomicLong();
 
   private record IndexFile(FileArena arena, MemorySegment bytes) {}
 
@@ -76,10 +85,15 @@ final class LoadedFiles implements SegmentMemory {
     }
   }
 
-  /// Calls `discard` if the index turns out to be missing from a remote store after its load.
-  void onIndexMissing(String key, Consumer<DbException> discard) {
+  /// Calls `discard` if an opened index turns out to be missing from a remote store, or modified in
+  /// a local one.
+  void onIndexLost(String key, Consumer<DbException> discard) {
     if (store instanceof CacheSession session) {
       session.makeOptional(key, () -> discard.accept(ObjectKeys.notFound(key)));
+    } else {
+      watchedIndexes.put(
+          Objects.requireNonNull(indexes.get(key)).arena,
+          () -> discard.accept(SegmentManifest.corrupt(key, "modified while it was in use")));
     }
   }
 
@@ -119,7 +133,22 @@ final class LoadedFiles implements SegmentMemory {
 
   @Override
   public long faults() {
-    return store instanceof CacheSession session ? session.faults() : 0;
+    if (store instanceof CacheSession session) {
+      return session.faults();
+    }
+    watchedIndexes.forEach((arena, discard) -> {
+      if (arena.pollModifications() != 0) {
+        discard.run();
+        discardedIndexes.incrementAndGet();
+        watchedIndexes.remove(arena);
+      }
+    });
+    return data.pollModifications() + discardedIndexes.get();
+  }
+
+  @Override
+  public long modifications() {
+    return data.modifications();
   }
 
   /// Also starts fetching the files that the load will read.
@@ -180,7 +209,11 @@ final class LoadedFiles implements SegmentMemory {
   /// Gives up an index file and returns the action that frees it, which the caller must run.
   Runnable removeIndex(String key) {
     IndexFile index = indexes.remove(key);
-    return index == null ? () -> {} : index.arena::close;
+    if (index == null) {
+      return () -> {};
+    }
+    watchedIndexes.remove(index.arena);
+    return index.arena::close;
   }
 
   @Override

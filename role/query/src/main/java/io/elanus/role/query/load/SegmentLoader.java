@@ -244,7 +244,7 @@ public final class SegmentLoader {
     }
     loaded.segment().attachTerms(file);
     loaded.termFiles.add(path);
-    loaded.files.onIndexMissing(
+    loaded.files.onIndexLost(
         path,
         _ -> {
           loaded.segment().detachTerms(file.entry().field());
@@ -281,7 +281,7 @@ public final class SegmentLoader {
       LazyIndex<VectorIndex> lazy =
           openIndex(loaded, path, isDeferred ? WarmupPolicy.DISABLE : mode.warmup(), opener);
       attached.set(lazy);
-      loaded.files.onIndexMissing(path, lazy::discard);
+      loaded.files.onIndexLost(path, lazy::discard);
       segment.attachIndex(field, lazy);
       String replaced = loaded.vectorIndexes.put(field, path);
       if (replaced != null && !replaced.equals(path)) {
@@ -297,7 +297,7 @@ public final class SegmentLoader {
       Supplier<ScalarIndex> opener =
           () -> withPathInErrors(path, () -> ScalarIndexFormat.open(path, file, segment.rows()));
       LazyIndex<ScalarIndex> lazy = openIndex(loaded, path, mode.warmup(), opener);
-      loaded.files.onIndexMissing(path, lazy::discard);
+      loaded.files.onIndexLost(path, lazy::discard);
       segment.attachScalarIndex(path, field, lazy);
       if (mode.warmup() == WarmupPolicy.ASYNC) {
         loaded.warmUpLater(() -> segment.openScalarIndex(path));

@@ -33,8 +33,8 @@ public final class SegmentPins implements AutoCloseable {
             .toList();
   }
 
-  /// Returns the outcome of the read, unless a cached file was damaged or lost during it. Then the
-  /// outcome may stem from wrong bytes, and is replaced by an error that makes the proxy retry.
+  /// Returns the outcome of the read, unless a file was damaged or lost during it. Then the outcome
+  /// may stem from wrong bytes, and is replaced by an error that makes the proxy retry.
   public <T> CompletableFuture<T> validate(CompletableFuture<T> read) {
     if (segments.isEmpty()) {
       return read;
@@ -46,7 +46,7 @@ public final class SegmentPins implements AutoCloseable {
                 : CompletableFuture.failedFuture(
                     DbException.withMessageSuffix(
                         ErrorCode.SERVICE_UNAVAILABLE,
-                        "a cached file was damaged or lost during the read")));
+                        "a file was damaged or lost during the read")));
   }
 
   private boolean isIntact(@Nullable Throwable failure) {

@@ -170,9 +170,4 @@ final class ScriptedTail implements WalTail {
       reader.loop.execute(() -> reader.listener.onClosed(reason));
     }
   }
-
-  @Override
-  public HybridTs writtenBy(VChannel channel, long timeMs) {
-    return HybridTs.ZERO;
-  }
 }

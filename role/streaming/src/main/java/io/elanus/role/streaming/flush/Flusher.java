@@ -585,7 +585,7 @@ public final class Flusher {
             "buffering rows",
             _ -> tail.isDropped(shard.vchannel()),
             () -> {
-              shard.insert(insert, unit.tick(), unit.first());
+              shard.insert(insert, unit);
               return CompletableFuture.completedFuture(true);
             }));
   }

@@ -7,6 +7,7 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.engine.segment.format.SegmentWriter;
 import io.elanus.engine.segment.growing.GrowingRows;
 import io.elanus.role.streaming.memory.WalMemory;
+import io.elanus.role.streaming.txn.WalUnit;
 import io.elanus.wire.message.Message;
 
 /// Buffers the rows of one growing segment until it is flushed, and tracks their first log
@@ -39,14 +40,13 @@ final class SegmentBuffer implements AutoCloseable {
     return partition;
   }
 
-  /// Adds an insert; `from` is the log position of the message, or of the start of its transaction.
-  /// Safe to retry if it throws.
-  void add(Message.Insert insert, HybridTs tick, MessageId from) {
+  /// Adds an insert of `unit`. Safe to retry if it throws.
+  void add(Message.Insert insert, WalUnit unit) {
     if (firstPosition.isNone()) {
-      firstPosition = from;
-      firstTick = tick;
+      firstPosition = unit.first();
+      firstTick = unit.tick();
     }
-    content.append(insert.rows(), tick);
+    content.append(insert.rows(), unit.tick(), unit.messages().getFirst().sourceTimeMs());
     bytes += insert.rows().sizeBytes();
     memory.bufferedRowBytes().addAndGet(insert.rows().sizeBytes());
   }

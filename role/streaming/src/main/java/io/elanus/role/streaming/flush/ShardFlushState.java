@@ -10,6 +10,7 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.engine.segment.growing.GrowingRows;
 import io.elanus.role.streaming.memory.WalMemory;
 import io.elanus.role.streaming.recovery.FlushPoint;
+import io.elanus.role.streaming.txn.WalUnit;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.CollectionMeta;
 import java.util.ArrayList;
@@ -119,11 +120,11 @@ final class ShardFlushState {
     ids.forEach(id -> flushedSegments.putIfAbsent(id, MessageId.NONE));
   }
 
-  void insert(Message.Insert insert, HybridTs tick, MessageId from) {
+  void insert(Message.Insert insert, WalUnit unit) {
     if (!flushedSegments.containsKey(insert.segmentId())) {
       buffers
-          .computeIfAbsent(insert.segmentId(), _ -> newBuffer(insert, tick))
-          .add(insert, tick, from);
+          .computeIfAbsent(insert.segmentId(), _ -> newBuffer(insert, unit.tick()))
+          .add(insert, unit);
     }
   }
 

@@ -16,7 +16,6 @@ import io.elanus.engine.log.WalLog;
 import io.elanus.role.streaming.shard.ChannelState;
 import io.elanus.role.streaming.shard.SegmentAssigner;
 import io.elanus.role.streaming.shard.ShardState;
-import io.elanus.role.streaming.shard.SourceTimes;
 import io.elanus.role.streaming.tail.ChannelTail;
 import io.elanus.role.streaming.timetick.TickWatermark;
 import io.elanus.role.streaming.txn.WalUnit;
@@ -511,11 +510,6 @@ public final class PChannelSequencer {
     if (closeReason != null && inFlight.isEmpty()) {
       drained.complete(null);
     }
-  }
-
-  /// Returns the source times of all published rows. Thread-safe.
-  public SourceTimes sourceTimes() {
-    return confirmed.sourceTimes();
   }
 
   /// Applies a durable batch to the confirmed state, publishes it and completes its callers.

@@ -53,7 +53,6 @@ public final class ChannelState {
   private long logBytes;
   private @Nullable ReplicateCheckpoint source;
   private @Nullable ReplicateCheckpoint salvage;
-  private volatile SourceTimes sourceTimes = SourceTimes.NONE;
 
   private record BroadcastKey(BroadcastId id, VChannel vchannel)
       implements Comparable<BroadcastKey> {
@@ -91,25 +90,14 @@ public final class ChannelState {
       @Nullable ReplicateCheckpoint source,
       List<WriterState.Snapshot> writers,
       long logBytes,
-      @Nullable ReplicateCheckpoint salvage,
-      SourceTimes sourceTimes) {
+      @Nullable ReplicateCheckpoint salvage) {
     public static final Snapshot EMPTY =
         new Snapshot(
-            MessageId.NONE,
-            HybridTs.ZERO,
-            0,
-            List.of(),
-            List.of(),
-            null,
-            List.of(),
-            0,
-            null,
-            SourceTimes.NONE);
+            MessageId.NONE, HybridTs.ZERO, 0, List.of(), List.of(), null, List.of(), 0, null);
 
     public Snapshot {
       // Absent from snapshots that predate write deduplication.
       writers = Objects.requireNonNullElse(writers, List.of());
-      sourceTimes = Objects.requireNonNullElse(sourceTimes, SourceTimes.NONE);
     }
   }
 
@@ -121,7 +109,7 @@ public final class ChannelState {
     state.channelBytes = snapshot.channelBytes();
     state.source = snapshot.source();
     state.salvage = snapshot.salvage();
-    state.sourceTimes = snapshot.sourceTimes();
+
     state.logBytes = snapshot.logBytes();
     for (ShardState.Snapshot shard : snapshot.shards()) {
       state.shards.put(shard.vchannel(), ShardState.of(shard, snapshot.position()));
@@ -152,8 +140,7 @@ public final class ChannelState {
         source,
         List.copyOf(storedWriters),
         logBytes,
-        salvage,
-        sourceTimes);
+        salvage);
   }
 
   /// Returns an independent, mutable copy.
@@ -182,11 +169,6 @@ public final class ChannelState {
   /// Returns the replication source, or null on a primary cluster.
   public @Nullable ReplicateCheckpoint source() {
     return source;
-  }
-
-  /// Unlike the other methods, this one is thread-safe.
-  public SourceTimes sourceTimes() {
-    return sourceTimes;
   }
 
   /// Returns the parts of the state that replication observes.
@@ -332,7 +314,7 @@ public final class ChannelState {
   private void trackReplication(WalMessage message) {
     ReplicateHeader replicate = message.header().replicate();
     if (replicate != null) {
-      sourceTimes = sourceTimes.plus(lastTick, replicate.timeTick());
+
       source =
           new ReplicateCheckpoint(
               replicate.clusterId(),
@@ -342,8 +324,7 @@ public final class ChannelState {
               replicate.timeTick());
     }
     if (message.body() instanceof Message.AlterReplicateConfig alter) {
-      // The rows of an initial copy keep the timestamps of the primary.
-      sourceTimes = alter.copyId() == 0 ? sourceTimes : SourceTimes.NONE;
+
       String next = alter.after().sourceOf(message.vchannel().pchannel());
       if (next == null) {
         salvage = alter.forcePromote() && source != null ? source : salvage;

@@ -12,7 +12,9 @@ import io.elanus.engine.segment.growing.GrowingRowStore;
 import io.elanus.role.streaming.StreamingFixtures;
 import io.elanus.role.streaming.memory.WalMemory;
 import io.elanus.role.streaming.recovery.FlushPoint;
+import io.elanus.role.streaming.txn.WalUnit;
 import io.elanus.wire.message.Message;
+import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.meta.CollectionMeta;
 import java.util.List;
 import java.util.Map;
@@ -35,9 +37,14 @@ class ShardFlushStateTest {
           new WalMemory(new GrowingRowStore(MemoryBudget.unlimited())));
 
   private void replayInsert(long position) {
-    Message.Insert insert = (Message.Insert) StreamingFixtures.insert(1, position, 1).body();
+    WalMessage message = StreamingFixtures.insert(1, position, 1);
+    Message.Insert insert = (Message.Insert) message.body();
     shard.insert(
-        insert.withSegment(FLUSHED), new HybridTs(100 + position), new MessageId(position));
+        insert.withSegment(FLUSHED),
+        WalUnit.of(
+            message.withHeader(
+                message.header().stamped(new HybridTs(100 + position), MessageId.NONE)),
+            new MessageId(position)));
   }
 
   private FlushPoint saveAt(long next) {
