@@ -33,16 +33,17 @@ final class UpgradeCommand implements Command {
 
   @Override
   public boolean run(Invocation invocation) {
-    JsonNode status =
-        invocation
-            .client()
-            .rest(
-                "cluster/version",
-                JsonNodeFactory.instance.objectNode().put("raise", invocation.has("yes")));
+    JsonNode before = call(invocation, /* raise= */ false);
+    JsonNode status = invocation.has("yes") ? call(invocation, /* raise= */ true) : before;
+    int previous = before.path("version").asInt();
+    int version = status.path("version").asInt();
     int latest = status.path("latest").asInt();
     StringBuilder text =
-        new StringBuilder("The cluster version is ").append(status.path("version").asInt());
-    if (status.path("version").asInt() == latest) {
+        new StringBuilder(
+            version > previous
+                ? "Raised the cluster version from " + previous + " to " + version
+                : "The cluster version is " + version);
+    if (version == latest) {
       text.append(", the latest.");
     } else if (status.path("obstacles").isEmpty()) {
       text.append(
@@ -56,5 +57,11 @@ final class UpgradeCommand implements Command {
     }
     invocation.terminal().result(status, text.toString());
     return true;
+  }
+
+  private static JsonNode call(Invocation invocation, boolean raise) {
+    return invocation
+        .client()
+        .rest("cluster/version", JsonNodeFactory.instance.objectNode().put("raise", raise));
   }
 }

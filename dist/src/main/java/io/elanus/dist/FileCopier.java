@@ -97,12 +97,12 @@ final class FileCopier {
     }
   }
 
-  /// Prints a line every 10%.
+  /// Prints a line every 10%, unless the total is below 10 MB.
   private void reportProgress(long bytes) {
     long before = 10 * doneBytes / Math.max(1, totalBytes);
     doneBytes += bytes;
     long tenths = 10 * doneBytes / Math.max(1, totalBytes);
-    if (tenths > before) {
+    if (tenths > before && totalBytes >> 20 >= 10) {
       Main.printMessage("%s: %d %% of %d MB".formatted(operation, 10 * tenths, totalBytes >> 20));
     }
   }

@@ -71,7 +71,11 @@ final class VerifyCommand implements Command {
           found.readBytes(),
           found.problems().size());
       if (found.needsRepair()) {
-        terminal.out().println("To keep all data, restore a backup. " + repairAdvice(directory));
+        terminal
+            .out()
+            .println(
+                "Put intact copies of the files back, or restore a backup. "
+                    + repairAdvice(directory));
       }
       return !found.needsRepair();
     } catch (IOException | StartupException e) {

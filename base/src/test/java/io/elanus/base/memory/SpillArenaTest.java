@@ -2,9 +2,11 @@ package io.elanus.base.memory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.elanus.base.cancel.Cancellation;
 import java.lang.foreign.MemorySegment;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,6 +52,24 @@ class SpillArenaTest {
     try (SpillArena arena = budget.arena(MemoryUse.SEGMENTS, "the test")) {
       assertThatThrownBy(() -> arena.allocate(1L << 60))
           .hasMessageContainingAll("disk limit exceeded", MemoryBudget.SETTING);
+    }
+  }
+
+  @Test
+  void fullDiskIsOvercomeByDiskSpaceOrMemory(@TempDir Path directory) {
+    Path full = Path.of("/proc");
+    assumeTrue(Files.isDirectory(full));
+    assertThatThrownBy(() -> allocate(1 << 20, full))
+        .hasMessageContaining("free disk space or raise " + MemoryBudget.SETTING);
+    assertThat(allocate(1 << 20, directory).isMapped()).isTrue();
+    assertThat(allocate(64 << 20, full).isMapped()).isFalse();
+  }
+
+  private static MemorySegment allocate(long limitBytes, Path spillDirectory) {
+    MemoryBudget limited = new MemoryBudget(limitBytes, limitBytes);
+    limited.spillTo(spillDirectory);
+    try (SpillArena arena = limited.arena(MemoryUse.SEGMENTS, "the test")) {
+      return arena.allocate(3 << 20);
     }
   }
 

@@ -74,6 +74,6 @@ public final class WalErrors {
             + last
             + " but a checkpoint refers to record "
             + highWater
-            + "; restore the log from a backup");
+            + "; restore the server from a backup, or see docs/guides/recovery.md");
   }
 }

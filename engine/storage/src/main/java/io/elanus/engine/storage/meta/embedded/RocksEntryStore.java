@@ -32,6 +32,7 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.RocksObject;
 import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
+import org.rocksdb.Status;
 import org.rocksdb.WALRecoveryMode;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
@@ -176,11 +177,15 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
     return DbException.withMessageSuffix(ErrorCode.SERVICE_UNAVAILABLE, "metadata store is closed");
   }
 
-  /// Classifies a failure to open by RocksDB's message. The match omits the first letter of
-  /// "corruption", so that it works for either case.
+  /// Classifies a failure to open. RocksDB does not always mention a corruption in its message.
   private static DbException cannotOpen(Path directory, Exception cause) {
     String message = String.valueOf(cause.getMessage());
-    ErrorCode code = message.contains("orruption") ? ErrorCode.DATA_INTEGRITY : ErrorCode.IO_FAILED;
+    boolean isCorrupt =
+        message.matches("(?si).*corruption.*")
+            || (cause instanceof RocksDBException e
+                && e.getStatus() != null
+                && e.getStatus().getCode() == Status.Code.Corruption);
+    ErrorCode code = isCorrupt ? ErrorCode.DATA_INTEGRITY : ErrorCode.IO_FAILED;
     String advice =
         code == ErrorCode.DATA_INTEGRITY
             ? "; restore the directory from a backup"
