@@ -9,6 +9,7 @@ import java.lang.foreign.SegmentAllocator;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.function.IntToLongFunction;
 import java.util.stream.IntStream;
 
@@ -47,6 +48,16 @@ public abstract sealed class SortedKeyIndex {
 
   /// Returns the first position whose key is not less than the key at `index` of `keys`.
   public abstract int lowerBound(PrimaryKeys keys, int index);
+
+  /// Returns the first position of each key, or -1 if it is absent.
+  public int[] positionsOf(PrimaryKeys keys) {
+    int[] positions = new int[keys.size()];
+    for (int i = 0; i < positions.length; i++) {
+      int position = lowerBound(keys, i);
+      positions[i] = matchesAt(position, keys, i) ? position : -1;
+    }
+    return positions;
+  }
 
   /// Returns whether `position` is in bounds and holds the key at `index` of `keys`.
   public abstract boolean matchesAt(int position, PrimaryKeys keys, int index);
@@ -88,6 +99,8 @@ public abstract sealed class SortedKeyIndex {
   }
 
   private static final class Longs extends SortedKeyIndex {
+    private static final int GROUP_KEYS = 256;
+
     private final MemorySegment sorted;
     private final long smallest;
     private final long largest;
@@ -102,6 +115,34 @@ public abstract sealed class SortedKeyIndex {
     @Override
     SortedKeyIndex withRows(MemorySegment reordered) {
       return new Longs(sorted, reordered, size);
+    }
+
+    /// Advances a group of binary searches in lockstep, so that their cache misses overlap.
+    @Override
+    public int[] positionsOf(PrimaryKeys keys) {
+      long[] values = ((PrimaryKeys.Longs) keys).values();
+      int[] positions = new int[values.length];
+      for (int from = 0; from < values.length; from += GROUP_KEYS) {
+        int to = Math.min(values.length, from + GROUP_KEYS);
+        if (Arrays.stream(values, from, to).allMatch(key -> key < smallest || key > largest)) {
+          Arrays.fill(positions, from, to, -1);
+          continue;
+        }
+        for (int length = size; length > 1; length -= length / 2) {
+          int half = length / 2;
+          for (int i = from; i < to; i++) {
+            // A branch would be mispredicted half of the time. See Hacker's Delight, section 2-12.
+            long probe = sorted.get(LONG, 8L * (positions[i] + half - 1));
+            long difference = probe - values[i];
+            long isLess = (difference ^ ((probe ^ values[i]) & (difference ^ probe))) >> 63;
+            positions[i] += half & (int) isLess;
+          }
+        }
+        for (int i = from; i < to; i++) {
+          positions[i] = matchesAt(positions[i], keys, i) ? positions[i] : -1;
+        }
+      }
+      return positions;
     }
 
     @Override

@@ -26,10 +26,13 @@ import java.util.stream.IntStream;
 record KeyVersions(SortedKeyIndex index, IntToLongFunction rowTs, DeletedRows deletes) {
   /// Deletes the versions of key `i` that are older than `ticks[i]`.
   void delete(PrimaryKeys keys, long[] ticks) {
+    int[] positions = index.positionsOf(keys);
+    int[] found = IntStream.range(0, positions.length).filter(i -> positions[i] >= 0).toArray();
     // In tick order, no delete of the batch changes a row that another one has marked.
-    for (int i : PrimaryKeySorter.sortedIndexes(PrimaryKeys.of(ticks))) {
+    for (int next : PrimaryKeySorter.sortedIndexes(PrimaryKeys.of(ticks).take(found))) {
+      int i = found[next];
       long tick = ticks[i];
-      int first = index.lowerBound(keys, i);
+      int first = positions[i];
       int end = endOfVersions(first, keys, i, ts -> Long.compareUnsigned(ts, tick) < 0);
       for (int position = endOfDeleted(first, end, tick); position < end; position++) {
         deletes.add(index.rowAt(position), tick);

@@ -34,7 +34,11 @@ class GrowingKeyIndexTest {
       ReadEpochs epochs = new ReadEpochs();
       GrowingChunks chunks = new GrowingChunks(List.of(field), arena, epochs);
       GrowingKeyIndex index = new GrowingKeyIndex(field.id(), chunks, arena, epochs);
-      chunks.write(new ColumnBatch(ROWS, Map.of(field.id(), keys)), /* ts= */ 1, /* firstRow= */ 0);
+      chunks.write(
+          new ColumnBatch(ROWS, Map.of(field.id(), keys)),
+          /* ts= */ 1,
+          /* sourceTimeMs= */ 0,
+          /* firstRow= */ 0);
       index.add(keys, 0);
 
       for (int row = 0; row < DISTINCT_KEYS; row++) {
