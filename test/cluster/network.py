@@ -1,8 +1,11 @@
 """Gives each process of a test cluster its own address, on loopback or in its own network namespace."""
+import contextlib
 import itertools
 import os
+import socket
 import subprocess
 import sys
+import threading
 from typing import NamedTuple
 
 from harness.process import BOUND_TO_PARENT, wait_for
@@ -75,3 +78,34 @@ def ip(enter, *commands):
 
 def nft(host, *commands):
     subprocess.run([*host.enter, "nft", "-f", "-"], input="\n".join(commands) + "\n", text=True, check=True)
+
+
+@contextlib.contextmanager
+def lossy_proxy(address, is_lost, spared=11):
+    """Yields the URI of a TCP proxy that breaks a connection instead of passing on a response whenever `is_lost(data)`."""
+    def forward(source, target, should_break):
+        with contextlib.suppress(OSError), source:
+            for count in itertools.count():
+                # The first messages are spared, because pymilvus does not retry a failed reconnect.
+                if not (data := source.recv(1 << 16)) or (count >= spared and should_break(data)):
+                    break
+                target.sendall(data)
+        with contextlib.suppress(OSError):
+            target.shutdown(socket.SHUT_RDWR)
+
+    def accept():
+        with contextlib.suppress(OSError):
+            while True:
+                front = listener.accept()[0]
+                try:
+                    back = socket.create_connection(address)
+                except ConnectionError:
+                    front.close()
+                    continue
+                for arguments in (front, back, lambda _: False), (back, front, is_lost):
+                    arguments[0].setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                    threading.Thread(target=forward, args=arguments, daemon=True).start()
+
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        threading.Thread(target=accept, daemon=True).start()
+        yield f"http://127.0.0.1:{listener.getsockname()[1]}"

@@ -3,11 +3,12 @@ import contextlib
 import functools
 import os
 import random
+import struct
 import time
 
 import pytest
 
-from backups import await_rows, client_of
+from backups import await_rows
 from harness import CallFailed, rest
 from harness.process import wait_for
 from harness.server import standalone
@@ -97,7 +98,7 @@ def test_secondaries_are_upgraded_first_and_follow_an_undrop(tmp_path):
         assert (primary.data / "FORMAT").read_text() == "1\n"
         for server in secondary, primary:
             server.run("upgrade", "--yes")
-        assert (primary.data / "FORMAT").read_text() == "2\n"
+        assert (primary.data / "FORMAT").read_text() == "3\n"
 
         for keys in [1, 2], [3]:
             create(primary, "notes", keys)
@@ -134,6 +135,7 @@ def test_a_segment_that_becomes_unreadable_under_searches_is_quarantined_and_rep
             server.rest("entities/insert", collectionName="notes",
                         data=[{"id": key, "vector": vector} for key, vector in enumerate(vectors(count), first)])
             server.rest("collections/flush", collectionName="notes")
+        server.stop()
         restart(server)
         wait_for("the load", search, tolerate=CallFailed)
         for _ in range(500):  # Only compiled kernels are at risk.
@@ -157,6 +159,7 @@ def test_a_truncation_within_a_page_does_not_shorten_reads(tmp_path):
     with standalone(tmp_path) as server:
         create(server, "notes", range(40))
         server.rest("collections/flush", collectionName="notes")
+        server.stop()
         restart(server)
         assert len(keys_of(server, "notes")) == 40
         os.truncate(f"{min(segments(server))}/compound", 200)
@@ -166,7 +169,8 @@ def test_a_truncation_within_a_page_does_not_shorten_reads(tmp_path):
 
 def test_files_that_are_overwritten_after_their_first_use_do_not_change_reads(tmp_path):
     def nearest():
-        return [int(hit["id"]) for hit in server.rest("entities/search", collectionName="notes", data=[[1, 0]], limit=3, filter="id < 4000")]
+        hits = server.rest("entities/search", collectionName="notes", data=[[1, 0]], limit=3, filter="id < 4000")
+        return [int(hit["id"]) for hit in hits]
 
     def overwrite(path, start, end):
         with open(path, "r+b") as file:
@@ -183,6 +187,7 @@ def test_files_that_are_overwritten_after_their_first_use_do_not_change_reads(tm
         server.rest("collections/flush", collectionName="notes")
         directory = server.data / "objects/indexes"
         wait_for("the indexes", lambda: sum(file.is_file() for file in directory.rglob("*")) == 2)
+        server.stop()
         restart(server)
         assert wait_for("the load", nearest, tolerate=CallFailed) == [0, 1, 2]
 
@@ -272,3 +277,27 @@ def test_rows_that_reach_a_secondary_late_expire_with_those_of_the_primary(tmp_p
             assert keys_of(restored, "notes") == [1, 3]
             set_ttl(restored, since_the_writes())
             assert keys_of(restored, "notes") == []
+
+
+def test_a_delete_is_not_lost_while_a_segment_is_briefly_damaged(tmp_path):
+    def get():
+        return server.rest("entities/get", collectionName="notes", id=[3000], consistencyLevel="Strong")
+
+    with standalone(tmp_path, "dataCoord.compaction.enableAutoCompaction=false") as server:
+        create(server, "notes", range(6000))
+        server.rest("partitions/create", collectionName="notes", partitionName="empty")
+        server.rest("collections/flush", collectionName="notes")
+        server.stop()
+        restart(server)
+        wait_for("the load", get, tolerate=CallFailed)
+        with open(f"{min(segments(server))}/compound", "r+b") as file:
+            intact = file.read()
+            os.pwrite(file.fileno(), intact.replace(struct.pack("<3q", 2999, 3000, 3001), bytes(24)), 0)
+            server.rest("entities/delete", collectionName="notes", filter="id in [3000]")
+            # Waits for the delete without reading the segment.
+            server.rest("entities/query", collectionName="notes", partitionNames=["empty"], consistencyLevel="Strong")
+            os.pwrite(file.fileno(), intact, 0)
+        try:
+            assert get() == []
+        except CallFailed as error:
+            assert "quarantined" in str(error)

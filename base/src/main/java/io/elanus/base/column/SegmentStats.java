@@ -12,15 +12,30 @@ import org.jspecify.annotations.Nullable;
 /// @param sizeBytes the size of the stored data
 /// @param minTs the lowest row timestamp
 /// @param maxTs the highest row timestamp
-/// @param schemaVersion the schema version with which the columns were written
+/// @param schemaVersion the schema version with which the columns were written, or the last one
+///   before an embedding function whose outputs are incomplete
 /// @param spreads the value distribution of each timestamp field, used to estimate expired rows
+/// @param backfilledRows the number of rows that have their embeddings while others do not, and
+///   otherwise 0
 public record SegmentStats(
     int rows,
     long sizeBytes,
     HybridTs minTs,
     HybridTs maxTs,
     int schemaVersion,
-    List<Quintiles> spreads) {
+    List<Quintiles> spreads,
+    int backfilledRows) {
+  /// Describes a segment that is not partly backfilled.
+  public SegmentStats(
+      int rows,
+      long sizeBytes,
+      HybridTs minTs,
+      HybridTs maxTs,
+      int schemaVersion,
+      List<Quintiles> spreads) {
+    this(rows, sizeBytes, minTs, maxTs, schemaVersion, spreads, /* backfilledRows= */ 0);
+  }
+
   public static final SegmentStats EMPTY =
       new SegmentStats(0, 0, HybridTs.ZERO, HybridTs.ZERO, 0, List.of());
 
@@ -73,7 +88,7 @@ public record SegmentStats(
 
   /// Returns the statistics after setting every row's timestamp to `ts`.
   public SegmentStats withTimestamp(HybridTs ts) {
-    return new SegmentStats(rows, sizeBytes, ts, ts, schemaVersion, spreads);
+    return new SegmentStats(rows, sizeBytes, ts, ts, schemaVersion, spreads, backfilledRows);
   }
 
   /// Returns the distribution of `field`, or null if none was recorded.

@@ -254,4 +254,22 @@ public record CollectionSchema(
         functions,
         lastDropped);
   }
+
+  /// Returns whether a function [needs a backfill][FunctionSchema#needsBackfillOf] of the rows of
+  /// `rowVersion`.
+  public boolean needsBackfillOf(int rowVersion) {
+    return functions.stream().anyMatch(function -> function.needsBackfillOf(rowVersion));
+  }
+
+  /// Like [#needsBackfillOf(int)], for the function whose output is the field `id`.
+  public boolean needsBackfillOf(int rowVersion, FieldId id) {
+    FieldSchema output = functions.isEmpty() ? null : field(id);
+    FunctionSchema function = output == null ? null : functionOf(output);
+    return function != null && function.needsBackfillOf(rowVersion);
+  }
+
+  public CollectionSchema withVersion(int other) {
+    return new CollectionSchema(
+        name, description, dynamicFieldEnabled, other, fields, structs, functions, lastDropped);
+  }
 }

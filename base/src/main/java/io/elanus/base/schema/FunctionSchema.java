@@ -50,4 +50,10 @@ public record FunctionSchema(
   public FunctionSchema since(int version) {
     return new FunctionSchema(id, name, description, type, inputs, outputs, params, version);
   }
+
+  /// Returns whether this is an embedding function that the rows of a schema version may have no
+  /// output of (rule C-12).
+  public boolean needsBackfillOf(int schemaVersion) {
+    return type == FunctionType.TEXT_EMBEDDING && since > schemaVersion;
+  }
 }

@@ -21,6 +21,9 @@ public final class PropertyKeys {
   /// The name of the field that holds each row's expiry time.
   public static final String TTL_FIELD = "ttl_field";
 
+  /// How far back a collection can be read, in seconds; 0 rejects reads of the past.
+  public static final String HISTORY_SECONDS = "elanus.history.seconds";
+
   /// Whether loaded data is memory-mapped. Also valid on fields and indexes.
   public static final String MMAP = "mmap.enabled";
 
@@ -120,7 +123,15 @@ public final class PropertyKeys {
 
   /// Returns [#TTL_SECONDS] in milliseconds, or 0 if rows do not expire by age.
   public static long ttlMs(Map<String, String> properties) {
-    String seconds = properties.get(TTL_SECONDS);
+    return toMillis(properties.get(TTL_SECONDS));
+  }
+
+  /// Returns [#HISTORY_SECONDS] in milliseconds.
+  public static long historyMs(Map<String, String> properties) {
+    return toMillis(properties.get(HISTORY_SECONDS));
+  }
+
+  private static long toMillis(@Nullable String seconds) {
     try {
       return seconds == null
           ? 0

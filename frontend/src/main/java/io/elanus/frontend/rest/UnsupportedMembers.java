@@ -14,14 +14,24 @@ final class UnsupportedMembers {
   /// By member name, in lower case and without underscores.
   private static final Map<String, UnsupportedFeature> FEATURES =
       Map.of(
-          "traveltimestamp", UnsupportedFeature.TIME_TRAVEL,
-          "namespace", UnsupportedFeature.NAMESPACES,
-          "enablenamespace", UnsupportedFeature.NAMESPACES,
-          "rlsprincipal", UnsupportedFeature.ROW_LEVEL_SECURITY,
-          "writecondition", UnsupportedFeature.CONDITIONAL_UPSERT,
-          "functionchains", UnsupportedFeature.FUNCTION_CHAINS,
-          "externalsource", UnsupportedFeature.EXTERNAL_COLLECTIONS,
-          "externalfield", UnsupportedFeature.EXTERNAL_COLLECTIONS);
+          "traveltimestamp",
+          UnsupportedFeature.TIME_TRAVEL,
+          "elanusasof",
+          UnsupportedFeature.TIME_TRAVEL,
+          "namespace",
+          UnsupportedFeature.NAMESPACES,
+          "enablenamespace",
+          UnsupportedFeature.NAMESPACES,
+          "rlsprincipal",
+          UnsupportedFeature.ROW_LEVEL_SECURITY,
+          "writecondition",
+          UnsupportedFeature.CONDITIONAL_UPSERT,
+          "functionchains",
+          UnsupportedFeature.FUNCTION_CHAINS,
+          "externalsource",
+          UnsupportedFeature.EXTERNAL_COLLECTIONS,
+          "externalfield",
+          UnsupportedFeature.EXTERNAL_COLLECTIONS);
 
   /// The members that can contain such members. Rows and properties have the client's own keys.
   private static final List<String> CONTAINERS =

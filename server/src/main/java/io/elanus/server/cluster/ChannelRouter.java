@@ -134,6 +134,11 @@ public final class ChannelRouter implements StreamingService, AutoCloseable {
   }
 
   @Override
+  public CompletableFuture<Receipts> receipts(CallContext context, FindReceipts request) {
+    return onOwner(request.vchannel().pchannel(), owner -> owner.receipts(context, request));
+  }
+
+  @Override
   public CompletableFuture<Done> unlockKeys(CallContext context, UnlockKeys request) {
     return onOwner(request.vchannel().pchannel(), owner -> owner.unlockKeys(context, request));
   }

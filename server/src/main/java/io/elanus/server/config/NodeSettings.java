@@ -105,6 +105,7 @@ public record NodeSettings(Frontend frontend, Coord coord, Workers workers, Memo
     records.add(CoordConfig.Users.class);
     records.add(CoordConfig.Roles.class);
     records.add(CoordConfig.Drops.class);
+    records.add(CoordConfig.Writes.class);
     records.add(PrivilegeGroupConfig.class);
     records.add(DataCoordConfig.Indexing.class);
     records.add(DataCoordConfig.Compaction.class);

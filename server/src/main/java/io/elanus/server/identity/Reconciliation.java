@@ -153,6 +153,8 @@ public final class Reconciliation {
                   : restart(store, vchannel, collection, walLog.lastId().next())));
       ChannelState.Snapshot base = replayed == null ? stored.state() : replayed;
       raise(Tso.TIMESTAMP_KEY, base.lastTick().value() + 1);
+      // A retry of a lost write must be applied again.
+      store.deleteReceiptsBefore(HybridTs.MAX).join();
       LostCopies.markUnappended(
           meta, each -> each.pchannel().equals(pchannel) && !intact.containsKey(each));
       store

@@ -156,9 +156,7 @@ public final class ClusterProcess implements AutoCloseable {
     if (roles.contains(Role.QUERY_NODE) || roles.contains(Role.STREAMING_NODE)) {
       createQueryAndStreamingNodes();
     }
-    InferenceRuntime models =
-        register(
-            InferenceRuntime.create(settings.frontend().proxy().models(), host.memory(), threads));
+    InferenceRuntime models = register(host.newModels(settings));
     if (roles.contains(Role.DATA_NODE)) {
       serve(DataNodeService.class, register(host.newDataNode(cachedObjects(), settings, models)));
     }

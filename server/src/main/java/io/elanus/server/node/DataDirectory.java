@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -98,8 +99,7 @@ public final class DataDirectory implements AutoCloseable {
       throw new StartupException(
           "data directory "
               + root
-              + " is in use by another server; stop that server or choose another directory"
-              + " with --data",
+              + " is in use by another server; stop that server or choose another directory with --data. Without --data, backup, verify and repair act on the running server",
           null);
     }
     return lock;
@@ -139,7 +139,8 @@ public final class DataDirectory implements AutoCloseable {
       if (!Files.exists(file)) {
         writeFormat(root, ClusterVersion.INITIAL);
       }
-      String text = Files.readString(file).strip();
+      // Latin-1 decodes any bytes, so that damage is not reported as an I/O error.
+      String text = Files.readString(file, StandardCharsets.ISO_8859_1).strip();
       int format = Integer.parseInt(text);
       if (format > ClusterVersion.LATEST) {
         throw new StartupException(

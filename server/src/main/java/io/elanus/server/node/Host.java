@@ -6,6 +6,7 @@ import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.base.trace.Tracer;
 import io.elanus.base.work.FairPool;
+import io.elanus.common.inference.Embedder;
 import io.elanus.common.inference.InferenceRuntime;
 import io.elanus.engine.segment.format.ChecksumVerifier;
 import io.elanus.engine.segment.growing.GrowingRowStore;
@@ -19,6 +20,7 @@ import io.elanus.server.config.NodeSettings;
 import io.elanus.server.identity.StoreGuard;
 import io.elanus.wire.service.ReplicationConnector;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.util.function.UnaryOperator;
 
 /// The process-wide services that are injected into the roles. Also creates the parts that
 /// [StandaloneRoles] and [ClusterProcess] wire in the same way.
@@ -29,7 +31,8 @@ public record Host(
     MeterRegistry metrics,
     Tracer tracer,
     MemoryBudget memory,
-    ReplicationConnector peers) {
+    ReplicationConnector peers,
+    UnaryOperator<Embedder> embedders) {
   private static final int SEARCH_QUEUE_CAPACITY = 16_384;
 
   /// Creates the services of a process that cannot reach other clusters.
@@ -40,7 +43,15 @@ public record Host(
       MeterRegistry metrics,
       Tracer tracer,
       MemoryBudget memory) {
-    this(threads, rng, faults, metrics, tracer, memory, ReplicationConnector.NONE);
+    this(
+        threads,
+        rng,
+        faults,
+        metrics,
+        tracer,
+        memory,
+        ReplicationConnector.NONE,
+        UnaryOperator.identity());
   }
 
   /// Creates such a host without tracing or a memory limit.
@@ -81,6 +92,11 @@ public record Host(
     int cores = Runtime.getRuntime().availableProcessors();
     int maxWaiting = remoteSegments ? BlockCache.MAX_WAITING_THREADS : 0;
     return new FairPool(threads, "query/search", cores, SEARCH_QUEUE_CAPACITY, maxWaiting);
+  }
+
+  InferenceRuntime newModels(NodeSettings settings) {
+    return InferenceRuntime.create(
+        settings.frontend().proxy().models(), memory, threads, embedders);
   }
 
   /// Creates a DataNode that uses `models` to compute the embeddings of imported rows.

@@ -60,6 +60,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -222,7 +223,8 @@ final class ServerRuntime implements AutoCloseable {
     ReplicationConnector peers =
         new GrpcReplicationConnector(
             loops(), threads().clock(), settings.frontend().security().replication());
-    return new Host(threads(), rng, faults, metrics(), tracer, memory, peers);
+    return new Host(
+        threads(), rng, faults, metrics(), tracer, memory, peers, UnaryOperator.identity());
   }
 
   Admission admission(Function<Object, Executor> largeRequestExecutors) {

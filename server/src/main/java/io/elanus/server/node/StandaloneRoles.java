@@ -117,7 +117,7 @@ public final class StandaloneRoles implements AutoCloseable {
                 growingRows));
     delegatorRegistry.add(NODE, delegators);
 
-    models = InferenceRuntime.create(settings.frontend().proxy().models(), host.memory(), threads);
+    models = host.newModels(settings);
     dataNode = host.newDataNode(storage.objects(), settings, models);
     dataRegistry.add(NODE, dataNode);
 

@@ -367,6 +367,7 @@ final class HttpExchange implements RequestScope.Carrier {
         new CallContext(
             scope.deadline(),
             Long.toHexString(port.admission().rng().nextLong()),
+            /* isClientRequestId= */ false,
             headers.getOrDefault("idempotency-key", "").strip(),
             Span.NONE,
             scope.cancellation(),

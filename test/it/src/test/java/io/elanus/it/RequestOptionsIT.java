@@ -42,8 +42,6 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -196,17 +194,9 @@ class RequestOptionsIT {
   }
 
   @Test
-  void rejectsTimeTravel() {
-    String travel = "travel_timestamp: 7 ";
+  void rejectsTimeTravelWithoutAHistory() {
     for (Status status :
         List.of(
-            grpc.search(request(SearchRequest.class, travel + search())).getStatus(),
-            grpc.search(request(SearchRequest.class, travel + "sub_reqs {" + search() + "}"))
-                .getStatus(),
-            grpc.hybridSearch(request(HybridSearchRequest.class, travel)).getStatus(),
-            grpc.hybridSearch(request(HybridSearchRequest.class, "requests {" + travel + "}"))
-                .getStatus(),
-            grpc.query(request(QueryRequest.class, travel)).getStatus(),
             grpc.hasCollection(request(HasCollectionRequest.class, "time_stamp: 7")).getStatus(),
             grpc.describeCollection(request(DescribeCollectionRequest.class, "time_stamp: 7"))
                 .getStatus(),
@@ -215,6 +205,13 @@ class RequestOptionsIT {
       assertRejected(status, "time travel is not supported");
     }
     createWithRows();
+    String travel = "travel_timestamp: 7 ";
+    assertRejected(
+        grpc.search(request(SearchRequest.class, travel + search())).getStatus(),
+        "elanus.history.seconds");
+    assertRejected(
+        grpc.query(request(QueryRequest.class, travel + "expr: 'id > 0'")).getStatus(),
+        "elanus.history.seconds");
     assertRejected("entities/query", "'travelTimestamp':7", "time travel");
     assertRejected(
         "entities/search", "'data':[[0,0]],'searchParams':{'travel_timestamp':7}", "time travel");
@@ -322,30 +319,23 @@ class RequestOptionsIT {
   }
 
   @Test
-  void rejectsIdempotencyKeyOnWrites() throws Exception {
+  void deduplicatesAWriteByItsIdempotencyKey() {
     createWithRows();
     Metadata headers = new Metadata();
     headers.put(Metadata.Key.of("idempotency-key", Metadata.ASCII_STRING_MARSHALLER), "k");
     var keyed = grpc.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
 
-    assertRejected(keyed.insert(request(InsertRequest.class, "")).getStatus(), "idempotency-key");
-    assertRejected(keyed.upsert(request(UpsertRequest.class, "")).getStatus(), "idempotency-key");
+    DeleteRequest delete = request(DeleteRequest.class, "expr: 'id > 0'");
+    var first = keyed.delete(delete);
+    ok("entities/insert", ROWS);
+
+    assertThat(first.getDeleteCnt()).isEqualTo(2);
+    assertThat(keyed.delete(delete)).isEqualTo(first);
     assertRejected(
-        keyed.delete(request(DeleteRequest.class, "expr: 'id > 0'")).getStatus(),
-        "idempotency-key");
-    for (String route : List.of("insert", "upsert", "delete")) {
-      HttpRequest request =
-          HttpRequest.newBuilder(URI.create(db.uri() + "/v2/vectordb/entities/" + route))
-              .header("Content-Type", "application/json")
-              .header("Idempotency-Key", "k")
-              .POST(
-                  HttpRequest.BodyPublishers.ofString(
-                      body(route.equals("delete") ? "'filter':'id > 0'" : ROWS).replace('\'', '"')))
-              .build();
-      assertThat(rest.http().send(request, HttpResponse.BodyHandlers.ofString()).body())
-          .contains("1100", "idempotency-key");
-    }
-    assertThat(ok("entities/query", "'outputFields':['count(*)']")).contains(":2}");
+        keyed.delete(request(DeleteRequest.class, "expr: 'id > 1'")).getStatus(),
+        "different request");
+    assertThat(ok("entities/query", "'outputFields':['count(*)'],'consistencyLevel':'Strong'"))
+        .contains(":2}");
   }
 
   @Test

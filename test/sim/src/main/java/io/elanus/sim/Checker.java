@@ -22,6 +22,8 @@ enum Checker {
   LIVENESS,
   /// No role throws an unhandled exception or reports a fault, such as a violated invariant.
   COMPONENT_FAULT,
+  /// The conditional and idempotent writes of [RetriedWrites] take effect exactly once.
+  RETRIED_WRITES,
   /// The [RecoveryDrills] end as expected, and timestamps ignore a wrong clock.
   RECOVERY,
   /// The product's own verification finds no difference between a primary and its secondary.

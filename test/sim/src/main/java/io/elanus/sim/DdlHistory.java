@@ -217,7 +217,11 @@ final class DdlHistory {
   /// Returns the request that creates a simulated collection. The coordinator assigns the field
   /// ids.
   static DdlRequest createRequest(String collection) {
-    FieldSchema.Flags key = FieldSchema.Flags.PRIMARY_KEY;
+    return createRequest(collection, FieldSchema.Flags.PRIMARY_KEY, Map.of());
+  }
+
+  static DdlRequest createRequest(
+      String collection, FieldSchema.Flags key, Map<String, String> properties) {
     FieldSchema.Flags sorted = FieldSchema.Flags.CLUSTERING_KEY;
     CollectionSchema schema =
         new CollectionSchema(
@@ -235,6 +239,6 @@ final class DdlHistory {
         schema,
         SimClient.SHARDS,
         /* partitions= */ 0,
-        new DdlRequest.CreateCollection.Options(ConsistencyLevel.BOUNDED, Map.of()));
+        new DdlRequest.CreateCollection.Options(ConsistencyLevel.BOUNDED, properties));
   }
 }

@@ -5,6 +5,7 @@ import static io.elanus.sim.BroadcastCompletion.TOMBSTONE;
 
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.meta.Compare;
 import io.elanus.engine.storage.meta.Put;
@@ -15,8 +16,11 @@ import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageHeader;
 import io.elanus.wire.message.WalMessage;
+import io.elanus.wire.message.WriteHeader;
+import io.elanus.wire.message.WriteReceipt;
 import io.elanus.wire.meta.LoadModes;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
+import io.elanus.wire.service.DataNodeService.Compact;
 import io.elanus.wire.service.DelegatorService.QueryView;
 import io.elanus.wire.service.DelegatorService.UpdateView;
 import io.elanus.wire.service.DelegatorService.WatchShard;
@@ -52,6 +56,18 @@ enum Mutation {
   WRITES_ARE_NOT_DEDUPLICATED("W-12", Scenario.LOST_RESPONSES, Checker.ROW_COUNT),
   /// A channel applies a partial update without checking its precondition.
   PRECONDITIONS_ARE_IGNORED("W-13", Scenario.STEADY_LOAD, Checker.ARRAY_HISTORY),
+  /// A channel applies an insert although its keys were written after they were found absent.
+  INSERTS_IGNORE_RACES("W-16", Scenario.RETRIED_WRITES, Checker.RETRIED_WRITES),
+  /// A channel stores receipts under other keys, so it does not recognize a retry.
+  RECEIPTS_ARE_MISFILED("W-17", Scenario.RETRIED_WRITES, Checker.RETRIED_WRITES),
+  /// A channel applies an upsert although the versions have changed since they were compared.
+  VERSIONS_IGNORE_RACES("W-18", Scenario.RETRIED_WRITES, Checker.RETRIED_WRITES),
+  /// A delegator reads the present instead of the requested timestamp.
+  READ_TIMESTAMPS_ARE_IGNORED("C-10", Scenario.RETRIED_WRITES, Checker.RETRIED_WRITES),
+  /// A build whose upload has failed counts as complete, so its index replaces the one in service.
+  FAILED_BUILDS_ARE_COUNTED("C-11", Scenario.INDEX_REPLACEMENT, Checker.RECOVERY),
+  /// A compaction marks its output as backfilled without embedding its rows.
+  BACKFILLS_SKIP_ROWS("C-12", Scenario.BACKFILL, Checker.RECOVERY),
   /// The upper bounds of allocated timestamps and IDs are not persisted.
   TIMESTAMP_BOUND_IS_NOT_STORED("T-02", Scenario.CLUSTER_CRASH, Checker.COMPONENT_FAULT),
   /// A broadcast is appended without first persisting its task.
@@ -170,6 +186,14 @@ enum Mutation {
           request instanceof AppendRequest append
               ? new AppendRequest(append.vchannel(), append.messages(), append.atomic())
               : request;
+      case INSERTS_IGNORE_RACES, RECEIPTS_ARE_MISFILED, VERSIONS_IGNORE_RACES ->
+          request instanceof AppendRequest append ? mutateWrite(append) : request;
+      case READ_TIMESTAMPS_ARE_IGNORED ->
+          request instanceof ReadRequest.Count read
+              ? withComponent(read, new ReadRequest.Guarantee(read.guarantee().guaranteeTs(), null))
+              : request;
+      case BACKFILLS_SKIP_ROWS ->
+          request instanceof Compact task ? withoutFunctions(task) : request;
       case CHECKPOINTS_RUN_AHEAD ->
           request instanceof ChannelCheckpoint checkpoint ? advanced(checkpoint) : request;
       case REOPENING_SKIPS_WRITES ->
@@ -204,6 +228,40 @@ enum Mutation {
               : request;
       default -> request;
     };
+  }
+
+  private static Object withoutFunctions(Compact task) {
+    CollectionSchema schema = task.collection().schema();
+    CollectionSchema plain =
+        schema
+            .nextVersion(schema.fields(), schema.structs(), List.of())
+            .withVersion(schema.version());
+    return withComponent(task, withComponent(task.collection(), plain));
+  }
+
+  private AppendRequest mutateWrite(AppendRequest append) {
+    WalMessage first = append.messages().getFirst();
+    WriteReceipt receipt = first.header().receipt();
+    WriteHeader write = first.header().write();
+    if (receipt == null || write == null) {
+      return append;
+    }
+    if (this != RECEIPTS_ARE_MISFILED) {
+      return first.body() instanceof Message.Insert == (this == INSERTS_IGNORE_RACES)
+          ? new AppendRequest(append.vchannel(), append.messages(), append.atomic())
+          : append;
+    }
+    List<WalMessage> messages = new ArrayList<>(append.messages());
+    messages.set(
+        0,
+        first.withHeader(
+            first
+                .header()
+                .withReceipt(
+                    (WriteReceipt)
+                        withComponent(
+                            receipt, new WriteReceipt.Key(write.writer(), write.sequence())))));
+    return new AppendRequest(append.vchannel(), messages, append.atomic(), append.precondition());
   }
 
   private static ChannelCheckpoint advanced(ChannelCheckpoint checkpoint) {

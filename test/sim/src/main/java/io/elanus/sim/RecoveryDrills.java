@@ -2,6 +2,8 @@ package io.elanus.sim;
 
 import static io.elanus.sim.SimClient.DATABASE;
 
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.CatalogService;
@@ -15,8 +17,9 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/// The work of an operator who undoes drops, repairs damage or upgrades a cluster. Each step runs
-/// the simulation, with its other clients and its faults, until the step has succeeded.
+/// The work of an operator who undoes drops, repairs damage, changes a collection in service or
+/// upgrades a cluster. Each step runs the simulation, with its other clients and its faults, until
+/// the step has succeeded.
 ///
 /// Confined to the simulation thread.
 final class RecoveryDrills {
@@ -36,6 +39,7 @@ final class RecoveryDrills {
   private final Violations violations;
   private final SimClient client;
   private final Map<Long, Long> rows = new TreeMap<>();
+  private final TextRows texts;
   private int requests;
 
   RecoveryDrills(
@@ -44,13 +48,23 @@ final class RecoveryDrills {
     this.deployment = deployment;
     this.violations = violations;
     this.client = client;
+    this.texts = new TextRows(client);
   }
 
   /// Runs the drill of `scenario`, if it has one, and returns false after a violation.
   boolean run(Scenario scenario, long untilNanos) {
     try {
       switch (scenario) {
-        case RANDOM_FAULTS, UNDROP -> undrop(untilNanos);
+        case RANDOM_FAULTS -> {
+          if (scheduler.steps() % 3 == 0) {
+            backfill();
+          } else {
+            undrop(untilNanos);
+          }
+        }
+        case UNDROP -> undrop(untilNanos);
+        case INDEX_REPLACEMENT -> replaceIndex();
+        case BACKFILL -> backfill();
         case QUARANTINE -> quarantine();
         case UPGRADE -> upgrade((SimCluster) deployment);
         default -> {}
@@ -132,6 +146,59 @@ final class RecoveryDrills {
     check(
         await("the raise", raise).version() == ClusterVersion.LATEST, "the version was not raised");
     undrop(/* untilNanos= */ 0);
+  }
+
+  private void replaceIndex() {
+    createTexts();
+    deployment.objects().setFull(true);
+    ddl(TextRows.index("v", "HNSW"));
+    checkIndexStaysFlat("although its replacement cannot be stored");
+    ddl(TextRows.index("v", "FLAT"));
+    deployment.objects().setFull(false);
+    checkIndexStaysFlat("although its replacement was cancelled");
+    ddl(TextRows.index("v", "HNSW"));
+    await(
+        "the replacement",
+        () ->
+            texts
+                .indexType()
+                .thenAccept(type -> {
+                  if (!type.equals("HNSW")) {
+                    throw DbException.of(ErrorCode.SERVICE_NOT_READY);
+                  }
+                }));
+    checkSearch("v");
+  }
+
+  private void checkIndexStaysFlat(String although) {
+    for (int i = 0; i < 8; i++) {
+      pause();
+      check(
+          await("a description", texts::indexType).equals("FLAT"),
+          "an index was replaced " + although);
+      checkSearch("v");
+    }
+  }
+
+  private void backfill() {
+    createTexts();
+    for (DdlRequest step : TextRows.addEmbeddings()) {
+      await("a write", () -> texts.add(2));
+      ddl(step);
+      checkSearch("v");
+    }
+    checkSearch(TextRows.EMBEDDING);
+  }
+
+  private void createTexts() {
+    TextRows.create().forEach(this::ddl);
+    await("a write", () -> texts.add(12));
+    await("a flush", () -> client.proxy().flushAndWait(client.context(), DATABASE, TextRows.NAME));
+  }
+
+  private void checkSearch(String field) {
+    String mismatch = await("a search of " + field, () -> texts.searchAll(field));
+    check(mismatch.isEmpty(), mismatch);
   }
 
   private void create() {

@@ -46,6 +46,7 @@ final class ReplicationSimulation {
   private final SimWan wan;
   private final List<SimSite> sites = new ArrayList<>();
   private final List<FaultInjector> injectors = new ArrayList<>();
+  private final SimMachine client;
   private final ReplicatedWorkload workload;
   private final boolean hasFaults;
   private SimSite primary;
@@ -61,12 +62,8 @@ final class ReplicationSimulation {
     int count = rng.nextInt(4) == 0 ? 3 : 2;
     IDS.subList(0, count).forEach(id -> addSite(id, seed));
     this.primary = sites.getFirst();
-    this.workload =
-        new ReplicatedWorkload(
-            new SimMachine(scheduler, rng.split("client"), "client", violations::reportFault),
-            rng.split("workload"),
-            violations,
-            sites);
+    this.client = new SimMachine(scheduler, rng.split("client"), "client", violations::reportFault);
+    this.workload = new ReplicatedWorkload(client, rng.split("workload"), violations, sites);
   }
 
   private void addSite(String id, long seed) {
@@ -140,6 +137,16 @@ final class ReplicationSimulation {
   }
 
   private void switchOver() {
+    RetriedWrites writes =
+        new RetriedWrites(
+            client,
+            () -> workload.proxy(rng.nextInt(2) == 0 ? primary : pickSecondary()),
+            violations,
+            /* readsPast= */ false);
+    CompletableFuture<?> created = writes.setUp();
+    require("the setup of the retried writes", () -> created);
+    CompletableFuture<?> retried =
+        writes.runWhile(() -> switchovers < 2).thenCompose(_ -> writes.tearDown());
     workload.writeTo(primary, /* follow= */ true);
     workload.start();
     for (int round = 0; round < 2 && violations.isEmpty(); round++) {
@@ -158,6 +165,7 @@ final class ReplicationSimulation {
       switchovers++;
       awaitStreaming();
     }
+    require("the retried writes", () -> retried);
     checkConverged();
   }
 

@@ -13,6 +13,8 @@ enum Scenario {
   IDLE_CLOSING(3),
   /// Every other write succeeds, but its response is lost.
   LOST_RESPONSES(2),
+  /// Like [#LOST_RESPONSES], with [RetriedWrites], which also run under [#RANDOM_FAULTS].
+  RETRIED_WRITES(4),
   /// All processes are killed with appends in flight, and restart with their clocks set back.
   CLUSTER_CRASH(3),
   /// A standalone server loses all unsynced data three times.
@@ -40,6 +42,12 @@ enum Scenario {
   UNDROP(1),
   /// A loaded segment is damaged, verified and repaired.
   QUARANTINE(1),
+  /// Like [#LOST_RESPONSES], and the replacement of an index fails, is cancelled, and then
+  /// succeeds.
+  INDEX_REPLACEMENT(1),
+  /// Like [#LOST_RESPONSES], and an embedding function is added, as it sometimes is under
+  /// [#RANDOM_FAULTS].
+  BACKFILL(1),
   /// The processes of a cluster are upgraded in turn, and each time an operator tries to raise its
   /// version.
   UPGRADE(3),

@@ -129,7 +129,7 @@ final class SharedRows {
                 SimClient.DATABASE, SimClient.COLLECTION, "", columns, keys.size(), options));
   }
 
-  private static List<NamedColumn> columns(List<Long> keys) {
+  static List<NamedColumn> columns(List<Long> keys) {
     ColumnBuilder ids = new ColumnBuilder(DataType.INT64, 0, keys.size());
     ColumnBuilder vectors = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, keys.size());
     for (long key : keys) {

@@ -96,6 +96,10 @@ final class SimClient {
     return operations;
   }
 
+  RetriedWrites retriedWrites() {
+    return new RetriedWrites(machine, this::proxy, environment.violations(), /* readsPast= */ true);
+  }
+
   long failures() {
     return failures;
   }

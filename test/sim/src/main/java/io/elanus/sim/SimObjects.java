@@ -22,9 +22,11 @@ final class SimObjects {
   private final ObjectStore stored;
   private final ObjectStore store;
   private final Map<String, List<MemorySegment>> mappings = new TreeMap<>();
+  private final Mutation mutation;
   private boolean isFull;
 
   SimObjects(Mutation mutation) {
+    this.mutation = mutation;
     this.stored = MutatedStores.objectStore(mutation);
     this.store = Interceptors.wrap(ObjectStore.class, stored, this::intercept);
   }
@@ -37,6 +39,12 @@ final class SimObjects {
     if (isFull
         && call.name().startsWith("put")
         && ((String) call.arguments()[0]).matches("(segments|indexes|deltas)/.*")) {
+      if (mutation == Mutation.FAILED_BUILDS_ARE_COUNTED
+          && call.arguments()[0] instanceof String key
+          && key.startsWith("indexes/")) {
+        call.invoke();
+        return stored.delete(key);
+      }
       throw DbException.withMessageSuffix(ErrorCode.IO_FAILED, "No space left on device");
     }
     if (!call.name().equals("mapLazily")) {

@@ -102,7 +102,8 @@ final class SimStandalone implements Deployment {
                 new SimpleMeterRegistry(),
                 Tracer.NONE,
                 MemoryBudget.unlimited(),
-                identity.peers().apply(started)),
+                identity.peers().apply(started),
+                _ -> SimModel.INSTANCE),
             new OpenStorageBackends(
                 new SimMetaStore(storeOf(started), scheduler, network, started, mutation),
                 new EmbeddedWal(disk, started, walOptions),

@@ -149,6 +149,7 @@ public final class Simulation {
     if (!retryUntilSuccess(Checker.LIVENESS, "setup", SETUP_TIMEOUT, this::setUp)) {
       return;
     }
+    CompletableFuture<?> retried = startRetriedWrites();
     if (scenario.restartsGracefully()) {
       runRollingRestart(cluster());
     } else {
@@ -180,6 +181,7 @@ public final class Simulation {
         return;
       }
     }
+    retryUntilSuccess(Checker.LIVENESS, "the retried writes", RECOVERY_TIMEOUT, (_, _) -> retried);
     if (deployment instanceof SimCluster cluster) {
       retryUntilSuccess(
           Checker.CHANNEL_OWNERSHIP,
@@ -194,10 +196,22 @@ public final class Simulation {
     }
   }
 
+  private CompletableFuture<?> startRetriedWrites() {
+    if (scenario != Scenario.RANDOM_FAULTS && scenario != Scenario.RETRIED_WRITES) {
+      return CompletableFuture.completedFuture(null);
+    }
+    RetriedWrites writes = clients.getLast().retriedWrites();
+    CompletableFuture<?> created = writes.setUp();
+    scheduler.run(SETUP_TIMEOUT, created::isDone);
+    long until = scheduler.nowNanos() + scenario.duration().toNanos();
+    return created.thenCompose(_ -> writes.runWhile(() -> scheduler.nowNanos() < until));
+  }
+
   private void startFaults() {
     switch (scenario) {
       case RANDOM_FAULTS -> faults.start();
-      case LOST_RESPONSES -> network.loseWriteResponses();
+      case LOST_RESPONSES, RETRIED_WRITES, INDEX_REPLACEMENT, BACKFILL ->
+          network.loseWriteResponses();
       case POWER_FAILURE ->
           List.of(900, 1_900, 2_950)
               .forEach(ms -> afterMs(ms, ((SimStandalone) deployment)::cutPower));

@@ -77,7 +77,13 @@ class SimulationTest {
   @MethodSource("scenarioSeeds")
   @Tag("full")
   void recoveryDrillsSucceed(long seed) {
-    for (Scenario scenario : List.of(Scenario.UNDROP, Scenario.QUARANTINE, Scenario.UPGRADE)) {
+    for (Scenario scenario :
+        List.of(
+            Scenario.UNDROP,
+            Scenario.QUARANTINE,
+            Scenario.UPGRADE,
+            Scenario.INDEX_REPLACEMENT,
+            Scenario.BACKFILL)) {
       assertThat(SimRuns.outcome(seed, scenario).violations()).as("%s", scenario).isEmpty();
     }
   }

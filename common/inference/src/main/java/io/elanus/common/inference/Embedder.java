@@ -7,7 +7,7 @@ import java.util.concurrent.CompletableFuture;
 /// A text embedding model, either local or remote.
 ///
 /// Thread-safe.
-interface Embedder {
+public interface Embedder {
   /// Returns the maximum number of texts in one client request.
   int maxTexts();
 

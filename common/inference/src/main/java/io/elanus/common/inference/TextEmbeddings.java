@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// Evaluates TextEmbedding functions with remote providers or local models.
@@ -41,9 +42,14 @@ public final class TextEmbeddings implements AutoCloseable {
   private final ModelHttpClient http;
   private final ModelHttpClient importHttp;
   private final LocalModels local;
+  private final UnaryOperator<Embedder> embedders;
 
   /// Creates the service. The caller retains ownership of `local`.
-  public TextEmbeddings(ModelConfig config, Threads threads, LocalModels local) {
+  ///
+  /// @param embedders returns the model to call in place of a configured one
+  public TextEmbeddings(
+      ModelConfig config, Threads threads, LocalModels local, UnaryOperator<Embedder> embedders) {
+    this.embedders = embedders;
     this.config = config;
     this.local = local;
     this.http = new ModelHttpClient(threads);
@@ -137,9 +143,14 @@ public final class TextEmbeddings implements AutoCloseable {
       for (int row = 0; row < rows.rows(); row++) {
         texts.add(column.stringAt(row));
       }
-      columns.put(
-          output.id(),
-          runner.run(function, output, texts).thenApply(vectors -> column(output, vectors)));
+      if (output.isNullable()) {
+        texts.removeIf(String::isEmpty);
+      }
+      CompletableFuture<List<byte[]>> embedded =
+          texts.isEmpty()
+              ? CompletableFuture.completedFuture(List.of())
+              : runner.run(function, output, texts);
+      columns.put(output.id(), embedded.thenApply(vectors -> column(output, column, vectors)));
     }
     return Futures.allOf(columns.values())
         .thenApply(_ -> {
@@ -149,9 +160,16 @@ public final class TextEmbeddings implements AutoCloseable {
         });
   }
 
-  private static Column column(FieldSchema field, List<byte[]> vectors) {
-    ColumnBuilder out = new ColumnBuilder(field.type(), field.dim(), vectors.size());
-    vectors.forEach(out::addBytes);
+  /// A nullable field has null instead of a vector for an empty text.
+  private static Column column(FieldSchema field, Column texts, List<byte[]> vectors) {
+    ColumnBuilder out = new ColumnBuilder(field.type(), field.dim(), texts.rows());
+    for (int row = 0, next = 0; row < texts.rows(); row++) {
+      if (field.isNullable() && texts.lengthBytesAt(row) == 0) {
+        out.addNull();
+      } else {
+        out.addBytes(vectors.get(next++));
+      }
+    }
     return out.build();
   }
 
@@ -186,10 +204,10 @@ public final class TextEmbeddings implements AutoCloseable {
   private Embedder embedder(FunctionSchema function, FieldSchema output, ModelHttpClient client) {
     EmbeddingParams params = new EmbeddingParams(function, output, config);
     if (!params.isLocal()) {
-      return new RemoteEmbedder(client, EmbeddingProvider.of(params));
+      return embedders.apply(new RemoteEmbedder(client, EmbeddingProvider.of(params)));
     }
     params.requireFloats();
-    return new LocalEmbedder(local, params, output.dim());
+    return embedders.apply(new LocalEmbedder(local, params, output.dim()));
   }
 
   private static List<byte[]> encode(List<float[]> vectors, FieldSchema field) {

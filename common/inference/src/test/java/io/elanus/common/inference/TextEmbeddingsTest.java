@@ -32,6 +32,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -74,7 +75,8 @@ class TextEmbeddingsTest {
         config,
         threads,
         new LocalModels(
-            config.localDirectory(), config.localLimits(), MemoryBudget.unlimited(), threads));
+            config.localDirectory(), config.localLimits(), MemoryBudget.unlimited(), threads),
+        UnaryOperator.identity());
   }
 
   private float[] vector(FunctionSchema function, String text, boolean isQuery) {
@@ -284,7 +286,8 @@ class TextEmbeddingsTest {
                 ConfigBinder.bind(ModelConfig.class, Settings.of(settings)),
                 manual,
                 new LocalModels(
-                    "", ModelConfig.DEFAULT.localLimits(), MemoryBudget.unlimited(), manual))) {
+                    "", ModelConfig.DEFAULT.localLimits(), MemoryBudget.unlimited(), manual),
+                UnaryOperator.identity())) {
       String endpoint = "http://127.0.0.1:" + silent.getLocalPort();
       CompletableFuture<List<byte[]>> vectors =
           embeddings.embed(

@@ -93,6 +93,10 @@ public final class RowAssembler {
       }
       if (field.flags().functionOutput()) {
         checkFunctionOutputAllowed(schema.functionOf(field), rules);
+        if (field.isNullable() && column.column().hasNulls()) {
+          throw DbException.invalid(
+              "function output field " + name + " cannot be null; omit it to have it computed");
+        }
       }
       Column values = column.column();
       if (field.type() == DataType.ARRAY && values.type() == DataType.ARRAY) {

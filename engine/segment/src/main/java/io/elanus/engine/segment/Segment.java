@@ -169,4 +169,7 @@ public interface Segment {
     }
     return new ColumnBatch(rows.length, columns);
   }
+
+  /// Returns the version of the schema whose function outputs all rows have stored.
+  int schemaVersion();
 }

@@ -14,7 +14,9 @@ import io.elanus.role.proxy.api.QueryRequest;
 import io.elanus.role.proxy.api.ReadTarget;
 import io.elanus.role.proxy.api.SearchRequest;
 import io.elanus.role.proxy.api.WriteRequest;
+import io.elanus.role.proxy.read.AsOf;
 import io.elanus.wire.proto.common.HighlightType;
+import io.elanus.wire.proto.common.KeyValuePair;
 import io.elanus.wire.proto.common.PlaceholderGroup;
 import io.elanus.wire.proto.common.PlaceholderType;
 import io.elanus.wire.proto.common.PlaceholderValue;
@@ -28,6 +30,7 @@ import io.elanus.wire.proto.schema.IDs;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
 /// Converts protobuf write, search and query requests to those of the proxy API. Malformed input
 /// and unsupported options throw PARAMETER_INVALID.
@@ -138,7 +141,6 @@ public final class RequestReader {
       io.elanus.wire.proto.milvus.HybridSearchRequest request, String database) {
     UnsupportedFields.checkNamespace(request.getNamespace());
     UnsupportedFields.checkNewer(request);
-    UnsupportedFields.checkTimeTravel("travel_timestamp", request.getTravelTimestamp());
     HybridSearchRequest.checkSearchCount(request.getRequestsCount());
     List<SearchRequest> searches = new ArrayList<>();
     request
@@ -159,7 +161,7 @@ public final class RequestReader {
     return new HybridSearchRequest(
         target,
         searches,
-        KeyValuePairs.readParams(request.getRankParamsList()),
+        readParams(request.getRankParamsList(), request.getTravelTimestamp()),
         new Consistency(
             request.getUseDefaultConsistency(),
             ConsistencyLevel.ofNumber(request.getConsistencyLevelValue()),
@@ -172,7 +174,6 @@ public final class RequestReader {
       io.elanus.wire.proto.milvus.QueryRequest request, String database) {
     UnsupportedFields.checkNamespace(request.getNamespace());
     UnsupportedFields.checkNewer(request);
-    UnsupportedFields.checkTimeTravel("travel_timestamp", request.getTravelTimestamp());
     ReadTarget target =
         new ReadTarget(
             database,
@@ -183,7 +184,7 @@ public final class RequestReader {
             List.copyOf(request.getOutputFieldsList()));
     return new QueryRequest(
         target,
-        KeyValuePairs.readParams(request.getQueryParamsList()),
+        readParams(request.getQueryParamsList(), request.getTravelTimestamp()),
         new Consistency(
             request.getUseDefaultConsistency(),
             ConsistencyLevel.ofNumber(request.getConsistencyLevelValue()),
@@ -195,7 +196,6 @@ public final class RequestReader {
   private static void rejectUnsupported(io.elanus.wire.proto.milvus.SearchRequest request) {
     UnsupportedFields.checkNamespace(request.getNamespace());
     UnsupportedFields.checkNewer(request);
-    UnsupportedFields.checkTimeTravel("travel_timestamp", request.getTravelTimestamp());
     if (request.getSearchByPrimaryKeys() && !request.hasIds()) {
       throw DbException.invalid("search_by_primary_keys requires the primary keys in ids");
     }
@@ -260,7 +260,7 @@ public final class RequestReader {
     return new SearchRequest(
         target,
         request.hasIds() ? SearchRequest.Queries.NONE : readQueries(request),
-        KeyValuePairs.readParams(request.getSearchParamsList()),
+        readParams(request.getSearchParamsList(), request.getTravelTimestamp()),
         new Consistency(
             request.getUseDefaultConsistency(),
             ConsistencyLevel.ofNumber(request.getConsistencyLevelValue()),
@@ -326,5 +326,14 @@ public final class RequestReader {
       }
     }
     return FieldDataReader.read(fields, bulk.floats());
+  }
+
+  private static Map<String, String> readParams(List<KeyValuePair> pairs, long travelTimestamp) {
+    Map<String, String> params = KeyValuePairs.readParams(pairs);
+    if (travelTimestamp != 0) {
+      params = new TreeMap<>(params);
+      params.put(AsOf.TRAVEL_TIMESTAMP, Long.toUnsignedString(travelTimestamp));
+    }
+    return params;
   }
 }

@@ -44,7 +44,11 @@ public final class ResultWriter {
             .setUpsertCnt(response.upserted())
             .setTimestamp(response.timestamp().value());
     for (int i = 0; i < rows; i++) {
-      out.addSuccIndex(i);
+      if (response.skipped().get(i)) {
+        out.addErrIndex(i);
+      } else {
+        out.addSuccIndex(i);
+      }
     }
     return out.build();
   }

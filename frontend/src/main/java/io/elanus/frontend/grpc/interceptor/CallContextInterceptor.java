@@ -18,6 +18,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +38,8 @@ public final class CallContextInterceptor implements ServerInterceptor {
   private static final Metadata.Key<String> REQUEST_ID =
       Metadata.Key.of("client_request_id", Metadata.ASCII_STRING_MARSHALLER);
 
+  private static final Metadata.Key<String> PYTHON_REQUEST_ID =
+      Metadata.Key.of("client-request-id", Metadata.ASCII_STRING_MARSHALLER);
   private static final Metadata.Key<String> IDEMPOTENCY_KEY =
       Metadata.Key.of("idempotency-key", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -50,7 +53,7 @@ public final class CallContextInterceptor implements ServerInterceptor {
 
   /// Creates the interceptor.
   ///
-  /// @param rng generates the request ID if the client sends no `client_request_id`
+  /// @param rng generates the request ID if the client sends none
   /// @param defaultTimeout applies to calls without a gRPC deadline
   public CallContextInterceptor(Clock clock, Rng rng, Tracer tracer, Duration defaultTimeout) {
     this.tracer = tracer;
@@ -65,10 +68,9 @@ public final class CallContextInterceptor implements ServerInterceptor {
     Context current = Context.current();
     Duration timeout = timeout(defaultTimeout);
     CallResources resources = CallResources.current();
-    String requestId = headers.get(REQUEST_ID);
-    if (requestId == null || requestId.isEmpty()) {
-      requestId = Long.toHexString(rng.nextLong());
-    }
+    String requestId =
+        Objects.requireNonNullElse(
+            headers.get(headers.containsKey(REQUEST_ID) ? REQUEST_ID : PYTHON_REQUEST_ID), "");
     String key = headers.get(IDEMPOTENCY_KEY);
     String method = String.valueOf(call.getMethodDescriptor().getBareMethodName());
     Span span =
@@ -78,7 +80,8 @@ public final class CallContextInterceptor implements ServerInterceptor {
     CallContext callContext =
         new CallContext(
             Deadline.after(clock, timeout),
-            requestId,
+            requestId.isEmpty() ? Long.toHexString(rng.nextLong()) : requestId,
+            !requestId.isEmpty(),
             key == null ? "" : key.strip(),
             span,
             resources.cancellation(),

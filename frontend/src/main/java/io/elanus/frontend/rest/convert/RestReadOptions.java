@@ -8,10 +8,12 @@ import io.elanus.role.proxy.api.Consistency;
 import io.elanus.role.proxy.api.ReadTarget;
 import io.elanus.role.proxy.api.TemplateArgument;
 import io.elanus.role.proxy.validation.RequestParams;
+import io.elanus.wire.meta.History;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -102,12 +104,18 @@ public final class RestReadOptions {
 
   /// Returns the filter template arguments in the `exprParams` of a request or sub-search.
   public static Map<String, TemplateArgument> templates(JsonNode object) {
-    @Nullable ObjectNode params = JsonMembers.getObject(object, "exprParams");
-    if (params == null) {
-      return Map.of();
-    }
     Map<String, TemplateArgument> out = new TreeMap<>();
-    params.properties().forEach(e -> out.put(e.getKey(), template(e.getKey(), e.getValue())));
+    // Not every route reads these members, but none may ignore a request for the past.
+    Stream.of(
+            object.get("asOf"),
+            object.path("params").get(History.AS_OF),
+            object.path("searchParams").findValue(History.AS_OF))
+        .filter(time -> time != null && !time.isNull())
+        .forEach(time -> out.put(History.AS_OF, template(History.AS_OF, time)));
+    @Nullable ObjectNode params = JsonMembers.getObject(object, "exprParams");
+    if (params != null) {
+      params.properties().forEach(e -> out.put(e.getKey(), template(e.getKey(), e.getValue())));
+    }
     return out;
   }
 

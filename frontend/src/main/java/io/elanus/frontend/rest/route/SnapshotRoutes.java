@@ -2,21 +2,24 @@ package io.elanus.frontend.rest.route;
 
 import static io.elanus.frontend.rest.convert.RestJson.NODES;
 
+import io.elanus.frontend.rest.convert.JsonMembers;
 import io.elanus.frontend.rest.convert.RestCall;
 import io.elanus.frontend.rest.convert.RestJson;
 import io.elanus.role.proxy.api.CollectionTarget;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.validation.SnapshotRequestValidator;
 import io.elanus.wire.access.Operation;
+import io.elanus.wire.meta.History;
 import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.service.CatalogService.RestoreStatus;
 import io.elanus.wire.service.DdlRequest;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// The `/jobs/snapshot` routes, which export and restore snapshots.
+/// The `/jobs/snapshot` routes, which create, export and restore snapshots.
 ///
 /// Thread-safe.
 final class SnapshotRoutes {
@@ -28,6 +31,11 @@ final class SnapshotRoutes {
 
   List<RestRoute> routes() {
     return List.of(
+        RestRoute.post("/jobs/snapshot/create", Operation.CREATE_SNAPSHOT)
+            .summary("Creates a snapshot, optionally of a past time")
+            .required("collectionName", "snapshotName")
+            .optional("description", "asOf")
+            .handler(this::create),
         RestRoute.post("/jobs/snapshot/export", Operation.EXPORT_SNAPSHOT)
             .summary("Exports a snapshot to the object store")
             .required("collectionName", "snapshotName", "targetS3Path")
@@ -46,6 +54,20 @@ final class SnapshotRoutes {
             .summary("Lists the restore jobs of a database or collection")
             .optional("collectionName")
             .handler(this::list));
+  }
+
+  private CompletableFuture<ObjectNode> create(RestCall call) {
+    JsonNode asOf = call.body().get("asOf");
+    return proxy
+        .ddl(
+            call.context(),
+            new DdlRequest.CreateSnapshot(
+                call.database(),
+                call.collectionName(),
+                call.requireString("snapshotName"),
+                call.getString("description", ""),
+                asOf == null || asOf.isNull() ? null : History.parse(JsonMembers.asString(asOf))))
+        .thenApply(_ -> RestJson.data(NODES.objectNode()));
   }
 
   private CompletableFuture<ObjectNode> export(RestCall call) {

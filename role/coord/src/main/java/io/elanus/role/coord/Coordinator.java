@@ -218,7 +218,7 @@ public final class Coordinator implements AutoCloseable {
         .thenRun(() -> dataCoord.startGarbageCollection(broadcaster::isChanging));
     if (deps.stores().guard().version() < ClusterVersion.LATEST) {
       log.warn(
-          "undrop is disabled until the cluster version is raised; run 'elanus upgrade' once no rollback is needed");
+          "new features are disabled until the cluster version is raised; run 'elanus upgrade' once no rollback is needed");
     }
     long micros = (deps.runtime().clock().nanoTime() - startNanos) / 1000;
     log.atInfo()

@@ -148,7 +148,8 @@ class CoordinatorTest {
             CoordConfig.DEFAULT.users(),
             CoordConfig.DEFAULT.roles(),
             CoordConfig.DEFAULT.groups(),
-            CoordConfig.DEFAULT.drops());
+            CoordConfig.DEFAULT.drops(),
+            CoordConfig.DEFAULT.writes());
 
     CoordinatorFixture.Instance instance = fixture.start();
     instance.threads.pump();

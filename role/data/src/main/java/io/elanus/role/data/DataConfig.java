@@ -38,7 +38,13 @@ public record DataConfig(
             doc =
                 "Directory on the DataNode's machine from which files are imported. If empty,"
                     + " files are read from the object store.")
-        String importDirectory) {
+        String importDirectory,
+    @Key(
+            value = "elanus.backfill.rowsPerSecond",
+            defaultValue = "200",
+            doc =
+                "Maximum rate at which a DataNode embeds the rows that predate an embedding function.")
+        int backfillRowsPerSecond) {
   public static final DataConfig DEFAULT = ConfigBinder.defaults(DataConfig.class);
 
   long maxImportFileBytes() {

@@ -17,6 +17,7 @@ import io.elanus.role.data.bulkimport.LocalImportFiles;
 import io.elanus.role.data.bulkimport.ObjectStoreImportFiles;
 import io.elanus.role.data.compaction.Compactor;
 import io.elanus.role.data.compaction.DeleteMatcher;
+import io.elanus.role.data.compaction.EmbeddingBackfill;
 import io.elanus.role.data.compaction.SegmentChecksum;
 import io.elanus.role.data.compaction.SegmentRestorer;
 import io.elanus.role.data.indexbuild.IndexBuildTask;
@@ -66,6 +67,7 @@ public final class DataNode implements DataNodeService, AutoCloseable {
   private final WorkPool compactions;
   private final WorkPool imports;
   private final FileImporter importer;
+  private final EmbeddingBackfill backfill;
   private final TaskMetrics buildMetrics;
   private final TaskMetrics compactionMetrics;
   private final TaskMetrics matchMetrics;
@@ -90,6 +92,7 @@ public final class DataNode implements DataNodeService, AutoCloseable {
         new TaskMetrics(registry, "checksum", "elanus_datanode_checksum_duration");
     this.clock = threads.clock();
     this.store = store;
+    this.backfill = new EmbeddingBackfill(embedder, threads, config.backfillRowsPerSecond());
     this.buildThreads = config.threadsForBuilds();
     this.builds =
         threads.backgroundPool(
@@ -127,7 +130,13 @@ public final class DataNode implements DataNodeService, AutoCloseable {
         compactions,
         compactionMetrics,
         context,
-        workspace -> new Compacted(new Compactor(store, workspace).run(request)));
+        workspace ->
+            new Compacted(
+                new Compactor(
+                        store,
+                        workspace,
+                        backfill.step(request.collection().schema(), context.deadline(), workspace))
+                    .run(request)));
   }
 
   @Override

@@ -384,7 +384,8 @@ class DataNodeTest {
                 /* compactionThreads= */ 1,
                 /* queueLength= */ 1,
                 /* maxImportFileGb= */ 16,
-                /* importDirectory= */ ""),
+                /* importDirectory= */ "",
+                DataConfig.DEFAULT.backfillRowsPerSecond()),
             NO_MODELS,
             MemoryBudget.unlimited(),
             new SimpleMeterRegistry());

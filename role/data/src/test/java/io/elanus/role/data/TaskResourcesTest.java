@@ -106,7 +106,8 @@ class TaskResourcesTest {
                 /* compactionThreads= */ 1,
                 /* queueLength= */ 16,
                 /* maxImportFileGb= */ 16,
-                /* importDirectory= */ ""),
+                /* importDirectory= */ "",
+                DataConfig.DEFAULT.backfillRowsPerSecond()),
             (_, rows, _) -> CompletableFuture.completedFuture(rows),
             budget,
             new SimpleMeterRegistry())) {

@@ -13,6 +13,7 @@ import io.elanus.role.streaming.flush.Flusher;
 import io.elanus.role.streaming.flush.FlusherDeps;
 import io.elanus.role.streaming.pchannel.PChannelSequencer;
 import io.elanus.role.streaming.pchannel.SequencerDeps;
+import io.elanus.role.streaming.recovery.IdempotencyWindow;
 import io.elanus.role.streaming.recovery.LogReplay;
 import io.elanus.role.streaming.recovery.RecoveryStore;
 import io.elanus.role.streaming.recovery.RecoveryStore.Checkpoint;
@@ -37,6 +38,7 @@ final class OwnedChannel {
   private final ChannelTail tail;
   private final PChannelSequencer sequencer;
   private final Flusher flusher;
+  private final IdempotencyWindow window;
   private final AppendAdmission admission;
   private final LogScanner scanner;
   private final RecoveryCheckpointer checkpointer;
@@ -48,6 +50,7 @@ final class OwnedChannel {
     Threads threads = node.threads();
     ChannelState state = recovered.state();
     this.log = log;
+    this.window = recovered.window();
     this.lastTick = state.lastTick();
     MessageId end = state.position();
     this.tail =
@@ -65,7 +68,7 @@ final class OwnedChannel {
     this.sequencer =
         new PChannelSequencer(
             new SequencerDeps(
-                new SequencerDeps.Channel(log, state, tail),
+                new SequencerDeps.Channel(log, state, tail, window),
                 node.sequencerServices(),
                 node.config().sequencer()));
     this.admission =
@@ -76,7 +79,13 @@ final class OwnedChannel {
     this.checkpointer =
         new RecoveryCheckpointer(
             new RecoveryCheckpointer.Deps(
-                log, sequencer, tail, flusher, store, node.deps().coordinator().retention()),
+                log,
+                sequencer,
+                tail,
+                flusher,
+                store,
+                window,
+                node.deps().coordinator().retention()),
             storedPosition,
             storedPosition.equals(end),
             threads.blockingLoop(
@@ -86,7 +95,7 @@ final class OwnedChannel {
   }
 
   /// The persisted checkpoint, and the state after replaying the log on top of it.
-  private record Recovered(Checkpoint stored, ChannelState state) {}
+  private record Recovered(Checkpoint stored, ChannelState state, IdempotencyWindow window) {}
 
   static CompletableFuture<OwnedChannel> open(ChannelDeps node, PChannel pchannel, long term) {
     RecoveryStore store = new RecoveryStore(node.storage().meta(), pchannel, term);
@@ -110,9 +119,16 @@ final class OwnedChannel {
 
   private static OwnedChannel recover(
       ChannelDeps node, RecoveryStore store, Checkpoint stored, WalLog log, long startNanos) {
+    IdempotencyWindow window =
+        new IdempotencyWindow(
+            node.config().idempotency(),
+            node.threads().clock(),
+            node.memory().receipts(),
+            stored.receipts());
     try {
-      ChannelState state = LogReplay.run(stored.state(), log);
-      OwnedChannel channel = new OwnedChannel(node, store, log, new Recovered(stored, state));
+      ChannelState state = LogReplay.run(stored.state(), log, window::apply);
+      OwnedChannel channel =
+          new OwnedChannel(node, store, log, new Recovered(stored, state, window));
       channel.flusher.start();
       LOG.atInfo()
           .addKeyValue("pchannel", log.pchannel())
@@ -124,6 +140,7 @@ final class OwnedChannel {
           .log("PChannel open");
       return channel;
     } catch (RuntimeException e) {
+      window.clear();
       log.close();
       throw e;
     }
@@ -143,6 +160,10 @@ final class OwnedChannel {
 
   AppendAdmission admission() {
     return admission;
+  }
+
+  IdempotencyWindow window() {
+    return window;
   }
 
   LogScanner scanner() {
@@ -166,6 +187,7 @@ final class OwnedChannel {
           .thenCompose(_ -> flusher.close())
           .whenComplete((_, failure) -> {
             scanner.close();
+            window.clear();
             log.close();
             sequencer.dispose();
             Futures.complete(closed, /* value= */ null, failure);

@@ -10,6 +10,7 @@ import io.elanus.engine.log.WalLog;
 import io.elanus.role.streaming.flush.Flusher;
 import io.elanus.role.streaming.pchannel.PChannelSequencer;
 import io.elanus.role.streaming.pchannel.PChannelSequencer.VersionedState;
+import io.elanus.role.streaming.recovery.IdempotencyWindow;
 import io.elanus.role.streaming.recovery.RecoveryStore;
 import io.elanus.role.streaming.tail.ChannelTail;
 import io.elanus.wire.service.CallContext;
@@ -22,7 +23,7 @@ import org.slf4j.LoggerFactory;
 
 /// Periodically persists a PChannel's state and truncates the prefix of the log that recovery, the
 /// flusher, the readers and the secondary clusters no longer need. The steps must run in this
-/// order: persist the high-water mark, persist the state, truncate.
+/// order: persist the high-water mark, the receipts and the state, then truncate.
 ///
 /// Confined to its own event loop.
 final class RecoveryCheckpointer {
@@ -35,6 +36,7 @@ final class RecoveryCheckpointer {
   private final ChannelTail tail;
   private final Flusher flusher;
   private final RecoveryStore store;
+  private final IdempotencyWindow window;
   private final WalRetention retention;
   private final Timers timers;
   private final Loop loop;
@@ -57,6 +59,7 @@ final class RecoveryCheckpointer {
       ChannelTail tail,
       Flusher flusher,
       RecoveryStore store,
+      IdempotencyWindow window,
       WalRetention retention) {}
 
   /// Starts the checkpoint timer.
@@ -75,6 +78,7 @@ final class RecoveryCheckpointer {
     this.tail = deps.tail();
     this.flusher = deps.flusher();
     this.store = deps.store();
+    this.window = deps.window();
     this.retention = deps.retention();
     this.timers = timers;
     this.persistedPosition = storedPosition;
@@ -126,9 +130,10 @@ final class RecoveryCheckpointer {
 
   private CompletableFuture<Void> persist(@Nullable VersionedState state) {
     if (state == null) {
-      return CompletableFuture.completedFuture(null);
+      return window.checkpoint(store);
     }
     return log.persistHighWater()
+        .thenComposeAsync(_ -> window.checkpoint(store), loop)
         .thenComposeAsync(_ -> store.saveState(state.snapshot()), loop)
         .thenRunAsync(
             () -> {

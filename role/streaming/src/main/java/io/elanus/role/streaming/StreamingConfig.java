@@ -4,6 +4,7 @@ import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
 import io.elanus.role.streaming.flush.FlushConfig;
 import io.elanus.role.streaming.pchannel.SequencerConfig;
+import io.elanus.role.streaming.recovery.IdempotencyWindow;
 import io.elanus.role.streaming.shard.SealConfig;
 import io.elanus.role.streaming.tail.TailConfig;
 import java.util.List;
@@ -14,7 +15,8 @@ public record StreamingConfig(
     SealConfig seal,
     TailConfig tail,
     FlushConfig flush,
-    RecoveryConfig recovery) {
+    RecoveryConfig recovery,
+    IdempotencyWindow.Config idempotency) {
   /// The setting records, used to generate the reference page and to detect unknown keys.
   public static final List<Class<? extends Record>> CONFIG_TYPES =
       List.of(
@@ -22,7 +24,8 @@ public record StreamingConfig(
           SealConfig.class,
           TailConfig.class,
           FlushConfig.class,
-          RecoveryConfig.class);
+          RecoveryConfig.class,
+          IdempotencyWindow.Config.class);
 
   /// Parses the streaming settings. Throws PARAMETER_INVALID for an invalid value.
   public static StreamingConfig bind(Settings settings) {
@@ -31,7 +34,8 @@ public record StreamingConfig(
         ConfigBinder.bind(SealConfig.class, settings),
         ConfigBinder.bind(TailConfig.class, settings),
         ConfigBinder.bind(FlushConfig.class, settings),
-        ConfigBinder.bind(RecoveryConfig.class, settings));
+        ConfigBinder.bind(RecoveryConfig.class, settings),
+        ConfigBinder.bind(IdempotencyWindow.Config.class, settings));
   }
 
   public static StreamingConfig defaults() {

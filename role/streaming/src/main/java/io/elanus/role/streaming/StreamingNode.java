@@ -329,6 +329,14 @@ public final class StreamingNode implements StreamingService, WalTail, AutoClose
   }
 
   @Override
+  public CompletableFuture<Receipts> receipts(CallContext context, FindReceipts request) {
+    return onChannel(
+        request.vchannel().pchannel(),
+        channel ->
+            CompletableFuture.completedFuture(new Receipts(channel.window().find(request.keys()))));
+  }
+
+  @Override
   public CompletableFuture<Done> unlockKeys(CallContext context, UnlockKeys request) {
     return onChannel(
         request.vchannel().pchannel(), channel -> channel.sequencer().unlockKeys(request.write()));

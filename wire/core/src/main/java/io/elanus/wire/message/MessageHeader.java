@@ -1,10 +1,13 @@
 package io.elanus.wire.message;
 
+import io.elanus.base.bytes.ByteReader;
+import io.elanus.base.bytes.ByteWriter;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.trace.Span;
 import io.elanus.base.trace.Tracer;
+import java.util.Base64;
 import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;
@@ -46,6 +49,9 @@ public record MessageHeader(
 
   /// The property with the encoded [WriteHeader].
   private static final String WRITE = "_wr";
+
+  /// The property with the [WriteReceipt] in base64.
+  private static final String RECEIPT = "_rc";
 
   public MessageHeader {
     properties =
@@ -109,6 +115,21 @@ public record MessageHeader(
   public @Nullable WriteHeader write() {
     String text = replicate == null ? properties.get(WRITE) : null;
     return text == null ? null : WriteHeader.parse(text);
+  }
+
+  /// Returns a copy for the first message of an idempotent write.
+  public MessageHeader withReceipt(WriteReceipt receipt) {
+    ByteWriter out = new ByteWriter(64);
+    receipt.writeTo(out);
+    return withProperty(RECEIPT, Base64.getEncoder().encodeToString(out.toArray()));
+  }
+
+  /// Returns the receipt of an idempotent write, also a replicated one, or null.
+  public @Nullable WriteReceipt receipt() {
+    String text = properties.get(RECEIPT);
+    return text == null
+        ? null
+        : WriteReceipt.readFrom(new ByteReader(Base64.getDecoder().decode(text)));
   }
 
   private MessageHeader withProperty(String key, String value) {

@@ -13,7 +13,10 @@ public final class ClusterVersion {
   /// Adds retained collections, the restore of backups, and RPC frames with a checksum.
   public static final int RECOVERY = 2;
 
-  public static final int LATEST = RECOVERY;
+  /// Adds write policies, idempotent writes, index replacements, backfills and reads of the past.
+  public static final int WRITE_SEMANTICS = 3;
+
+  public static final int LATEST = WRITE_SEMANTICS;
 
   private ClusterVersion() {}
 

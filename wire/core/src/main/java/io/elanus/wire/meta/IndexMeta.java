@@ -1,12 +1,15 @@
 package io.elanus.wire.meta;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.IndexId;
 import io.elanus.base.time.HybridTs;
 import java.util.Collections;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /// The definition of an index. [SegmentIndexMeta] describes the index files of each segment.
 ///
@@ -17,6 +20,8 @@ import java.util.TreeMap;
 /// @param userParams the client's parameters, which DescribeIndex returns
 /// @param buildParams the effective parameters after resolving AUTOINDEX and defaults
 /// @param createdTs the time tick of the creating broadcast
+/// @param replacement the definition that takes this one's place once its files are built, or null
+///   (rule C-11)
 public record IndexMeta(
     IndexId id,
     CollectionId collectionId,
@@ -24,9 +29,61 @@ public record IndexMeta(
     String name,
     Map<String, String> userParams,
     Map<String, String> buildParams,
-    HybridTs createdTs) {
+    HybridTs createdTs,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Replacement replacement) {
+  /// The parameter of CreateIndex that replaces the index of a field.
+  public static final String REPLACE = "elanus.replace";
+
+  /// The parameter with which DescribeIndex names the type of a pending replacement.
+  public static final String REPLACING = "elanus.replacing";
+
+  /// The `id`, `userParams`, `buildParams` and `createdTs` of an index that is being built.
+  public record Replacement(
+      IndexId id,
+      Map<String, String> userParams,
+      Map<String, String> buildParams,
+      HybridTs createdTs) {}
+
+  /// Creates a definition without a replacement.
+  public IndexMeta(
+      IndexId id,
+      CollectionId collectionId,
+      FieldId fieldId,
+      String name,
+      Map<String, String> userParams,
+      Map<String, String> buildParams,
+      HybridTs createdTs) {
+    this(
+        id,
+        collectionId,
+        fieldId,
+        name,
+        userParams,
+        buildParams,
+        createdTs,
+        /* replacement= */ null);
+  }
+
   public IndexMeta {
     userParams = Collections.unmodifiableMap(new TreeMap<>(userParams));
     buildParams = Collections.unmodifiableMap(new TreeMap<>(buildParams));
+  }
+
+  public IndexMeta withReplacement(@Nullable Replacement next) {
+    return new IndexMeta(id, collectionId, fieldId, name, userParams, buildParams, createdTs, next);
+  }
+
+  /// Returns the definition that this one becomes with its replacement, if it has one.
+  public Optional<IndexMeta> successor() {
+    return Optional.ofNullable(replacement)
+        .map(next ->
+            new IndexMeta(
+                next.id,
+                collectionId,
+                fieldId,
+                name,
+                next.userParams,
+                next.buildParams,
+                next.createdTs));
   }
 }

@@ -15,8 +15,9 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// @param deadline the time by which the call must complete
 /// @param requestId identifies the client request in logs and error responses
-/// @param idempotencyKey the client's key under which a DDL runs at most once (rule B-41); empty if
-///   there is none
+/// @param isClientRequestId whether the client chose `requestId`
+/// @param idempotencyKey the client's key under which a DDL (rule B-41) or a write (rule W-17) runs
+///   at most once; empty if there is none
 /// @param span the calling span, or [Span#NONE] if the request is not traced
 /// @param cancellation cancelled when the deadline passes or the client disconnects
 /// @param memory the request's memory in this process. Code grows it before allocating, and the
@@ -26,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 public record CallContext(
     Deadline deadline,
     String requestId,
+    boolean isClientRequestId,
     String idempotencyKey,
     Span span,
     Cancellation cancellation,
@@ -36,6 +38,7 @@ public record CallContext(
     this(
         deadline,
         requestId,
+        /* isClientRequestId= */ false,
         idempotencyKey,
         span,
         Cancellation.NONE,
@@ -63,27 +66,38 @@ public record CallContext(
     return newSpan.equals(span)
         ? this
         : new CallContext(
-            deadline, requestId, idempotencyKey, newSpan, cancellation, memory, caller);
+            deadline,
+            requestId,
+            isClientRequestId,
+            idempotencyKey,
+            newSpan,
+            cancellation,
+            memory,
+            caller);
   }
 
   /// Returns a copy with another deadline.
   public CallContext withDeadline(Deadline other) {
-    return new CallContext(other, requestId, idempotencyKey, span, cancellation, memory, caller);
+    return new CallContext(
+        other, requestId, isClientRequestId, idempotencyKey, span, cancellation, memory, caller);
   }
 
   /// Returns this context with another caller.
   public CallContext withCaller(Caller other) {
-    return new CallContext(deadline, requestId, idempotencyKey, span, cancellation, memory, other);
+    return new CallContext(
+        deadline, requestId, isClientRequestId, idempotencyKey, span, cancellation, memory, other);
   }
 
   /// Returns this context with another cancellation.
   public CallContext withCancellation(Cancellation other) {
-    return new CallContext(deadline, requestId, idempotencyKey, span, other, memory, caller);
+    return new CallContext(
+        deadline, requestId, isClientRequestId, idempotencyKey, span, other, memory, caller);
   }
 
   /// Returns this context with another reservation.
   public CallContext withMemory(Reservation other) {
-    return new CallContext(deadline, requestId, idempotencyKey, span, cancellation, other, caller);
+    return new CallContext(
+        deadline, requestId, isClientRequestId, idempotencyKey, span, cancellation, other, caller);
   }
 
   /// Starts an execution of this request.

@@ -210,12 +210,15 @@ public interface CatalogService {
   /// @param writeDenial why the coordinator has no room for more of its segments, or null. Caches
   ///   are invalidated when it appears, but not when it ends.
   /// @param fence why the whole cluster rejects writes, or null; cached like `writeDenial`
+  /// @param clusterVersion the [io.elanus.wire.meta.ClusterVersion], whose raise invalidates no
+  ///   cache
   record CollectionView(
       CollectionMeta meta,
       List<String> aliases,
       Map<String, String> databaseQuotas,
       @Nullable String writeDenial,
-      @Nullable String fence) {
+      @Nullable String fence,
+      int clusterVersion) {
     public CollectionView {
       aliases = List.copyOf(aliases);
     }

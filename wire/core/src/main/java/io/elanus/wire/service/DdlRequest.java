@@ -1,5 +1,6 @@
 package io.elanus.wire.service;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
@@ -7,6 +8,7 @@ import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.StructSchema;
+import io.elanus.base.time.HybridTs;
 import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.PrivilegeGroupMeta;
 import io.elanus.wire.meta.ReplicateConfig;
@@ -387,10 +389,19 @@ public sealed interface DdlRequest {
   /// A request on snapshots. Snapshot names are unique per collection.
   sealed interface Snapshots extends DdlRequest {}
 
-  /// Captures the collection's current state as the snapshot `name`, with a free-text
-  /// `description`.
-  record CreateSnapshot(String database, String collection, String name, String description)
-      implements Snapshots {}
+  /// Captures the collection as the snapshot `name`, with a free-text `description`, as of the past
+  /// time `asOf` or, if that is null, now.
+  record CreateSnapshot(
+      String database,
+      String collection,
+      String name,
+      String description,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable HybridTs asOf)
+      implements Snapshots {
+    public CreateSnapshot(String database, String collection, String name, String description) {
+      this(database, collection, name, description, /* asOf= */ null);
+    }
+  }
 
   /// Drops the snapshot `name`, which must not be pinned.
   record DropSnapshot(String database, String collection, String name) implements Snapshots {}

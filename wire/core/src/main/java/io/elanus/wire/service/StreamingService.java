@@ -9,6 +9,7 @@ import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.message.WriteHeader;
+import io.elanus.wire.message.WriteReceipt;
 import io.elanus.wire.meta.ReplicateCheckpoint;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -56,6 +57,7 @@ public interface StreamingService {
   /// | `MEMORY_LIMIT_EXCEEDED` | the append exceeds the memory budget |
   /// | `PARAMETER_TOO_LARGE` | a single row or a DDL message exceeds the log's record limit |
   /// | `IO_FAILED` | the log cannot be written |
+  /// | `UNEXPECTED` | the channel has a [WriteReceipt] with the same key |
   /// | `CANCELED` | the write arrived after its writer had settled it |
   ///
   /// @return completes once all messages are durable
@@ -64,6 +66,10 @@ public interface StreamingService {
   /// Releases the primary keys that a failed [Precondition] locked for a write that will not be
   /// retried. Idempotent.
   CompletableFuture<Done> unlockKeys(CallContext context, UnlockKeys request);
+
+  /// Returns the receipts that a channel remembers. Fails with `CHANNEL_NOT_AVAILABLE` like
+  /// [#append].
+  CompletableFuture<Receipts> receipts(CallContext context, FindReceipts request);
 
   /// Lists the segments of a shard that hold acknowledged rows and may not have been flushed. Any
   /// other segment has been reported to the coordinator or dropped. Fails with
@@ -89,6 +95,12 @@ public interface StreamingService {
   ///
   /// @return completes once all entries are durable
   CompletableFuture<Done> replicate(CallContext context, ReplicateEntries request);
+
+  /// Requests the receipts with these `keys` on `vchannel`.
+  record FindReceipts(VChannel vchannel, List<WriteReceipt.Key> keys) {}
+
+  /// The `receipts` that were found.
+  record Receipts(List<WriteReceipt> receipts) {}
 
   /// Requests the unflushed segments of `vchannel`.
   record FindUnflushedSegments(VChannel vchannel) {}

@@ -50,6 +50,12 @@ public interface SegmentMemory extends AutoCloseable {
     return 0;
   }
 
+  /// Checks whether the segment's objects have been modified, and returns the updated
+  /// [#modifications].
+  default long pollModifications() {
+    return 0;
+  }
+
   /// Returns the budget for the segment's deletes, terms and computed fields.
   default MemoryBudget budget() {
     return MemoryBudget.unlimited();

@@ -11,6 +11,7 @@ import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.segment.format.SegmentManifest.FileEntry;
 import io.elanus.engine.segment.memory.DefaultColumns;
@@ -134,10 +135,22 @@ public final class SegmentWriter {
     store.put(
         SegmentFormat.key(path, SegmentFormat.COMPOUND),
         channel -> writeFiles(new BlockSink(workspace.cancellable(channel)), needsTimestamps));
+    int version = schema.version();
+    long unembedded = 0;
+    for (FunctionSchema function : schema.functions()) {
+      long count =
+          function.needsBackfillOf(0)
+              ? batches.stream()
+                  .flatMapToInt(batch -> FunctionBackfill.unembeddedRows(batch, schema, function))
+                  .count()
+              : 0;
+      version = count == 0 ? version : Math.min(version, function.since() - 1);
+      unembedded = Math.max(unembedded, count);
+    }
     SegmentManifest manifest =
         new SegmentManifest(
             rows,
-            schema.version(),
+            version,
             min,
             max,
             schema.primaryKey().id(),
@@ -150,8 +163,9 @@ public final class SegmentWriter {
         manifest.sizeBytes() + manifestBytes,
         min,
         max,
-        schema.version(),
-        timestampQuantiles());
+        version,
+        timestampQuantiles(),
+        unembedded == 0 ? 0 : (int) (rows - unembedded));
   }
 
   private void writeFiles(BlockSink sink, boolean needsTimestamps) throws IOException {

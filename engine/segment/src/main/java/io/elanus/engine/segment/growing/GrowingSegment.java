@@ -155,6 +155,11 @@ public final class GrowingSegment implements Segment {
   }
 
   @Override
+  public int schemaVersion() {
+    return schema.version();
+  }
+
+  @Override
   public boolean retain() {
     return refCount.retain();
   }

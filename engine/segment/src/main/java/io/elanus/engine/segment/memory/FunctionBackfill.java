@@ -6,6 +6,7 @@ import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.text.function.TextFunction;
 import io.elanus.engine.text.function.TextFunctions;
@@ -13,11 +14,13 @@ import java.lang.foreign.SegmentAllocator;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// Computes the outputs of BM25 and MinHash functions for a segment that predates them. Each output
@@ -83,6 +86,19 @@ public final class FunctionBackfill {
       columns.put(function.output().id(), function.apply(inputs(function, rows), 0, rows.rows()));
     }
     return new ColumnBatch(rows.rows(), columns);
+  }
+
+  /// Returns the rows that lack the output of an embedding function. An empty text has no
+  /// embedding.
+  public static IntStream unembeddedRows(
+      ColumnBatch rows, CollectionSchema schema, FunctionSchema function) {
+    Column texts =
+        Objects.requireNonNull(
+            rows.column(Objects.requireNonNull(schema.field(function.inputs().getFirst())).id()));
+    Column vectors =
+        rows.column(Objects.requireNonNull(schema.field(function.outputs().getFirst())).id());
+    return IntStream.range(0, rows.rows())
+        .filter(row -> (vectors == null || vectors.isNull(row)) && texts.lengthBytesAt(row) > 0);
   }
 
   /// Returns a function's inputs, with defaults for input fields that were also added later.

@@ -179,6 +179,11 @@ public final class SealedSegment implements Segment {
   /// Throws DATA_INTEGRITY unless the blocks that earlier reads have verified are still intact.
   /// Blocks if a file has been modified.
   private void checkIntact() {
+    verifyModifications();
+    checkNotQuarantined();
+  }
+
+  private void verifyModifications() {
     if (!detectDamage() && memory.modifications() != verifiedModifications) {
       synchronized (this) {
         long modifications = memory.modifications();
@@ -188,7 +193,6 @@ public final class SealedSegment implements Segment {
         }
       }
     }
-    checkNotQuarantined();
   }
 
   /// Throws DATA_INTEGRITY if the segment is quarantined.
@@ -209,6 +213,11 @@ public final class SealedSegment implements Segment {
   @Override
   public int rows() {
     return manifest.rows();
+  }
+
+  @Override
+  public int schemaVersion() {
+    return manifest.schemaVersion();
   }
 
   public HybridTs minTs() {
@@ -374,10 +383,16 @@ public final class SealedSegment implements Segment {
   @Override
   public void applyDeletes(PrimaryKeys keys, long[] ticks) {
     try {
-      if (!detectDamage()) {
+      while (!detectDamage()) {
+        long verified = verifiedModifications;
         versions().delete(keys, ticks);
+        if (memory.pollModifications() == verified) {
+          return;
+        }
+        // The keys may have been looked up in other bytes.
+        verifyModifications();
       }
-    } catch (InternalError e) {
+    } catch (InternalError | IndexOutOfBoundsException e) {
       onUnreadable();
     }
   }

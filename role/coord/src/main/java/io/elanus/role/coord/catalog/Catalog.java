@@ -517,7 +517,7 @@ public final class Catalog implements CatalogView {
 
   void putIndex(IndexMeta meta) {
     List<IndexMeta> updated = new ArrayList<>(indexes(meta.collectionId()));
-    updated.removeIf(index -> index.id().equals(meta.id()));
+    updated.removeIf(index -> index.id().equals(meta.id()) || index.name().equals(meta.name()));
     updated.add(meta);
     updated.sort(Comparator.comparing(IndexMeta::id));
     indexes.put(meta.collectionId(), List.copyOf(updated));

@@ -11,6 +11,7 @@ import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.IndexMeta;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /// Applies changes of index definitions to the catalog.
 ///
@@ -30,7 +31,7 @@ final class IndexCallbacks {
   void register(AckCallbacks registry) {
     registry
         .on(Message.CreateIndex.class, (m, acked) -> createIndex(m.index(), acked))
-        .on(Message.AlterIndex.class, (m, _) -> alterIndex(m.after()))
+        .on(Message.AlterIndex.class, (m, acked) -> alterIndex(withCreatedTs(m.after(), acked)))
         .on(Message.DropIndex.class, (m, _) -> dropIndexes(m.collectionId(), m.indexIds()));
   }
 
@@ -40,12 +41,15 @@ final class IndexCallbacks {
     }
     IndexMeta index = withCreatedTs(draft, acked);
     return putIndex(
-        index, () -> notifier.notifyListeners(listener -> listener.indexCreated(index)));
+        index,
+        Txn.builder(),
+        () -> notifier.notifyListeners(listener -> listener.indexCreated(index)));
   }
 
   /// Dates a new index with its broadcast's time tick, which was unknown when the message was
   /// built.
   static IndexMeta withCreatedTs(IndexMeta draft, AckedBroadcast acked) {
+    IndexMeta.Replacement next = draft.replacement();
     return new IndexMeta(
         draft.id(),
         draft.collectionId(),
@@ -53,21 +57,43 @@ final class IndexCallbacks {
         draft.name(),
         draft.userParams(),
         draft.buildParams(),
-        acked.orControlTick(draft.createdTs()));
+        acked.orControlTick(draft.createdTs()),
+        next == null
+            ? null
+            : new IndexMeta.Replacement(
+                next.id(),
+                next.userParams(),
+                next.buildParams(),
+                acked.orControlTick(next.createdTs())));
   }
 
   private Effect alterIndex(IndexMeta after) {
     if (catalog.collection(after.collectionId()) == null) {
       return Effect.none();
     }
+    // Completing a replacement drops the previous definition, and changing one drops the previous
+    // replacement.
+    List<IndexMeta> dropped =
+        catalog.indexes(after.collectionId()).stream()
+            .filter(before -> before.name().equals(after.name()))
+            .flatMap(before ->
+                before.id().equals(after.id()) ? before.successor().stream() : Stream.of(before))
+            .toList();
+    Txn.Builder txn = Txn.builder();
+    dropped.forEach(index -> txn.delete(CatalogKeys.index(index.collectionId(), index.id())));
     return putIndex(
-        after, () -> notifier.notifyListeners(listener -> listener.indexAltered(after)));
+        after,
+        txn,
+        () ->
+            notifier.notifyListeners(listener -> {
+              listener.indexAltered(after);
+              dropped.forEach(listener::indexDropped);
+            }));
   }
 
-  private Effect putIndex(IndexMeta index, Runnable notification) {
+  private Effect putIndex(IndexMeta index, Txn.Builder txn, Runnable notification) {
     return new Effect(
-        Txn.builder()
-            .put(CatalogKeys.index(index.collectionId(), index.id()), WireJson.write(index)),
+        txn.put(CatalogKeys.index(index.collectionId(), index.id()), WireJson.write(index)),
         () -> {
           catalog.putIndex(index);
           notification.run();

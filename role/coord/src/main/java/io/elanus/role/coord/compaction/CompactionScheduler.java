@@ -29,6 +29,7 @@ import io.elanus.role.coord.task.DataNodeSlots;
 import io.elanus.role.coord.task.IdPool;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
+import io.elanus.wire.meta.History;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
 import io.elanus.wire.service.DataNodeService;
@@ -191,7 +192,8 @@ public final class CompactionScheduler {
 
   /// Schedules a check for automatic compactions. Requests within the check delay are coalesced.
   public void requestCheck(CollectionId collection) {
-    if (!config.auto() || closed) {
+    CollectionMeta meta = catalog.collection(collection);
+    if (closed || (!config.auto() && (meta == null || !meta.schema().needsBackfillOf(0)))) {
       return;
     }
     toCheck.add(collection);
@@ -222,8 +224,12 @@ public final class CompactionScheduler {
     if (idleWaiters.containsKey(id) || matches.isRunning(id)) {
       return; // Another check follows either.
     }
-    if (collection == null
+    if (collection == null) {
+      return;
+    }
+    if (!config.auto()
         || Booleans.isFalse(collection.options().properties().get(PropertyKeys.AUTO_COMPACTION))) {
+      backfillOnly(collection);
       return;
     }
     HybridTs retained =
@@ -246,7 +252,7 @@ public final class CompactionScheduler {
           });
       return;
     }
-    HybridTs horizon = HybridTs.min(retained, pins.oldest(id));
+    HybridTs horizon = HybridTs.min(retained, oldestRead(id));
     CompactionPlanner planner =
         new CompactionPlanner(
             config, segments.of(id), CompactionPlanner.Mode.AUTO, horizon, collection);
@@ -263,6 +269,25 @@ public final class CompactionScheduler {
     if (awaitsRetry || planner.hasDeferredWork() || deletes.hasDeferredWork()) {
       toCheck.add(id);
     }
+  }
+
+  /// Submits the compactions that a backfill needs although automatic ones are disabled.
+  private void backfillOnly(CollectionMeta collection) {
+    CollectionId id = collection.id();
+    if (!collection.schema().needsBackfillOf(0)) {
+      return;
+    }
+    Set<SegmentId> skipped = ineligibleSegments(id);
+    for (SegmentRecord record : segments.of(id).live()) {
+      if (collection.schema().needsBackfillOf(record.meta().stats().schemaVersion())) {
+        toCheck.add(id);
+      } else {
+        skipped.add(record.id());
+      }
+    }
+    manualPlanner(id, CompactionPlanner.Mode.AUTO).plan(skipped).stream()
+        .limit(Math.max(0, MAX_TASKS - tasks.size()))
+        .forEach(plan -> submit(plan, CompletionHook.NONE));
   }
 
   /// Logs, once per segment, that its compaction or match is suspended after repeated failures. An
@@ -336,7 +361,15 @@ public final class CompactionScheduler {
 
   private CompactionPlanner manualPlanner(CollectionId id, CompactionPlanner.Mode mode) {
     return new CompactionPlanner(
-        config, segments.of(id), mode, pins.oldest(id), catalog.collection(id));
+        config, segments.of(id), mode, oldestRead(id), catalog.collection(id));
+  }
+
+  /// Returns the oldest timestamp that an iterator or a read of the past may use.
+  private HybridTs oldestRead(CollectionId id) {
+    CollectionMeta collection = catalog.collection(id);
+    return HybridTs.min(
+        pins.oldest(id),
+        collection == null ? HybridTs.MAX : History.start(collection, loop.wallMs()));
   }
 
   /// Returns the collection's live segments that no compaction or other task has reserved.

@@ -16,6 +16,7 @@ import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Read-only access to the in-memory catalog. Results are immutable, but the catalog may change
@@ -45,7 +46,7 @@ public interface CatalogView {
 
   /// Returns [#indexes] and the implicit term index of each field with `enable_match`, which is
   /// built and loaded like the others but is invisible to clients.
-  default List<IndexMeta> indexesToBuild(CollectionId id) {
+  default List<IndexMeta> indexesToLoad(CollectionId id) {
     CollectionMeta collection = collection(id);
     if (collection == null) {
       return List.of();
@@ -66,6 +67,13 @@ public interface CatalogView {
       }
     }
     return all;
+  }
+
+  /// Returns [#indexesToLoad] and their replacements, which no load waits for.
+  default List<IndexMeta> indexesToBuild(CollectionId id) {
+    return indexesToLoad(id).stream()
+        .flatMap(index -> Stream.concat(Stream.of(index), index.successor().stream()))
+        .toList();
   }
 
   /// Returns the collection's snapshots in id order; empty for an unknown collection.

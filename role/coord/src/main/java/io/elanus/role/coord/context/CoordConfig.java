@@ -3,7 +3,10 @@ package io.elanus.role.coord.context;
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Key;
 import io.elanus.base.config.Settings;
+import io.elanus.wire.meta.WritePolicy;
 import java.time.Duration;
+import java.util.Map;
+import java.util.TreeMap;
 
 /// The coordinator's settings. The keys follow Milvus's names.
 public record CoordConfig(
@@ -13,7 +16,8 @@ public record CoordConfig(
     Users users,
     Roles roles,
     PrivilegeGroupConfig groups,
-    Drops drops) {
+    Drops drops,
+    Writes writes) {
   public static final CoordConfig DEFAULT = bind(Settings.EMPTY);
 
   /// Reads the configuration, using defaults for missing keys.
@@ -28,7 +32,8 @@ public record CoordConfig(
         ConfigBinder.bind(Users.class, settings),
         ConfigBinder.bind(Roles.class, settings),
         ConfigBinder.bind(PrivilegeGroupConfig.class, settings),
-        ConfigBinder.bind(Drops.class, settings));
+        ConfigBinder.bind(Drops.class, settings),
+        ConfigBinder.bind(Writes.class, settings));
   }
 
   /// The number and the balancing of PChannels, and their names: `<clusterPrefix>-<dmlPrefix>_<i>`.
@@ -139,6 +144,36 @@ public record CoordConfig(
               doc =
                   "Maximum number of retained collections. Those that were dropped first are purged.")
           int maxCollections) {}
+
+  /// The write policy of new collections whose database has none.
+  public record Writes(
+      @Key(
+              value = WritePolicy.ON_CONFLICT,
+              defaultValue = "allow",
+              doc =
+                  "What an insert does with an existing primary key in new collections: `allow` a duplicate, `replace`, `skip` or `error`.")
+          String onConflict,
+      @Key(
+              value = WritePolicy.REQUEST_IDS,
+              defaultValue = "false",
+              doc = "Whether new collections use the request ids of clients as idempotency keys.")
+          boolean usesRequestIds) {
+    public Writes {
+      WritePolicy.checkValues(Map.of(WritePolicy.ON_CONFLICT, onConflict));
+    }
+
+    /// Returns the settings that differ from the behavior of Milvus, as collection properties.
+    public Map<String, String> properties() {
+      Map<String, String> properties = new TreeMap<>();
+      if (!onConflict.equalsIgnoreCase(WritePolicy.OnConflict.ALLOW.name())) {
+        properties.put(WritePolicy.ON_CONFLICT, onConflict);
+      }
+      if (usesRequestIds) {
+        properties.put(WritePolicy.REQUEST_IDS, "true");
+      }
+      return properties;
+    }
+  }
 
   /// User account settings.
   public record Users(

@@ -6,6 +6,7 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.compaction.CompactionJobs;
 import io.elanus.role.coord.compaction.CompactionPlan;
 import io.elanus.role.coord.compaction.CompactionScheduler;
@@ -48,6 +49,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// The coordinator's service for flushed data: segments, flushes, index builds, compaction and
 /// garbage collection.
@@ -455,8 +457,8 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   /// acknowledged before this call. They are protected from garbage collection for an hour. See
   /// [SnapshotCapturer#capture] for the errors.
   public CompletableFuture<SnapshotMeta.Contents> capture(
-      CallContext context, CollectionMeta collection) {
-    return serve(() -> capturer.capture(context, collection));
+      CallContext context, CollectionMeta collection, @Nullable HybridTs asOf) {
+    return serve(() -> capturer.capture(context, collection, asOf));
   }
 
   @Override

@@ -191,7 +191,7 @@ final class SegmentQueries {
     return collection == null
         ? record.meta().withIndexes(List.of())
         : IndexFilePolicy.withFinishedIndexes(
-            record.meta(), catalog.indexesToBuild(id), collection, minIndexedRows);
+            record.meta(), catalog.indexesToLoad(id), collection, minIndexedRows);
   }
 
   /// Returns whether every index of the segment is built, needs no file, or has failed.
@@ -201,7 +201,7 @@ final class SegmentQueries {
     if (collection == null) {
       return true;
     }
-    for (IndexMeta index : catalog.indexesToBuild(id)) {
+    for (IndexMeta index : catalog.indexesToLoad(id)) {
       if (IndexFilePolicy.isMissing(record.meta(), index, collection, minIndexedRows)
           && indexing.failureOf(id, record.id(), index.id()) == null) {
         return false;

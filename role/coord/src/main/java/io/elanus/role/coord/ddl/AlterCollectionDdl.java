@@ -12,11 +12,13 @@ import io.elanus.base.schema.TypeParamKeys;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
 import io.elanus.role.coord.catalog.ReplicaProperties;
+import io.elanus.role.coord.imports.ImportAdmission;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.TtlValidator;
 import io.elanus.wire.meta.WarmupPolicy;
+import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest.AddField;
@@ -54,8 +56,15 @@ final class AlterCollectionDdl {
   private final FileResourceDdl files;
   private final LoadDdl loads;
   private final DdlRunner runner;
+  private final ImportAdmission imports;
 
-  AlterCollectionDdl(Catalog catalog, FileResourceDdl files, LoadDdl loads, DdlRunner runner) {
+  AlterCollectionDdl(
+      Catalog catalog,
+      FileResourceDdl files,
+      LoadDdl loads,
+      DdlRunner runner,
+      ImportAdmission imports) {
+    this.imports = imports;
     this.catalog = catalog;
     this.files = files;
     this.loads = loads;
@@ -143,6 +152,20 @@ final class AlterCollectionDdl {
     CollectionMeta after =
         meta.withSchema(schema).withOptions(new CollectionMeta.Options(consistency, properties));
     loads.checkReplicaChanges(ReplicaProperties.changes(catalog, after));
+    WritePolicy.checkVersionField(schema, properties);
+    WritePolicy policy = WritePolicy.of(after);
+    if (!policy.equals(WritePolicy.of(meta))) {
+      if (policy.hasUniqueKeys() && imports.hasJobs(meta.id())) {
+        throw DbException.invalid(
+            "cannot enable unique keys during an import or a restore; wait for the job or abort it");
+      }
+      // The shards then reject the writes that a proxy has prepared under the previous policy.
+      return planAlter(
+          meta,
+          after.withSchema(
+              schema.nextVersion(schema.fields(), schema.structs(), schema.functions())),
+          /* schemaChanged= */ true);
+    }
     return after.equals(meta) ? DdlPlan.NO_OP : planAlter(meta, after, /* schemaChanged= */ false);
   }
 

@@ -90,10 +90,13 @@ final class CatalogServiceImpl implements CatalogService {
     this.files =
         new FileResourceDdl(
             catalog, runner, services.objects(), services.blocking(), services.tso());
-    this.collections = new CollectionDdl(catalog, files, runner, deps.placer(), retention, config);
-    this.alterations = new AlterCollectionDdl(catalog, files, loads, runner);
+    this.collections =
+        new CollectionDdl(
+            catalog, files, runner, deps.placer(), retention, deps.versions(), config);
+    this.alterations =
+        new AlterCollectionDdl(catalog, files, loads, runner, importCoord.admission());
     this.fieldDrops = new DropFieldDdl(catalog, runner);
-    this.functions = new FunctionDdl(catalog, runner);
+    this.functions = new FunctionDdl(catalog, runner, deps.versions());
     this.fences = new WriteFences(catalog, runner);
     this.partitions = new PartitionDdl(catalog, runner, config);
     this.aliases = new AliasDdl(catalog, runner);
@@ -117,6 +120,7 @@ final class CatalogServiceImpl implements CatalogService {
       // Verify early as well: imports and snapshots use their collection before locking it.
       runner.verifyBindings(context.caller());
       rejectIfFenced(request);
+      versions.checkFeaturesOf(request);
     } catch (DbException e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -211,7 +215,8 @@ final class CatalogServiceImpl implements CatalogService {
         catalog.aliasesOf(meta.id()),
         database == null ? Map.of() : PropertyKeys.databaseQuotas(database.properties()),
         runner.budget().segmentDenial(meta.id()),
-        fence.get());
+        fence.get(),
+        versions.guard().version());
   }
 
   @Override

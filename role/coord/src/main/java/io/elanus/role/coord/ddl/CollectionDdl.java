@@ -24,6 +24,7 @@ import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.meta.SnapshotMeta;
+import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest;
@@ -55,6 +56,7 @@ final class CollectionDdl {
   private final ChannelPlacer placer;
   private final CoordConfig config;
   private final DropRetention retention;
+  private final VersionGate versions;
 
   // Reserved by in-flight creations, so that together they cannot exceed the limits.
   private int reservedCollections;
@@ -66,7 +68,9 @@ final class CollectionDdl {
       DdlRunner runner,
       ChannelPlacer placer,
       DropRetention retention,
+      VersionGate versions,
       CoordConfig config) {
+    this.versions = versions;
     this.retention = retention;
     this.catalog = catalog;
     this.files = files;
@@ -106,8 +110,13 @@ final class CollectionDdl {
             shards,
             partitionNames(hasPartitionKey, partitions),
             /* source= */ null);
-    CollectionMeta.Options options = optionsOf(request, database);
     CollectionMeta existing = catalog.collectionByName(database, name);
+    Map<String, String> defaults = config.writes().properties();
+    defaults.putAll(database.properties());
+    // A repeated request must still match after the defaults have changed.
+    CollectionMeta.Options options =
+        optionsOf(request, database, existing == null ? defaults : existing.options().properties());
+    WritePolicy.checkVersionField(schema, options.properties());
     if (existing != null) {
       if (hasSameDefinition(existing, draft, options)) {
         return DdlPlan.NO_OP;
@@ -171,7 +180,8 @@ final class CollectionDdl {
 
   /// Returns the options to store. As when a collection is altered, a consistency level may arrive
   /// as a property.
-  private static CollectionMeta.Options optionsOf(CreateCollection request, DatabaseMeta database) {
+  private static CollectionMeta.Options optionsOf(
+      CreateCollection request, DatabaseMeta database, Map<String, String> defaults) {
     Map<String, String> properties = new TreeMap<>(request.options().properties());
     // Clients copy it from the description of another collection.
     properties.remove(PropertyKeys.MAX_FIELD_ID);
@@ -182,6 +192,8 @@ final class CollectionDdl {
           DdlPropertyRules.DYNAMIC_FIELD
               + " contradicts the schema; set enable_dynamic_field instead");
     }
+    properties.computeIfAbsent(WritePolicy.ON_CONFLICT, defaults::get);
+    properties.computeIfAbsent(WritePolicy.REQUEST_IDS, defaults::get);
     properties.putIfAbsent(
         PropertyKeys.TIMEZONE, database.properties().getOrDefault(PropertyKeys.TIMEZONE, "UTC"));
     return new CollectionMeta.Options(
@@ -271,6 +283,7 @@ final class CollectionDdl {
 
   /// Plans the creation, reserving PChannels and a share of the limits until its broadcast ends.
   private DdlPlan reserve(Draft draft, CollectionMeta.Options options) {
+    versions.checkProperties(options.properties());
     List<PChannel> pchannels = placer.reserve(draft.shards());
     long capacity = (long) draft.shards() * draft.partitions().size();
     reservedCollections++;

@@ -4,11 +4,13 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.schema.StructSchema;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest;
@@ -92,11 +94,15 @@ final class DropFieldDdl {
 
   private static void checkNotRequired(CollectionMeta meta, FieldSchema field) {
     String name = field.name();
-    if (name.equals(meta.expiryField())) {
-      throw DbException.invalid(
-          "cannot drop field "
-              + name
-              + " because it is referenced by collection property ttl_field, drop the property first");
+    for (String property : List.of(PropertyKeys.TTL_FIELD, WritePolicy.VERSION_FIELD)) {
+      if (name.equals(meta.options().properties().get(property))) {
+        throw DbException.invalid(
+            "cannot drop field "
+                + name
+                + " because it is referenced by collection property "
+                + property
+                + ", drop the property first");
+      }
     }
     String role = field.isDynamic() ? "system" : SchemaAssembler.keyRoleOf(field);
     if (role != null) {

@@ -10,6 +10,7 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageType;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.service.CallContext;
@@ -17,19 +18,23 @@ import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// Adds, alters and drops functions. Changing a text embedding function leaves stored vectors
-/// unchanged; the proxy has verified that they remain valid. Other functions can only be added
-/// together with their output field, which is also computed for existing rows.
+/// unchanged; the proxy has verified that they remain valid. Adding one to a nullable field has its
+/// nulls backfilled. Other functions can only be added together with their output field, which is
+/// also computed for existing rows.
 ///
 /// Thread-safe: validation runs on the broadcaster's event loop.
 final class FunctionDdl {
   private final Catalog catalog;
   private final DdlRunner runner;
+  private final VersionGate versions;
 
-  FunctionDdl(Catalog catalog, DdlRunner runner) {
+  FunctionDdl(Catalog catalog, DdlRunner runner, VersionGate versions) {
+    this.versions = versions;
     this.catalog = catalog;
     this.runner = runner;
   }
@@ -50,7 +55,10 @@ final class FunctionDdl {
     return switch (request) {
       case DdlRequest.AddFunction add -> {
         requireFields(before.schema(), add.function().outputs());
-        yield planReplace(before, /* old= */ null, assignId(before.schema(), add.function()));
+        yield planReplace(
+            before,
+            /* old= */ null,
+            withBackfill(before.schema(), assignId(before.schema(), add.function())));
       }
       case DdlRequest.AddFunctionField add ->
           addField(before, add, assignId(before.schema(), add.function()));
@@ -60,15 +68,23 @@ final class FunctionDdl {
         if (old == null) {
           throw DbException.invalid("function " + name + " not exists");
         }
-        yield old.equals(alter.function().withId(old.id()))
-            ? DdlPlan.NO_OP
-            : planReplace(before, old, alter.function().withId(old.id()));
+        FunctionSchema altered = alter.function().withId(old.id()).since(old.since());
+        yield old.equals(altered) ? DdlPlan.NO_OP : planReplace(before, old, altered);
       }
       case DdlRequest.DropFunction drop -> {
         FunctionSchema old = findByName(functions, drop.name());
         yield old == null ? DdlPlan.NO_OP : planReplace(before, old, /* added= */ null);
       }
     };
+  }
+
+  private FunctionSchema withBackfill(CollectionSchema schema, FunctionSchema added) {
+    if (!Objects.requireNonNull(schema.field(added.outputs().getFirst())).isNullable()) {
+      return added;
+    }
+    ClusterVersion.require(
+        ClusterVersion.WRITE_SEMANTICS, versions.guard().version(), "a backfill");
+    return added.since(schema.version() + 1);
   }
 
   /// A field may have been dropped since the proxy validated the request.

@@ -14,6 +14,7 @@ import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.PartitionMeta;
+import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest.EndImport;
@@ -129,6 +130,12 @@ final class ImportDdl {
 
   private DdlPlan check(Import request, AtomicLong createdJobId) {
     CollectionMeta meta = catalog.requireCollection(request.database(), request.collection());
+    if (WritePolicy.of(meta).hasUniqueKeys()) {
+      throw DbException.invalid(
+          "an import job cannot enforce "
+              + WritePolicy.ON_CONFLICT
+              + "; insert the rows, for example with 'elanus import', or set the property to allow during the job");
+    }
     imports.admission().checkRoomForJob(meta.id());
     disk.problem()
         .ifPresent(shortage -> {

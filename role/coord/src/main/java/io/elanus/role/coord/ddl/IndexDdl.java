@@ -76,6 +76,8 @@ final class IndexDdl {
     FieldSchema field = fieldOf(meta, request);
     String path = pathOf(field, request.buildParams());
     List<IndexMeta> existing = catalog.indexes(meta.id());
+    Map<String, String> userParams = new TreeMap<>(request.userParams());
+    boolean replaces = userParams.remove(IndexMeta.REPLACE) != null;
     String name = request.indexName();
     if (name.isEmpty()) {
       name = defaultName(existing, field, path);
@@ -83,6 +85,9 @@ final class IndexDdl {
     for (IndexMeta index : existing) {
       boolean sameField = index.fieldId().equals(field.id());
       boolean samePath = pathOf(field, index.buildParams()).equals(path);
+      if (replaces && sameField && samePath) {
+        return checkReplace(index, name, userParams, request.buildParams());
+      }
       if (index.name().equals(name)) {
         if (sameField && samePath && sameParams(index.userParams(), request.userParams())) {
           return DdlPlan.NO_OP;
@@ -109,9 +114,40 @@ final class IndexDdl {
                         meta.id(),
                         fieldId,
                         indexName,
-                        request.userParams(),
+                        userParams,
                         request.buildParams(),
                         HybridTs.ZERO))));
+  }
+
+  /// Starts a replacement, which supersedes a pending one. The current parameters therefore cancel
+  /// that.
+  private DdlPlan checkReplace(
+      IndexMeta current,
+      String name,
+      Map<String, String> userParams,
+      Map<String, String> buildParams) {
+    if (!current.name().equals(name)) {
+      throw DbException.invalid("the name of a replacement", current.name(), name);
+    }
+    String metric = current.buildParams().getOrDefault(IndexParamKeys.METRIC_TYPE, "");
+    String newMetric = buildParams.getOrDefault(IndexParamKeys.METRIC_TYPE, "");
+    if (!metric.equalsIgnoreCase(newMetric)) {
+      throw DbException.invalid("the metric_type of a replacement", metric, newMetric);
+    }
+    IndexMeta.Replacement pending = current.replacement();
+    if (buildParams.equals(pending == null ? current.buildParams() : pending.buildParams())) {
+      return DdlPlan.NO_OP;
+    }
+    return DdlPlan.change(
+        /* idCount= */ 1,
+        id ->
+            runner.route(
+                new Message.AlterIndex(
+                    current.withReplacement(
+                        buildParams.equals(current.buildParams())
+                            ? null
+                            : new IndexMeta.Replacement(
+                                new IndexId(id), userParams, buildParams, HybridTs.ZERO)))));
   }
 
   /// Returns the named field, or the dynamic field if the request indexes one of its keys.
@@ -184,6 +220,10 @@ final class IndexDdl {
     IndexMeta before = find(meta, request.indexName());
     if (before == null) {
       throw CatalogErrors.indexNotFound(request.indexName());
+    }
+    if (before.replacement() != null) {
+      throw DbException.invalid(
+          "index " + before.name() + " is being replaced; wait for that or cancel it");
     }
     IndexMeta after =
         new IndexMeta(

@@ -184,6 +184,9 @@ public final class RootCoord {
         new DropRetention(catalog, runner, deps, replicator::isSecondaryShortOfSpace);
     addListener(retention);
     startedServing.thenRun(retention::start);
+    IndexReplacer replacer = new IndexReplacer(catalog, runner, dataCoord);
+    addListener(replacer);
+    startedServing.thenRun(replacer::start);
     return new CatalogServiceImpl(
         catalog,
         runner,

@@ -118,7 +118,7 @@ final class SnapshotDdl {
       checkNameUnused(collection, request.name());
     }
     return dataCoord
-        .capture(context, collection)
+        .capture(context, collection, request.asOf())
         .thenCompose(contents ->
             runner.run(
                 context,
@@ -128,7 +128,8 @@ final class SnapshotDdl {
                     MessageType.CREATE_SNAPSHOT,
                     request.database(),
                     request.collection(),
-                    new CreateSnapshot("", "", request.name(), request.description())),
+                    new CreateSnapshot(
+                        "", "", request.name(), request.description(), request.asOf())),
                 () -> checkCreate(request, collection, contents)));
   }
 

@@ -1,12 +1,18 @@
 package io.elanus.role.coord.ddl;
 
 import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.role.coord.context.MetadataGuard;
 import io.elanus.role.coord.replication.TopologyChecks;
 import io.elanus.wire.meta.ClusterVersion;
+import io.elanus.wire.meta.IndexMeta;
+import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.service.CatalogService;
+import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.ServiceRegistry;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
@@ -32,7 +38,8 @@ record VersionGate(MetadataGuard guard, TopologyChecks topology, ServiceRegistry
 
   private CompletableFuture<CatalogService.VersionStatus> raise(List<String> obstacles) {
     if (!obstacles.isEmpty()) {
-      throw DbException.invalid(
+      throw DbException.withExactMessage(
+          ErrorCode.PARAMETER_INVALID,
           "cannot raise the cluster version: " + String.join("; ", obstacles));
     }
     // The refresh takes the work from an outdated process that has joined since the check.
@@ -44,5 +51,29 @@ record VersionGate(MetadataGuard guard, TopologyChecks topology, ServiceRegistry
 
   private CatalogService.VersionStatus status(List<String> obstacles) {
     return new CatalogService.VersionStatus(guard.version(), ClusterVersion.LATEST, obstacles);
+  }
+
+  /// Throws OPERATION_UNSUPPORTED if a request sets a property that some process might ignore.
+  void checkFeaturesOf(DdlRequest request) {
+    if (request instanceof DdlRequest.CreateIndex create
+        && create.userParams().containsKey(IndexMeta.REPLACE)) {
+      ClusterVersion.require(ClusterVersion.WRITE_SEMANTICS, guard.version(), IndexMeta.REPLACE);
+    }
+    checkProperties(
+        switch (request) {
+          case DdlRequest.CreateDatabase create -> create.properties();
+          case DdlRequest.AlterDatabase alter -> alter.set();
+          case DdlRequest.AlterCollection alter -> alter.set();
+          default -> Map.of();
+        });
+  }
+
+  /// Like [#checkFeaturesOf], for the properties of a new collection.
+  void checkProperties(Map<String, String> properties) {
+    for (String key : properties.keySet()) {
+      if (WritePolicy.KEYS.contains(key) || key.equals(PropertyKeys.HISTORY_SECONDS)) {
+        ClusterVersion.require(ClusterVersion.WRITE_SEMANTICS, guard.version(), key);
+      }
+    }
   }
 }

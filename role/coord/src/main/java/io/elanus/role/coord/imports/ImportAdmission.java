@@ -55,6 +55,11 @@ public final class ImportAdmission {
     counts.computeIfPresent(collection, (_, count) -> count > 1 ? count - 1 : null);
   }
 
+  /// Returns whether a collection has an unfinished job or an admitted request.
+  public synchronized boolean hasJobs(CollectionId collection) {
+    return counts.containsKey(collection);
+  }
+
   /// Checks that a collection may start another job. Half of the share is left to the running ones,
   /// whose records grow. Call this with the collection's lock held.
   ///

@@ -1,14 +1,19 @@
 package io.elanus.role.coord.index;
 
+import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.SegmentRecord;
+import io.elanus.role.coord.segment.TaskAttempts;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.service.DataCoordService.IndexStatus;
+import java.util.Map;
+import java.util.TreeMap;
 
 /// Computes the build progress of a collection's indexes over its live segments. An index has
 /// failed if the build for any segment has, and is finished if no segment lacks a required file.
+/// The backfill of its field counts as part of the build.
 ///
 /// Confined to the coordinator's data loop.
 ///
@@ -20,10 +25,40 @@ public record IndexProgress(
   private static final int FINISHED = 3;
   private static final int FAILED = 4;
 
-  /// Returns the state and row counts of an index.
+  /// Returns the state and row counts of an index. While it is being replaced, they are those of
+  /// the replacement for the rows that preceded it, and it is never finished.
   ///
   /// @param asOf counts only segments with a row at or before this timestamp; zero counts all
   public IndexStatus of(IndexMeta index, HybridTs asOf) {
+    IndexMeta next = index.successor().orElse(null);
+    if (next == null) {
+      return ofFiles(index, asOf);
+    }
+    IndexStatus built = ofFiles(next, next.createdTs());
+    Map<String, String> params = new TreeMap<>(index.userParams());
+    params.put(
+        IndexMeta.REPLACING,
+        next.userParams().getOrDefault(IndexParamKeys.INDEX_TYPE, "AUTOINDEX"));
+    IndexMeta described =
+        new IndexMeta(
+            index.id(),
+            index.collectionId(),
+            index.fieldId(),
+            index.name(),
+            params,
+            index.buildParams(),
+            index.createdTs(),
+            index.replacement());
+    return new IndexStatus(
+        described,
+        built.state() == FAILED ? FAILED : IN_PROGRESS,
+        built.failReason(),
+        built.totalRows(),
+        built.indexedRows(),
+        built.pendingRows());
+  }
+
+  private IndexStatus ofFiles(IndexMeta index, HybridTs asOf) {
     long total = 0;
     long indexed = 0;
     int status = FINISHED;
@@ -36,11 +71,18 @@ public record IndexProgress(
       }
       int rows = record.meta().stats().rows();
       total += rows;
-      if (!IndexFilePolicy.isMissing(record.meta(), index, collection, minRows)) {
+      String failure;
+      if (collection
+          .schema()
+          .needsBackfillOf(record.meta().stats().schemaVersion(), index.fieldId())) {
+        indexed += record.meta().stats().backfilledRows();
+        failure = record.attemptsOf(TaskAttempts.COMPACTION).failure();
+      } else if (IndexFilePolicy.isMissing(record.meta(), index, collection, minRows)) {
+        failure = builds.failureOf(collection.id(), record.id(), index.id());
+      } else {
         indexed += rows;
         continue;
       }
-      String failure = builds.failureOf(collection.id(), record.id(), index.id());
       if (failure != null) {
         status = FAILED;
         reasons.append(record.id()).append(": ").append(failure).append(';');

@@ -11,6 +11,7 @@ import io.elanus.role.coord.context.CatalogView;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
+import io.elanus.wire.meta.History;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.meta.SnapshotMeta;
 import io.elanus.wire.service.CallContext;
@@ -28,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Determines the segments and delta logs of a snapshot, and tracks which of them snapshots
 /// reference.
@@ -80,22 +82,27 @@ public final class SnapshotCapturer {
     this.unready = unready;
   }
 
-  /// Captures all writes acknowledged before this call.
+  /// Captures all writes acknowledged before this call, or those up to `asOf` unless that is null.
   ///
   /// @return the contents. Fails with COLLECTION_NOT_FOUND if the collection was dropped, with
   ///   DEADLINE_EXCEEDED if the flush does not finish in time, or with RESOURCE_INSUFFICIENT if
   ///   there are too many segments and delta logs.
   public CompletableFuture<SnapshotMeta.Contents> capture(
-      CallContext context, CollectionMeta collection) {
+      CallContext context, CollectionMeta collection, @Nullable HybridTs asOf) {
     return sealer
         .seal(context, collection)
-        .thenCompose(sealed -> captureWhenFlushed(context, collection, sealed.tick()));
+        .thenCompose(sealed ->
+            captureWhenFlushed(
+                context,
+                collection,
+                asOf == null ? sealed.tick() : History.resolve(collection, asOf, sealed.tick()),
+                asOf != null));
   }
 
   /// Selects the contents as of `ts` once all checkpoints have reached it. Starts over if rows that
-  /// were visible at `ts` may have been removed.
+  /// were visible at `ts` may have been removed, or fails if the client chose it.
   private CompletableFuture<SnapshotMeta.Contents> captureWhenFlushed(
-      CallContext context, CollectionMeta collection, HybridTs ts) {
+      CallContext context, CollectionMeta collection, HybridTs ts, boolean isPast) {
     return loop.submit(() -> {
       CollectionSegments state = segments.of(collection.id());
       if (catalog.collection(collection.id()) == null) {
@@ -103,10 +110,18 @@ public final class SnapshotCapturer {
             ErrorCode.COLLECTION_NOT_FOUND, "collection", collection.name());
       }
       if (!collection.vchannels().stream().allMatch(v -> state.checkpointTick(v).isAtLeast(ts))) {
-        return pollAgain(context, collection, ts);
+        return pollAgain(context, collection, ts, isPast);
       }
-      if (collection.vchannels().stream().anyMatch(v -> state.readableFrom(v).isAfter(ts))) {
-        return capture(context, collection);
+      HybridTs readableFrom =
+          Stream.concat(
+                  collection.vchannels().stream().map(state::readableFrom),
+                  state.live().stream().map(record -> record.meta().deletesAppliedTs()))
+              .reduce(HybridTs.ZERO, HybridTs::max);
+      if (readableFrom.isAfter(ts)) {
+        if (isPast) {
+          throw DbException.invalid(History.tooOld(ts, readableFrom));
+        }
+        return capture(context, collection, /* asOf= */ null);
       }
       List<SegmentMeta> captured = new ArrayList<>();
       for (SegmentRecord record : state.live()) {
@@ -114,9 +129,7 @@ public final class SnapshotCapturer {
         if (state.truncationTick(meta.location().vchannel()).isAtLeast(meta.stats().maxTs())) {
           continue; // Truncated, but not marked as dropped yet.
         }
-        if (meta.deletesAppliedTs().isAfter(ts)) {
-          return capture(context, collection);
-        }
+
         if (ts.isAtLeast(meta.stats().minTs()) && !unready.get().contains(record.id())) {
           captured.add(meta.withIndexes(List.of()));
         }
@@ -126,14 +139,14 @@ public final class SnapshotCapturer {
   }
 
   private CompletableFuture<SnapshotMeta.Contents> pollAgain(
-      CallContext context, CollectionMeta collection, HybridTs ts) {
+      CallContext context, CollectionMeta collection, HybridTs ts, boolean isPast) {
     if (!context.deadline().isNone() && loop.nanoTime() - context.deadline().atNanos() >= 0) {
       throw DbException.withMessageSuffix(
           ErrorCode.DEADLINE_EXCEEDED, "the flush for the snapshot has not finished");
     }
     return loop.scheduler()
         .delay(POLL_INTERVAL)
-        .thenCompose(_ -> captureWhenFlushed(context, collection, ts));
+        .thenCompose(_ -> captureWhenFlushed(context, collection, ts, isPast));
   }
 
   private static SnapshotMeta.Contents contents(

@@ -175,6 +175,11 @@ class ChannelAssignerTest {
     }
 
     @Override
+    public CompletableFuture<Receipts> receipts(CallContext context, FindReceipts request) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
     public CompletableFuture<Done> unlockKeys(CallContext context, UnlockKeys request) {
       throw new AssertionError();
     }

@@ -237,7 +237,8 @@ class DdlValidationTest {
             defaults.users(),
             defaults.roles(),
             defaults.groups(),
-            defaults.drops());
+            defaults.drops(),
+            defaults.writes());
     CoordinatorFixture.Instance limited = small.start();
     limited.ddl(new CreateDatabase("other", Map.of()));
     DbException databases = limited.expectFailure(new CreateDatabase("third", Map.of()));
@@ -277,7 +278,8 @@ class DdlValidationTest {
             defaults.users(),
             defaults.roles(),
             defaults.groups(),
-            defaults.drops());
+            defaults.drops(),
+            defaults.writes());
     CoordinatorFixture.Instance limited = small.start();
     var sent =
         List.of(

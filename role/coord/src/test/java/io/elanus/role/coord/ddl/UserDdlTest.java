@@ -91,7 +91,8 @@ class UserDdlTest {
             new CoordConfig.Users(/* maxUsers= */ 2, "Milvus"),
             defaults.roles(),
             defaults.groups(),
-            defaults.drops());
+            defaults.drops(),
+            defaults.writes());
     Instance instance = fixture.start();
     instance.ddl(new CreateCredential("ann", "hash", ""));
 

@@ -32,7 +32,8 @@ class SnapshotCapturerTest {
   private final DataCoordFixture fixture = new DataCoordFixture(/* shards= */ 2);
 
   private CompletableFuture<Contents> startCapture() {
-    CompletableFuture<Contents> pending = fixture.dataCoord.capture(CONTEXT, fixture.collection());
+    CompletableFuture<Contents> pending =
+        fixture.dataCoord.capture(CONTEXT, fixture.collection(), null);
     fixture.threads.pump();
     return pending;
   }

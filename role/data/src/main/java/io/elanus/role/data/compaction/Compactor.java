@@ -1,5 +1,6 @@
 package io.elanus.role.data.compaction;
 
+import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.error.DbException;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
@@ -8,6 +9,7 @@ import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataNodeService.Compact;
 import java.util.List;
+import java.util.function.UnaryOperator;
 
 /// Rewrites segments without the rows that were deleted or expired up to the request's `readTs`.
 ///
@@ -19,7 +21,11 @@ public final class Compactor {
   private final ObjectStore store;
   private final Workspace workspace;
 
-  public Compactor(ObjectStore store, Workspace workspace) {
+  private final UnaryOperator<ColumnBatch> backfill;
+
+  /// Creates a compactor whose merges pass the rows of each input through `backfill`.
+  public Compactor(ObjectStore store, Workspace workspace, UnaryOperator<ColumnBatch> backfill) {
+    this.backfill = backfill;
     this.workspace = workspace;
     this.store = store;
   }
@@ -75,7 +81,8 @@ public final class Compactor {
       }
       inputs.verify();
       for (LiveRows input : live) {
-        writer.add(new RowGatherer(workspace).take(schema, input), input.timestamps());
+        writer.add(
+            backfill.apply(new RowGatherer(workspace).take(schema, input)), input.timestamps());
       }
       return List.of(finish(request, output, writer, workspace));
     }

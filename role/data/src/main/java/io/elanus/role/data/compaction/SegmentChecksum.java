@@ -38,6 +38,9 @@ public final class SegmentChecksum {
       Arrays.fill(hashes, request.segment().location().partitionId().value());
       CRC32C crc = new CRC32C();
       for (FieldSchema field : request.collection().schema().fields()) {
+        if (request.collection().schema().needsBackfillOf(0, field.id())) {
+          continue; // Each cluster backfills it on its own, and models are not deterministic.
+        }
         Column column = RowGatherer.columnOf(field, live);
         for (int i = 0; i < rows.length; i++) {
           workspace.checkCancelled();

@@ -12,6 +12,7 @@ import io.elanus.engine.text.function.TextFunctions;
 import io.elanus.role.proxy.plan.FilterPlanCache;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.PartitionMeta;
+import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.service.CatalogService;
 import java.time.ZoneId;
 import java.util.List;
@@ -30,12 +31,14 @@ public final class CachedCollection {
   private final RowPartitioner partitioner;
   private final FilterPlanCache filters;
   private final TextFunctions functions;
+  private final WritePolicy writePolicy;
 
   /// Whether the analyzer of any field uses a file resource, such as a dictionary.
   private final boolean readsFiles;
 
   public CachedCollection(CatalogService.CollectionView view) {
     this.view = view;
+    this.writePolicy = WritePolicy.of(view.meta());
     CollectionSchema schema = view.meta().schema();
     this.primaryKey = schema.primaryKey();
 
@@ -62,6 +65,10 @@ public final class CachedCollection {
 
   public CollectionSchema schema() {
     return view.meta().schema();
+  }
+
+  public WritePolicy writePolicy() {
+    return writePolicy;
   }
 
   public FieldSchema primaryKey() {

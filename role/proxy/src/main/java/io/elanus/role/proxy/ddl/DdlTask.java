@@ -199,11 +199,34 @@ public final class DdlTask {
         StringEncodedTypes.parseDefault(field, zone));
   }
 
+  /// Returns the schema against which an addition is validated. With an idempotency key, that omits
+  /// what an earlier attempt may have added, because only the coordinator can tell a retry from a
+  /// duplicate name (rule B-41).
+  ///
+  /// @param field the name of the added field or struct, or empty
+  /// @param function the name of the added function, or empty
+  static CollectionSchema beforeAdding(
+      CallContext context, CollectionSchema schema, String field, String function) {
+    if (context.idempotencyKey().isEmpty()) {
+      return schema;
+    }
+    return schema.nextVersion(
+        schema.fields().stream()
+            .filter(old ->
+                old.isPrimaryKey()
+                    || !(old.name().equals(field) || old.name().startsWith(field + "[")))
+            .toList(),
+        schema.structs().stream().filter(old -> !old.name().equals(field)).toList(),
+        schema.functions().stream().filter(old -> !old.name().equals(function)).toList());
+  }
+
   private CompletableFuture<DdlRequest> prepareAddField(
       CallContext context, DdlRequest.AddField add) {
     return deps.resolveCollection(context, add.database(), add.collection())
         .thenCompose(collection -> {
-          schemaValidator.checkAddedField(add.field(), collection.schema());
+          schemaValidator.checkAddedField(
+              add.field(),
+              beforeAdding(context, collection.schema(), add.field().name(), /* function= */ ""));
           return deps.files()
               .bindFiles(context, List.of(normalize(add.field(), collection.meta().zone())))
               .thenApply(fields ->
@@ -215,7 +238,10 @@ public final class DdlTask {
       CallContext context, DdlRequest.AddStruct add) {
     return deps.resolveCollection(context, add.database(), add.collection())
         .thenApply(collection -> {
-          schemaValidator.checkAddedStruct(add.struct(), add.members(), collection.schema());
+          schemaValidator.checkAddedStruct(
+              add.struct(),
+              add.members(),
+              beforeAdding(context, collection.schema(), add.struct().name(), /* function= */ ""));
           return add;
         });
   }
@@ -233,7 +259,21 @@ public final class DdlTask {
   private CompletableFuture<DdlRequest> prepareCreateIndex(
       CallContext context, DdlRequest.CreateIndex create) {
     return deps.resolveCollection(context, create.database(), create.collection())
-        .thenApply(collection -> resolveIndex(create, collection.schema()));
+        .thenApply(collection -> {
+          DdlRequest.CreateIndex resolved = resolveIndex(create, collection.schema());
+          if (!IndexParamsResolver.asksToReplace(create.userParams())) {
+            return resolved;
+          }
+          Map<String, String> params = new TreeMap<>(resolved.userParams());
+          params.put(IndexMeta.REPLACE, "true");
+          return new DdlRequest.CreateIndex(
+              resolved.database(),
+              resolved.collection(),
+              resolved.field(),
+              resolved.indexName(),
+              params,
+              resolved.buildParams());
+        });
   }
 
   /// Returns the request with validated user parameters and complete build parameters.

@@ -127,7 +127,7 @@ record EmbeddingChangeValidator(ProxyDeps deps, CallContext context, CachedColle
                     + function.name()
                     + " would produce other vectors than the model that embedded the rows of collection "
                     + collection.meta().name()
-                    + "; only its endpoint, credential and connection parameters may change. To change the model, its prompts or its fields, copy the rows to a new"
+                    + "; only its endpoint, credential and connection parameters may change. To change the model, its prompts or its fields, add a nullable vector field with its own function, copy the rows to a new"
                     + " collection, or truncate this one first");
           }
         });

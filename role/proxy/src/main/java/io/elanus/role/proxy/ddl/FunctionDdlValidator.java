@@ -41,7 +41,15 @@ final class FunctionDdlValidator {
       case DdlRequest.AddFunctionField add ->
           deps.resolveCollection(context, add.database(), add.collection())
               .thenCompose(collection ->
-                  submit.apply(context, prepareFunctionField(add, collection.schema())));
+                  submit.apply(
+                      context,
+                      prepareFunctionField(
+                          add,
+                          DdlTask.beforeAdding(
+                              context,
+                              collection.schema(),
+                              add.field().name(),
+                              add.function().name()))));
       case DdlRequest.AlterFunction alter -> {
         requireTextEmbedding(alter.function(), "alter");
         yield checkWithModel(context, alter, alter.function(), submit);
@@ -102,7 +110,8 @@ final class FunctionDdlValidator {
       BiFunction<CallContext, DdlRequest, CompletableFuture<T>> submit) {
     return deps.resolveCollection(context, request.database(), request.collection())
         .thenCompose(collection -> {
-          CollectionSchema schema = collection.schema();
+          CollectionSchema schema =
+              DdlTask.beforeAdding(context, collection.schema(), /* field= */ "", added.name());
           List<FunctionSchema> functions = new ArrayList<>(schema.functions());
           functions.removeIf(old ->
               request instanceof DdlRequest.AlterFunction && old.name().equals(added.name()));

@@ -13,9 +13,9 @@ import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.ddl.DdlTask;
 import io.elanus.role.proxy.quota.QuotaManager;
 import io.elanus.role.proxy.quota.QuotaRequest;
-import io.elanus.role.proxy.validation.UnsupportedFeature;
 import io.elanus.wire.access.Operation;
 import io.elanus.wire.access.RateClass;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
@@ -98,12 +98,7 @@ final class RequestPipeline {
             metrics.measureWrite(
                 operation,
                 context,
-                () -> {
-                  if (!context.idempotencyKey().isEmpty()) {
-                    throw UnsupportedFeature.IDEMPOTENT_WRITES.rejection("idempotency-key");
-                  }
-                  return admit(context, QuotaRequest.ofWrite(operation, request, bytes), work);
-                }));
+                () -> admit(context, QuotaRequest.ofWrite(operation, request, bytes), work)));
   }
 
   /// Authorizes a search or query, runs it with retries, and logs it if it is slow.
@@ -152,9 +147,12 @@ final class RequestPipeline {
   /// it is looked up again.
   private CompletableFuture<CatalogService.CollectionView> findWritableCollection(
       CallContext context, QuotaRequest quota) {
+    int version = context.idempotencyKey().isEmpty() ? 0 : ClusterVersion.WRITE_SEMANTICS;
     return findCollection(context, quota)
         .thenCompose(cached -> {
-          if (cached.writeDenial() == null && cached.fence() == null) {
+          if (cached.writeDenial() == null
+              && cached.fence() == null
+              && cached.clusterVersion() >= version) {
             return CompletableFuture.completedFuture(cached);
           }
           deps.caches().collections().invalidate(quota.database(), List.of(), cached.meta().id());
@@ -163,6 +161,8 @@ final class RequestPipeline {
                 if (current.fence() != null) {
                   throw DbException.withExactMessage(ErrorCode.UNEXPECTED, current.fence());
                 }
+                ClusterVersion.require(
+                    version, current.clusterVersion(), "an idempotency key on a write");
                 String denial = current.writeDenial();
                 if (denial != null) {
                   throw DbException.withMessageSuffix(ErrorCode.MEMORY_LIMIT_EXCEEDED, denial);

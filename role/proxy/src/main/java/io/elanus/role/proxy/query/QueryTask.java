@@ -17,6 +17,7 @@ import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.plan.FilterPlan;
 import io.elanus.role.proxy.plan.OutputPlan;
 import io.elanus.role.proxy.query.AggregationExecutor.RowResult;
+import io.elanus.role.proxy.read.AsOf;
 import io.elanus.role.proxy.read.OutputColumns;
 import io.elanus.role.proxy.read.ReadScopes;
 import io.elanus.role.proxy.read.ReadStepRunner;
@@ -207,7 +208,12 @@ public final class QueryTask {
 
     CompletableFuture<QueryResponse> execute() {
       return shardReader
-          .guarantee(context, collection, request.consistency(), plan.page().iterating())
+          .guarantee(
+              context,
+              collection,
+              request.consistency(),
+              AsOf.of(request.params(), request.target()),
+              plan.page().iterating())
           .thenCompose(this::read);
     }
 

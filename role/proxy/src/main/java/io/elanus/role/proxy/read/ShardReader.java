@@ -20,6 +20,8 @@ import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.context.RequestRetrier;
 import io.elanus.role.proxy.reduce.QueryReduce;
 import io.elanus.role.proxy.reduce.RankedRows;
+import io.elanus.wire.meta.History;
+import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.QueryCoordService;
@@ -36,6 +38,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /// Sends reads to the shard leaders of a collection. It resolves guarantee timestamps and routes,
 /// chooses replicas, and retries when a shard has moved.
@@ -69,11 +72,30 @@ public final class ShardReader {
 
   /// Resolves the guarantee of a read, allocating a timestamp only if the consistency level needs
   /// one. An iterator page also pins its snapshot or renews the pin (rule C-08).
+  ///
+  /// @param asOf the past time to read, which replaces the consistency level (rule C-10), or null
   public CompletableFuture<ReadRequest.Guarantee> guarantee(
       CallContext context,
       CachedCollection collection,
       Consistency consistency,
+      @Nullable HybridTs asOf,
       boolean iterating) {
+    // The pin of an iterator keeps its snapshot after that has left the history.
+    if (asOf != null && (!iterating || GuaranteeTs.isFirstPage(consistency))) {
+      return deps.timestamps()
+          .next(context)
+          .thenApply(now -> History.resolve(collection.meta(), asOf, now))
+          .thenCompose(ts ->
+              iterating
+                  ? guarantee(
+                      context,
+                      collection,
+                      new Consistency(/* useDefault= */ true, consistency.level(), ts.value()),
+                      /* asOf= */ null,
+                      /* iterating= */ true)
+                  : CompletableFuture.completedFuture(
+                      GuaranteeTs.at(ts, collection.meta().updateTs())));
+    }
     CompletableFuture<ReadRequest.Guarantee> resolved =
         resolve(context, collection, consistency, iterating);
     if (!iterating) {
@@ -180,15 +202,7 @@ public final class ShardReader {
       ReadRequest.Guarantee guarantee,
       String filter,
       List<FieldId> outputs) {
-    BiFunction<CollectionRoute, QueryCoordService.Shard, ReadRequest> request =
-        (route, shard) ->
-            new ReadRequest.Query(
-                new ReadRequest.Scope(
-                    shard.vchannel(), collection.id(), partitions, /* ignoreGrowing= */ false),
-                guarantee,
-                filter,
-                outputs,
-                /* limit= */ -1);
+    var request = queryOf(collection, partitions, guarantee, filter, outputs);
     return deps.retry()
         .onReadRoutingError(
             context,
@@ -196,6 +210,43 @@ public final class ShardReader {
             () -> readOnce(context, collection, partitions, shards::contains, request))
         .thenCompose(responses ->
             mergeRows(context, collection, responses, /* offset= */ 0, /* limit= */ -1));
+  }
+
+  /// Like [#readRows] for all partitions, which must be loaded or loading.
+  public CompletableFuture<RankedRows> readRowsOfAllPartitions(
+      CallContext context,
+      CachedCollection collection,
+      Set<VChannel> shards,
+      ReadRequest.Guarantee guarantee,
+      String filter,
+      List<FieldId> outputs) {
+    List<PartitionId> known =
+        collection.meta().partitions().stream().map(PartitionMeta::id).toList();
+    // The query names no partition, so it includes one that has just been created.
+    var request = queryOf(collection, List.of(), guarantee, filter, outputs);
+    return deps.retry()
+        .onRoutingErrorOrLoading(
+            context,
+            onNewRoute(collection),
+            () -> readOnce(context, collection, known, shards::contains, request))
+        .thenCompose(responses ->
+            mergeRows(context, collection, responses, /* offset= */ 0, /* limit= */ -1));
+  }
+
+  private static BiFunction<CollectionRoute, QueryCoordService.Shard, ReadRequest> queryOf(
+      CachedCollection collection,
+      List<PartitionId> partitions,
+      ReadRequest.Guarantee guarantee,
+      String filter,
+      List<FieldId> outputs) {
+    return (_, shard) ->
+        new ReadRequest.Query(
+            new ReadRequest.Scope(
+                shard.vchannel(), collection.id(), partitions, /* ignoreGrowing= */ false),
+            guarantee,
+            filter,
+            outputs,
+            /* limit= */ -1);
   }
 
   /// Merges query responses in primary key order. `limit` is -1 for all rows.

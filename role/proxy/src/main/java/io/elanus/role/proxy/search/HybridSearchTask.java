@@ -16,6 +16,7 @@ import io.elanus.role.proxy.api.TemplateArgument;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.plan.OutputPlan;
+import io.elanus.role.proxy.read.AsOf;
 import io.elanus.role.proxy.read.OutputColumns;
 import io.elanus.role.proxy.read.ReadStepRunner;
 import io.elanus.role.proxy.read.ReducedHits;
@@ -159,7 +160,8 @@ public final class HybridSearchTask {
 
     CompletableFuture<SearchResponse> execute() {
       return shardReader
-          .guarantee(context, collection, request.consistency(), /* iterating= */ false)
+          .guarantee(
+              context, collection, request.consistency(), AsOf.of(request), /* iterating= */ false)
           .thenCompose(this::read)
           .thenCompose(this::respond);
     }

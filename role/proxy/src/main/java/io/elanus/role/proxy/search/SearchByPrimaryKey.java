@@ -14,6 +14,7 @@ import io.elanus.role.proxy.api.SearchResponse;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.plan.KeyFilter;
+import io.elanus.role.proxy.read.AsOf;
 import io.elanus.role.proxy.read.ReadScopes;
 import io.elanus.role.proxy.read.ShardReader;
 import io.elanus.role.proxy.reduce.RankedRows;
@@ -121,7 +122,8 @@ final class SearchByPrimaryKey {
     }
     List<PartitionId> partitions = ReadScopes.resolvePartitions(collection, request.target());
     return shardReader
-        .guarantee(context, collection, request.consistency(), /* iterating= */ false)
+        .guarantee(
+            context, collection, request.consistency(), AsOf.of(request), /* iterating= */ false)
         .thenCompose(guarantee ->
             shardReader.readAll(
                 context,

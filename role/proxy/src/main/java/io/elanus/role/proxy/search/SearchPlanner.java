@@ -20,6 +20,7 @@ import io.elanus.role.proxy.context.ProxyConfig;
 import io.elanus.role.proxy.plan.FilterPlan;
 import io.elanus.role.proxy.plan.OutputPlan;
 import io.elanus.role.proxy.plan.TenantIsolation;
+import io.elanus.role.proxy.read.AsOf;
 import io.elanus.role.proxy.read.ReadScopes;
 import io.elanus.role.proxy.read.RequestFilters;
 import io.elanus.role.proxy.read.TimestampOptions;
@@ -27,6 +28,7 @@ import io.elanus.role.proxy.rerank.BoostParser;
 import io.elanus.role.proxy.validation.ReadLimits;
 import io.elanus.role.proxy.validation.RequestParams;
 import io.elanus.role.proxy.validation.UnsupportedOptionValidator;
+import io.elanus.wire.meta.History;
 import io.elanus.wire.service.ReadRequest;
 import java.util.List;
 import java.util.Map;
@@ -141,6 +143,8 @@ public final class SearchPlanner {
         new TreeMap<>(paramsCache.parse(RequestParams.getString(params, "params")));
     UnsupportedOptionValidator.checkSearch(searchParams);
     searchParams.remove(ReadRequest.Search.Target.SLICE);
+    searchParams.remove(History.AS_OF);
+    searchParams.remove(AsOf.TRAVEL_TIMESTAMP);
     searchParams.remove(ReadRequest.Search.Target.PAGE_SIZE);
     if (!UnsupportedOptionValidator.asksForRecall(searchParams)) {
       searchParams.remove(UnsupportedOptionValidator.CALCULATE_RECALL);

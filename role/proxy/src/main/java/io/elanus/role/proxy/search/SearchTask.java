@@ -14,6 +14,7 @@ import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.consistency.GuaranteeTs;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.plan.OutputPlan;
+import io.elanus.role.proxy.read.AsOf;
 import io.elanus.role.proxy.read.OutputColumns;
 import io.elanus.role.proxy.read.ReadStepRunner;
 import io.elanus.role.proxy.read.ReducedHits;
@@ -122,7 +123,8 @@ public final class SearchTask {
       SearchPlan plan,
       BucketPlan buckets) {
     return shardReader
-        .guarantee(context, collection, request.consistency(), /* iterating= */ false)
+        .guarantee(
+            context, collection, request.consistency(), AsOf.of(request), /* iterating= */ false)
         .thenCompose(guarantee ->
             bucketExecutor.run(context, collection, request, plan, buckets, guarantee));
   }
@@ -182,7 +184,12 @@ public final class SearchTask {
 
     CompletableFuture<SearchResponse> execute() {
       return shardReader
-          .guarantee(context, collection, request.consistency(), plan.options().iterating())
+          .guarantee(
+              context,
+              collection,
+              request.consistency(),
+              AsOf.of(request),
+              plan.options().iterating())
           .thenCompose(this::read)
           .thenCompose(this::measureRecall)
           .thenCompose(this::respond);

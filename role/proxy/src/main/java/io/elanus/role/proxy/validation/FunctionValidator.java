@@ -174,7 +174,7 @@ public final class FunctionValidator {
       throw DbException.invalid(
           "function output field cannot be partition key or clustering key" + suffix);
     }
-    if (output.isNullable()) {
+    if (output.isNullable() && function.type() != FunctionType.TEXT_EMBEDDING) {
       throw DbException.invalid("function output field cannot be nullable" + suffix);
     }
     if (function.outputs().size() != 1) {

@@ -15,6 +15,9 @@ import io.elanus.engine.expr.tree.FieldRef;
 import io.elanus.engine.index.IndexParams;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.VectorMetrics;
+import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.meta.IndexMeta;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -23,6 +26,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.node.ObjectNode;
 
 /// Validates the parameters of a new index, resolves AUTOINDEX and fills in defaults.
 ///
@@ -73,6 +77,8 @@ public final class IndexParamsResolver {
     params.remove(TypeParamKeys.DIM);
     params.remove(TypeParamKeys.MAX_LENGTH);
     params.values().removeIf(String::isEmpty);
+    params.remove(IndexMeta.REPLACE);
+    params.remove(IndexMeta.REPLACING);
     Resolved resolved =
         field.type().isVector()
             ? resolveVectorIndex(field, params)
@@ -86,8 +92,21 @@ public final class IndexParamsResolver {
     // sent.
     Map<String, String> echo = new TreeMap<>(userParams);
     echo.keySet().removeIf(key -> nested.containsKey(key) && !TOP_LEVEL_KEYS.contains(key));
-    echo.put(PARAMS, inner);
+    echo.put(PARAMS, nested.containsKey(IndexMeta.REPLACE) ? withoutReplace(inner) : inner);
     return new Resolved(echo, resolved.buildParams());
+  }
+
+  /// Returns whether the client's parameters enable [IndexMeta#REPLACE], which [#resolve] removes.
+  public static boolean asksToReplace(Map<String, String> supplied) {
+    String inner = supplied.getOrDefault(PARAMS, "");
+    return RequestParams.getBoolean(supplied, IndexMeta.REPLACE)
+        || (!inner.isBlank() && RequestParams.getBoolean(members(inner), IndexMeta.REPLACE));
+  }
+
+  private static String withoutReplace(String json) {
+    return WireJson.read(json.getBytes(StandardCharsets.UTF_8), ObjectNode.class)
+        .without(IndexMeta.REPLACE)
+        .toString();
   }
 
   private static Map<String, String> members(String json) {

@@ -9,13 +9,12 @@ public enum UnsupportedFeature {
       "it selects rows of a Milvus backup, which cannot be imported; use `elanus migrate`"),
   COMPACTION_HISTORY(
       "compactions cannot be listed by collection; pass the id that compact returned"),
-  CONDITIONAL_UPSERT("conditional upserts are not supported; query the stored version first"),
+  CONDITIONAL_UPSERT("write conditions are not supported; set elanus.upsert.versionField instead"),
   ENCRYPTION("encryption at rest is not supported; encrypt the volume or the bucket instead"),
   EXTERNAL_COLLECTIONS("external collections are not supported; import the files instead"),
   FUNCTION_CHAINS("function chains are not supported yet; use a rerank function"),
   IDEMPOTENT_WRITES(
-      "only DDL and imports are deduplicated, not inserts, upserts and deletes; omit the key, and"
-          + " upsert whole rows with your own primary keys to make a retry safe"),
+      "keys are not derived from the payload; send an idempotency-key, or set elanus.write.idempotentRequestIds"),
   NAMESPACES("namespaces are not supported yet; use a partition key"),
   PATH_UPDATE("updating a part of a value is not supported; upsert the whole field"),
   PRESERVED_FIELD_IDS("the server assigns field ids; omit the option and refer to fields by name"),
@@ -31,7 +30,8 @@ public enum UnsupportedFeature {
   SEGMENT_HISTORY(
       "growing, importing and dropped segments cannot be listed; flush the collection and list its"
           + " persistent segments"),
-  TIME_TRAVEL("time travel is not supported; omit the timestamp, or keep past states as snapshots");
+  TIME_TRAVEL(
+      "time travel is not supported here; searches and queries take elanus_as_of as a search parameter or a filter template value");
 
   private final String reason;
 

@@ -9,6 +9,7 @@ import io.elanus.base.schema.TypeParamKeys;
 import io.elanus.common.ingest.RowAssembler;
 import io.elanus.engine.text.analyzer.FieldAnalyzer;
 import io.elanus.wire.access.RateClass;
+import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.service.DdlRequest;
 import java.util.List;
 import java.util.Locale;
@@ -48,7 +49,6 @@ public final class UnsupportedOptionValidator {
   private static final Map<String, UnsupportedFeature> READ_FEATURES =
       new TreeMap<>(
           Map.of(
-              "travel_timestamp", UnsupportedFeature.TIME_TRAVEL,
               "namespace", UnsupportedFeature.NAMESPACES,
               "rls_principal", UnsupportedFeature.ROW_LEVEL_SECURITY));
 
@@ -91,6 +91,9 @@ public final class UnsupportedOptionValidator {
           PropertyKeys.PARTITION_DISK_QUOTA,
           PropertyKeys.TTL_SECONDS,
           PropertyKeys.TTL_FIELD,
+          PropertyKeys.HISTORY_SECONDS,
+          WritePolicy.VERSION_FIELD,
+          WritePolicy.VERSION_RULE,
           PropertyKeys.PARTITION_KEY_ISOLATION,
           PropertyKeys.COLLECTION_REPLICAS,
           PropertyKeys.COLLECTION_RESOURCE_GROUPS);
@@ -136,6 +139,7 @@ public final class UnsupportedOptionValidator {
   }
 
   private static void check(Map<String, String> options, boolean ofDatabase) {
+    WritePolicy.checkValues(options);
     options.forEach((key, value) -> {
       if (value.isEmpty()) {
         return;
@@ -190,6 +194,14 @@ public final class UnsupportedOptionValidator {
     }
     if ((ofDatabase ? COLLECTION_KEYS : DATABASE_KEYS).contains(key)) {
       return "it is a property of a " + (ofDatabase ? "collection" : "database");
+    }
+    if (key.toLowerCase(Locale.ROOT).matches("elanus\\.(insert|upsert|write|history)\\..*")
+        && !WritePolicy.KEYS.contains(key)
+        && !key.equals(PropertyKeys.HISTORY_SECONDS)) {
+      return "expected " + PropertyKeys.HISTORY_SECONDS + " or one of " + WritePolicy.KEYS;
+    }
+    if (key.equals(PropertyKeys.HISTORY_SECONDS) && !value.matches("[0-9]{1,9}")) {
+      return "expected a whole number of seconds below one billion";
     }
     if (BOOLEAN_KEYS.contains(key) && Booleans.parse(value) == null) {
       return "expected true or false";

@@ -1,15 +1,13 @@
 package io.elanus.role.proxy.write;
 
 import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.error.Invariant;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.common.ingest.KeyHashing;
 import io.elanus.common.ingest.RowPartitioner;
 import io.elanus.role.proxy.cache.CachedCollection;
-import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.TsoService;
 import java.util.Arrays;
-import java.util.concurrent.CompletableFuture;
 
 /// Generates the new primary keys of a partial upsert into a collection with auto ids. Each key
 /// hashes to the shard of the key it replaces, so one transaction deletes the old row and inserts
@@ -17,7 +15,11 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// Confined to its request.
 final class ColocatedKeyGenerator {
-  private static final int MAX_IDS_PER_CALL = 1 << 16;
+  private static final int IDS_PER_STEP = 1 << 10;
+
+  /// With twice the ids that a shard needs and this many more, the chance of too few is below
+  /// 10⁻²⁵.
+  private static final int SPARE_IDS = 64;
 
   private final FieldSchema field;
   private final int shardCount;
@@ -41,21 +43,22 @@ final class ColocatedKeyGenerator {
     this.missing = ids.length;
   }
 
-  /// Returns the new keys, in the order of the replaced ones.
-  CompletableFuture<PrimaryKeys> generate(CallContext context, TsoService tso) {
-    if (missing == 0) {
-      return CompletableFuture.completedFuture(
-          field.type() == DataType.INT64
-              ? PrimaryKeys.of(ids)
-              : PrimaryKeys.of(Arrays.stream(ids).mapToObj(Long::toString).toArray(String[]::new)));
+  /// Returns the size of the range that [#generate] needs. On average, one in `shardCount` ids
+  /// hashes to a given shard.
+  int idCount() {
+    return Math.clamp((2L * ids.length + SPARE_IDS) * shardCount, 1, Integer.MAX_VALUE);
+  }
+
+  /// Returns the new keys, in the order of the replaced ones. They depend only on the range that
+  /// starts at `first`, so a retry can reproduce them.
+  PrimaryKeys generate(long first) {
+    for (long done = 0; missing > 0; done += IDS_PER_STEP) {
+      Invariant.check(done < idCount(), "too few of the ids from %s hash to a shard", first);
+      assign(first + done, (int) Math.min(IDS_PER_STEP, idCount() - done));
     }
-    // On average, one in `shardCount` ids hashes to a given shard.
-    int count = (int) Math.min(MAX_IDS_PER_CALL, (long) missing * shardCount);
-    return tso.allocId(context, new TsoService.AllocId(count))
-        .thenCompose(range -> {
-          assign(range.first(), count);
-          return generate(context, tso);
-        });
+    return field.type() == DataType.INT64
+        ? PrimaryKeys.of(ids)
+        : PrimaryKeys.of(Arrays.stream(ids).mapToObj(Long::toString).toArray(String[]::new));
   }
 
   /// Gives each id of the range to the next row of its shard that has none. Surplus ids are

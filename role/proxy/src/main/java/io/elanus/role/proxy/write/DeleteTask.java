@@ -4,7 +4,6 @@ import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PartitionId;
-import io.elanus.base.schema.DataType;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.expr.tree.ExprAnalysis;
 import io.elanus.engine.expr.tree.PrimaryKeyLookup;
@@ -16,9 +15,13 @@ import io.elanus.role.proxy.plan.FilterPlan;
 import io.elanus.role.proxy.read.RequestFilters;
 import io.elanus.role.proxy.read.ShardReader;
 import io.elanus.role.proxy.validation.NameValidator;
+import io.elanus.role.proxy.validation.UnsupportedFeature;
 import io.elanus.wire.message.Message;
+import io.elanus.wire.meta.History;
 import io.elanus.wire.service.CallContext;
+import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /// Deletes rows. A filter that only lists primary keys is appended to the WAL directly, even if the
@@ -44,6 +47,9 @@ public final class DeleteTask {
   /// Implements [io.elanus.role.proxy.api.DataApi#delete].
   public CompletableFuture<WriteResponse> run(CallContext context, WriteRequest.Delete request) {
     NameValidator.checkCollection(request.collection());
+    if (request.templates().containsKey(History.AS_OF)) {
+      throw UnsupportedFeature.TIME_TRAVEL.rejection(History.AS_OF);
+    }
     WalWriter.Write write = writer.begin(context);
     return steps.withFreshSchema(
         write, request, /* schemaTimestamp= */ 0, collection -> delete(write, collection, request));
@@ -90,13 +96,13 @@ public final class DeleteTask {
       String filter,
       int pass,
       int deletedBefore) {
-    FilteredDelete delete = new FilteredDelete(deps, shardReader, write);
-    return delete
+    return new FilteredDelete(deps, shardReader, write)
         .run(collection, partition, filter)
-        .thenCompose(timeTick -> {
-          int deleted = deletedBefore + delete.deleted();
-          if (!collection.primaryKey().isAutoId() || !delete.hasSkippedKeys()) {
-            return CompletableFuture.completedFuture(buildResponse(collection, deleted, timeTick));
+        .thenCompose(_ -> {
+          int deleted = deletedBefore + write.progress().deleted();
+          if (!collection.primaryKey().isAutoId() || !write.progress().hasSkipped()) {
+            return CompletableFuture.completedFuture(
+                buildResponse(collection, deleted, write.progress().tick()));
           }
           if (pass == MAX_PASSES) {
             throw DbException.withMessageSuffix(
@@ -104,16 +110,18 @@ public final class DeleteTask {
                 "deleted " + deleted + " rows, but others kept changing and may remain; retry");
           }
           // Each pass is a new write; otherwise the channels would discard it as a retry.
-          WalWriter.Write next = writer.begin(write.context());
+          WalWriter.Write next = write.next();
           return next.execute(
               _ -> false,
-              () -> deleteMatches(next, collection, partition, filter, pass + 1, deleted));
+              () ->
+                  next.resume(
+                      () -> deleteMatches(next, collection, partition, filter, pass + 1, deleted)));
         });
   }
 
   private CompletableFuture<WriteResponse> append(
       WalWriter.Write write, CachedCollection collection, PartitionId partition, PrimaryKeys keys) {
-    if (keys.size() == 0) {
+    if (keys.size() == 0 && !write.isIdempotent()) {
       return deps.timestamps()
           .next(write.context())
           .thenApply(now -> buildResponse(collection, /* deleted= */ 0, now));
@@ -122,16 +130,23 @@ public final class DeleteTask {
             write.context(),
             collection,
             WriteFootprint.ofDelete(keys),
-            () -> write.append(RowRouter.deletes(collection, partition, keys)))
-        .thenApply(timeTick -> buildResponse(collection, keys.size(), timeTick));
+            () ->
+                write.append(
+                    keys.size() == 0
+                        ? Map.of(collection.meta().vchannels().getFirst(), List.of())
+                        : RowRouter.deletes(collection, partition, keys),
+                    WriteProgress.Outcome.COMPLETE))
+        .thenApply(_ -> buildResponse(collection, keys.size(), write.progress().tick()));
   }
 
   private static WriteResponse buildResponse(
       CachedCollection collection, int deleted, HybridTs timeTick) {
-    PrimaryKeys none =
-        collection.primaryKey().type() == DataType.INT64
-            ? PrimaryKeys.of(new long[0])
-            : PrimaryKeys.of(new String[0]);
-    return new WriteResponse(none, /* inserted= */ 0, deleted, /* upserted= */ 0, timeTick);
+    return new WriteResponse(
+        WriteSteps.noKeys(collection),
+        /* inserted= */ 0,
+        deleted,
+        /* upserted= */ 0,
+        timeTick,
+        new BitSet());
   }
 }

@@ -3,7 +3,6 @@ package io.elanus.role.proxy.write;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.VChannel;
-import io.elanus.base.time.HybridTs;
 import io.elanus.common.ingest.KeyHashing;
 import io.elanus.common.ingest.RowPartitioner;
 import io.elanus.role.proxy.cache.CachedCollection;
@@ -12,12 +11,16 @@ import io.elanus.role.proxy.read.ShardReader;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadRequest;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /// One delete by filter: deletes the rows that match, unless they have changed since they were
@@ -36,7 +39,8 @@ final class FilteredDelete {
   /// The keys of each shard's latest attempt, in ascending order.
   private final Map<VChannel, PrimaryKeys> matched = new ConcurrentSkipListMap<>();
 
-  private volatile boolean skippedKeys;
+  /// The shards on which a key that matched at first no longer did in a retry.
+  private final Set<VChannel> skipping = new ConcurrentSkipListSet<>();
 
   FilteredDelete(ProxyDeps deps, ShardReader shardReader, WalWriter.Write write) {
     this.deps = deps;
@@ -45,9 +49,9 @@ final class FilteredDelete {
     this.readModifyWrite = new ReadModifyWrite(deps.retry(), shardReader, write);
   }
 
-  /// Runs the delete and returns its largest time tick.
-  CompletableFuture<HybridTs> run(
-      CachedCollection collection, PartitionId partition, String filter) {
+  /// Runs the delete and records the number of deleted keys in the progress of the write. Its one
+  /// "row" counts as skipped if a key has stopped matching.
+  CompletableFuture<Void> run(CachedCollection collection, PartitionId partition, String filter) {
     return readModifyWrite.run(
         collection,
         collection.meta().vchannels(),
@@ -56,7 +60,7 @@ final class FilteredDelete {
   }
 
   /// Reads the matching keys of `shards` and builds one attempt's messages.
-  private CompletableFuture<Map<VChannel, List<Message>>> prepare(
+  private CompletableFuture<Function<VChannel, ReadModifyWrite.Part>> prepare(
       CallContext context,
       CachedCollection collection,
       PartitionId partition,
@@ -74,22 +78,12 @@ final class FilteredDelete {
                 WriteFootprint.ofDelete(rows.keys()),
                 () ->
                     CompletableFuture.completedFuture(
-                        messages(collection, partition, shards, rows.keys()))));
-  }
-
-  /// Returns the number of deleted keys, once [#run] has succeeded.
-  int deleted() {
-    return matched.values().stream().mapToInt(PrimaryKeys::size).sum();
-  }
-
-  /// Returns whether a key that matched at first no longer did in a retry.
-  boolean hasSkippedKeys() {
-    return skippedKeys;
+                        parts(collection, partition, shards, rows.keys()))));
   }
 
   /// Returns the deletes for the `found` keys that also matched in all earlier attempts, and
   /// updates `matched`.
-  private Map<VChannel, List<Message>> messages(
+  private Function<VChannel, ReadModifyWrite.Part> parts(
       CachedCollection collection, PartitionId partition, Set<VChannel> shards, PrimaryKeys found) {
     List<VChannel> channels = collection.meta().vchannels();
     int[] buckets = KeyHashing.buckets(found, channels.size());
@@ -102,11 +96,17 @@ final class FilteredDelete {
       int before = matched.getOrDefault(shard, keys).size();
       PrimaryKeys remaining = matched.merge(shard, keys, FilteredDelete::intersection);
       if (remaining.size() < before) {
-        skippedKeys = true;
+        skipping.add(shard);
       }
       messages.putAll(RowRouter.deletes(collection, partition, remaining));
     }
-    return messages;
+    return shard -> {
+      BitSet skipped = new BitSet();
+      skipped.set(0, skipping.contains(shard));
+      return new ReadModifyWrite.Part(
+          messages.getOrDefault(shard, List.of()),
+          new WriteProgress.Outcome(Objects.requireNonNull(matched.get(shard)).size(), skipped));
+    };
   }
 
   /// Intersects two ascending key lists.

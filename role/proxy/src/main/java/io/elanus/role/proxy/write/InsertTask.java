@@ -1,10 +1,13 @@
 package io.elanus.role.proxy.write;
 
+import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.ErrorText;
 import io.elanus.base.id.PartitionId;
+import io.elanus.base.id.VChannel;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.PropertyKeys;
 import io.elanus.common.ingest.RowAssembler;
@@ -12,20 +15,29 @@ import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.role.proxy.api.WriteResponse;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
+import io.elanus.role.proxy.read.ShardReader;
 import io.elanus.role.proxy.validation.NameValidator;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
+import java.util.Arrays;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 
 /// Inserts rows: validates them, fills in auto ids, defaults and function outputs, routes them to
 /// shards and appends them to the WAL.
 ///
 /// Thread-safe.
 public final class InsertTask {
+  private final ProxyDeps deps;
+  private final ShardReader shardReader;
   private final WriteSteps steps;
   private final WalWriter writer;
 
-  public InsertTask(ProxyDeps deps, WalWriter writer) {
+  public InsertTask(ProxyDeps deps, WalWriter writer, ShardReader shardReader) {
+    this.deps = deps;
+    this.shardReader = shardReader;
     this.steps = new WriteSteps(deps);
     this.writer = writer;
   }
@@ -46,6 +58,9 @@ public final class InsertTask {
   private CompletableFuture<WriteResponse> attempt(
       WalWriter.Write write, CachedCollection collection, WriteRequest.Insert request) {
     long bytes = WriteFootprint.ofConversion(collection, request.columns());
+    if (collection.writePolicy().hasUniqueKeys()) {
+      bytes += WriteFootprint.ofReplacedKeys(collection, request.columns());
+    }
     return steps.convert(
         write.context(),
         collection,
@@ -71,11 +86,53 @@ public final class InsertTask {
     if (generate) {
       rows.checkRowCounts();
     }
-    CompletableFuture<ColumnBatch> completed =
+    CompletableFuture<Void> generated =
         generate
-            ? steps.completeWithNewKeys(write, collection, rows, request.rowCount())
-            : steps.completeRows(write.context(), collection, rows);
-    return completed.thenCompose(batch -> append(write, collection, partition, batch));
+            ? WriteSteps.generateKeys(write, collection, rows)
+            : CompletableFuture.completedFuture(null);
+    if (collection.writePolicy().hasUniqueKeys()
+        && (!generate || collection.isEnabled(PropertyKeys.ALLOW_INSERT_AUTO_ID))) {
+      return generated.thenCompose(_ -> insertUnique(write, collection, partition, rows));
+    }
+    return generated
+        .thenCompose(_ -> steps.completeRows(write.context(), collection, rows))
+        .thenCompose(batch -> append(write, collection, partition, batch));
+  }
+
+  private CompletableFuture<WriteResponse> insertUnique(
+      WalWriter.Write write,
+      CachedCollection collection,
+      PartitionId partition,
+      RowAssembler rows) {
+    rows.checkRequiredFields();
+    rows.checkRowCounts();
+    Column column = Objects.requireNonNull(rows.column(collection.primaryKey()));
+    if (column.hasNulls()) {
+      throw DbException.invalid("a primary key cannot be null");
+    }
+    PrimaryKeys keys = PrimaryKeys.ofColumn(column);
+    return new KeyedRows(
+            deps, shardReader, write, new KeyedRows.Input(collection, partition, rows, keys))
+        .insert()
+        .handle((_, failure) -> {
+          if (failure == null) {
+            return write.progress().toResponse(keys, /* isUpsert= */ false);
+          }
+          DbException error = WireStatus.classify(failure);
+          Set<VChannel> committed =
+              collection.meta().vchannels().stream()
+                  .filter(write.progress()::isCommitted)
+                  .collect(Collectors.toSet());
+          throw committed.isEmpty()
+              ? toClientError(write, error)
+              : toClientError(write, error)
+                  .inContext(
+                      "only the rows at the offsets "
+                          + ErrorText.abbreviate(
+                              Arrays.toString(RowRouter.indexesIn(collection, keys, committed)),
+                              1024)
+                          + " were applied");
+        });
   }
 
   private static CompletableFuture<WriteResponse> append(
@@ -85,19 +142,20 @@ public final class InsertTask {
       ColumnBatch batch) {
     PrimaryKeys keys = WriteSteps.keysOf(collection, batch);
     return write
-        .append(RowRouter.inserts(collection, partition, batch))
+        .append(RowRouter.inserts(collection, partition, batch), WriteProgress.Outcome.COMPLETE)
         .exceptionally(failure -> {
           throw toClientError(write, WireStatus.classify(failure));
         })
-        .thenApply(timeTick ->
-            new WriteResponse(keys, batch.rows(), /* deleted= */ 0, /* upserted= */ 0, timeTick));
+        .thenApply(_ -> write.progress().toResponse(keys, /* isUpsert= */ false));
   }
 
   /// SDKs resend a rate-limited insert, which would duplicate the rows that other shards accepted.
   /// So would an application after it has freed a full disk.
   private static DbException toClientError(WalWriter.Write write, DbException error) {
     boolean isDiskFull = error.code() == ErrorCode.DISK_LIMIT_EXCEEDED;
-    return (isDiskFull || error.code() == ErrorCode.RATE_LIMIT) && write.mayBeApplied()
+    return (isDiskFull || error.code() == ErrorCode.RATE_LIMIT)
+            && write.mayBeApplied()
+            && !write.isIdempotent()
         ? DbException.withMessageSuffix(
                 isDiskFull ? error.code() : ErrorCode.SERVICE_INTERNAL,
                 "some of the rows may have been inserted, read them before retrying: "

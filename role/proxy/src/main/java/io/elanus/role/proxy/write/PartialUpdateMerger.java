@@ -8,6 +8,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
+import io.elanus.base.id.VChannel;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
@@ -29,6 +30,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -81,16 +83,14 @@ final class PartialUpdateMerger {
       }
     }
     String filter = KeyFilter.expression(collection.primaryKey(), keys);
-    return shardReader
-        .readRows(
-            context,
-            collection,
-            RowRouter.shardsOf(collection, keys),
-            partitions,
-            guarantee,
-            filter,
-            outputs)
-        .exceptionallyCompose(failure ->
+    Set<VChannel> shards = RowRouter.shardsOf(collection, keys);
+    CompletableFuture<RankedRows> read =
+        collection.writePolicy().spansPartitions()
+            ? shardReader.readRowsOfAllPartitions(
+                context, collection, shards, guarantee, filter, outputs)
+            : shardReader.readRows(
+                context, collection, shards, partitions, guarantee, filter, outputs);
+    return read.exceptionallyCompose(failure ->
             CompletableFuture.failedFuture(
                 WireStatus.classify(failure).inContext("failed to query")))
         .thenCompose(stored -> {
@@ -132,8 +132,8 @@ final class PartialUpdateMerger {
         || rows.has(Objects.requireNonNull(schema.field(function.inputs().getFirst())));
   }
 
-  /// Merges the `stored` values of `fields` into `rows`. If any key is new, function outputs are
-  /// left out, so that they are computed for all rows.
+  /// Merges the `stored` values of `fields` into `rows`. If any key is new or not backfilled yet,
+  /// function outputs are left out, so that they are computed for all rows.
   private static void fill(
       CachedCollection collection,
       List<FieldId> fields,
@@ -149,7 +149,9 @@ final class PartialUpdateMerger {
     }
     boolean hasNew = rowOf.size() < keys.size();
     for (FieldSchema field : collection.schema().fields()) {
-      if (!fields.contains(field.id()) || (hasNew && field.flags().functionOutput())) {
+      if (!fields.contains(field.id())
+          || (field.flags().functionOutput()
+              && (hasNew || (field.isNullable() && stored.column(field).hasNulls())))) {
         continue;
       }
       Column supplied = rows.column(field);

@@ -16,14 +16,12 @@ import io.elanus.wire.status.WireStatus;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Function;
 
 /// One request that writes rows based on what it read, linearizable per key (rule W-13).
 ///
@@ -45,21 +43,21 @@ final class ReadModifyWrite {
   /// A lock's lease includes this multiple of the time that the rejected attempt took to prepare.
   private static final long LEASE_DURATION_FACTOR = 4;
 
-  /// Reads some shards at a timestamp and returns the messages to append to them, if any. The
-  /// messages must write every key whose row they depend on.
+  /// Reads some shards at a timestamp and returns the part of each. Its messages must write every
+  /// key whose row they depend on.
   interface Step {
-    CompletableFuture<Map<VChannel, List<Message>>> prepare(
+    CompletableFuture<Function<VChannel, Part>> prepare(
         CallContext context, Set<VChannel> shards, ReadRequest.Guarantee guarantee);
   }
 
-  private record Prepared(Map<VChannel, List<Message>> messages, HybridTs readTs) {}
+  /// The `messages` for one shard, which may be none, and the `outcome` of appending them.
+  record Part(List<Message> messages, WriteProgress.Outcome outcome) {}
+
+  private record Prepared(Function<VChannel, Part> parts, HybridTs readTs) {}
 
   private final RequestRetrier retry;
   private final ShardReader shardReader;
   private final WalWriter.Write write;
-
-  /// The time tick of each finished shard, or its read timestamp if there was nothing to write.
-  private final Map<VChannel, HybridTs> committed = new ConcurrentSkipListMap<>();
 
   ReadModifyWrite(RequestRetrier retry, ShardReader shardReader, WalWriter.Write write) {
     this.retry = retry;
@@ -67,14 +65,14 @@ final class ReadModifyWrite {
     this.write = write;
   }
 
-  /// Runs `step` for the `shards` that no earlier call has committed, and returns the largest time
-  /// tick over all shards. A failure is reported only after every shard has finished.
-  CompletableFuture<HybridTs> run(
-      CachedCollection collection, Collection<VChannel> shards, Step step) {
+  /// Runs `step` for the `shards` that have not committed. A failure is reported only after every
+  /// shard has finished.
+  CompletableFuture<Void> run(CachedCollection collection, Collection<VChannel> shards, Step step) {
     Set<VChannel> pending = new TreeSet<>(shards);
-    pending.removeAll(committed.keySet());
-    return attempt(collection, pending, step, /* attempt= */ 1)
-        .thenApply(_ -> Collections.max(committed.values()));
+    pending.removeIf(write.progress()::isCommitted);
+    return pending.isEmpty()
+        ? CompletableFuture.completedFuture(null)
+        : attempt(collection, pending, step, /* attempt= */ 1);
   }
 
   private CompletableFuture<Void> attempt(
@@ -95,16 +93,19 @@ final class ReadModifyWrite {
                   /* retry= */ attempt > 1);
           List<CompletableFuture<Void>> commits = new ArrayList<>();
           for (VChannel shard : shards) {
-            List<Message> messages = prepared.messages().get(shard);
-            if (messages != null) {
+            Part part = prepared.parts().apply(shard);
+            if (!part.messages().isEmpty()) {
               commits.add(
                   write
-                      .appendTo(shard, messages, unchanged)
-                      .thenAccept(timeTick -> committed.put(shard, timeTick))
+                      .appendTo(shard, part.messages(), part.outcome(), unchanged)
                       .exceptionallyCompose(
                           failure -> retryOnConflict(collection, shard, step, attempt, failure)));
+            } else if (write.isIdempotent()) {
+              // This also releases the lock of a retry.
+              commits.add(
+                  write.appendTo(shard, List.of(), part.outcome(), /* precondition= */ null));
             } else {
-              committed.put(shard, prepared.readTs());
+              write.progress().commit(shard, prepared.readTs(), part.outcome());
               if (attempt > 1) {
                 write.unlockKeys(shard);
               }
@@ -120,8 +121,8 @@ final class ReadModifyWrite {
         .freshGuarantee(context, collection)
         .thenCompose(guarantee ->
             step.prepare(context, shards, guarantee)
-                .thenApply(messages ->
-                    new Prepared(messages, Objects.requireNonNull(guarantee.readTs()))));
+                .thenApply(
+                    parts -> new Prepared(parts, Objects.requireNonNull(guarantee.readTs()))));
   }
 
   private CompletableFuture<Void> retryOnConflict(

@@ -81,7 +81,9 @@ final class RowRouter {
       CachedCollection collection, PartitionId partition, PrimaryKeys oldKeys, ColumnBatch batch) {
     // The upsert may change a row's partition key, so the old row can be in any partition.
     PartitionId deleteFrom =
-        collection.partitionKey() == null ? partition : Message.Delete.ALL_PARTITIONS;
+        collection.partitionKey() == null && !collection.writePolicy().spansPartitions()
+            ? partition
+            : Message.Delete.ALL_PARTITIONS;
     Map<VChannel, List<Message>> messages = new TreeMap<>();
     deletes(collection, deleteFrom, oldKeys)
         .forEach((channel, deletes) -> messages.put(channel, new ArrayList<>(deletes)));

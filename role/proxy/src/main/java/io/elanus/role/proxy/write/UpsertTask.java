@@ -1,9 +1,9 @@
 package io.elanus.role.proxy.write;
 
 import io.elanus.base.column.Column;
-import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
@@ -13,12 +13,13 @@ import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.role.proxy.api.WriteResponse;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
+import io.elanus.role.proxy.read.PrimaryKeyColumns;
 import io.elanus.role.proxy.read.ShardReader;
 import io.elanus.role.proxy.validation.NameValidator;
 import io.elanus.wire.service.CallContext;
-import java.util.HashSet;
+import io.elanus.wire.status.WireStatus;
 import java.util.Map;
-import java.util.Set;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -44,26 +45,20 @@ public final class UpsertTask {
     NameValidator.checkCollection(request.collection());
     steps.checkSize(request.columns());
     WalWriter.Write write = writer.begin(context);
-    PartialUpsert partial =
-        request.options().partial() ? new PartialUpsert(deps, shardReader, write, request) : null;
-    CompletableFuture<WriteResponse> response =
-        steps.withFreshSchema(
+    return steps
+        .withFreshSchema(
             write,
             request,
             request.options().schemaTimestamp(),
-            collection -> attempt(write, collection, request, partial));
-    return partial == null
-        ? response
-        : response.exceptionallyCompose(
-            failure -> CompletableFuture.failedFuture(partial.toClientError(failure)));
+            collection -> attempt(write, collection, request))
+        .exceptionally(failure -> {
+          throw toClientError(write, request, failure);
+        });
   }
 
-  /// Makes one attempt under one version of the schema. `partial` is null for a full upsert.
+  /// Makes one attempt under one version of the schema.
   private CompletableFuture<WriteResponse> attempt(
-      WalWriter.Write write,
-      CachedCollection collection,
-      WriteRequest.Upsert request,
-      @Nullable PartialUpsert partial) {
+      WalWriter.Write write, CachedCollection collection, WriteRequest.Upsert request) {
     long bytes =
         WriteFootprint.ofConversion(collection, request.columns())
             + WriteFootprint.ofReplacedKeys(collection, request.columns());
@@ -72,14 +67,11 @@ public final class UpsertTask {
         collection,
         request.columns(),
         bytes,
-        () -> upsert(write, collection, request, partial));
+        () -> upsert(write, collection, request));
   }
 
   private CompletableFuture<WriteResponse> upsert(
-      WalWriter.Write write,
-      CachedCollection collection,
-      WriteRequest.Upsert request,
-      @Nullable PartialUpsert partial) {
+      WalWriter.Write write, CachedCollection collection, WriteRequest.Upsert request) {
     WriteSteps.checkPartitionNameAllowed(collection, request.partition());
     RowAssembler rows = new RowAssembler(collection.meta(), request.columns(), request.rowCount());
     FieldSchema key = collection.primaryKey();
@@ -90,19 +82,40 @@ public final class UpsertTask {
     }
     rows.checkRowCounts();
     PrimaryKeys keys = PrimaryKeys.ofColumn(keyColumn);
-    checkUnique(keys);
+    if (!KeyedRows.repeatsOf(keys, /* keepsLast= */ false).isEmpty()) {
+      throw DbException.invalid("duplicate primary keys are not allowed in the same batch");
+    }
     PartitionId partition = WriteSteps.resolvePartition(collection, request.partition());
     Map<String, ArrayOp> ops = request.options().arrayOps();
     ops.forEach((name, op) -> checkOp(collection.schema().field(name), name, op, rows));
-    if (partial != null) {
-      return partial.run(new PartialUpsert.Input(collection, partition, rows, keys));
+    KeyedRows keyed =
+        new KeyedRows(
+            deps, shardReader, write, new KeyedRows.Input(collection, partition, rows, keys));
+    if (!key.isAutoId()) {
+      return keyed
+          .upsert(request.options())
+          .thenApply(_ -> write.progress().toResponse(keys, /* isUpsert= */ true));
     }
     // With auto ids, the client's keys only select the rows to delete.
-    CompletableFuture<ColumnBatch> completed =
-        key.isAutoId()
-            ? steps.completeWithNewKeys(write, collection, rows, keys.size())
-            : steps.completeRows(write.context(), collection, rows);
-    return completed.thenCompose(batch -> append(write, collection, partition, batch, keys));
+    CompletableFuture<Void> generated;
+    if (request.options().partial()) {
+      ColocatedKeyGenerator generator = new ColocatedKeyGenerator(collection, keys);
+      generated =
+          write
+              .ids(generator.idCount())
+              .thenAccept(
+                  first -> rows.put(key, PrimaryKeyColumns.of(key, generator.generate(first))));
+    } else {
+      generated = WriteSteps.generateKeys(write, collection, rows);
+    }
+    return generated
+        .thenCompose(_ -> keyed.upsert(request.options()))
+        .thenApply(_ ->
+            write
+                .progress()
+                .toResponse(
+                    PrimaryKeys.ofColumn(Objects.requireNonNull(rows.column(key))),
+                    /* isUpsert= */ true));
   }
 
   private static void checkOp(
@@ -125,31 +138,25 @@ public final class UpsertTask {
     }
   }
 
-  private static void checkUnique(PrimaryKeys keys) {
-    Set<Object> seen = new HashSet<>();
-    for (int i = 0; i < keys.size(); i++) {
-      if (!seen.add(keys.keyAt(i))) {
-        throw DbException.invalid("duplicate primary keys are not allowed in the same batch");
-      }
+  /// Returns the error for the client. SDKs resend a request after a retriable error, some by its
+  /// code alone, which must not happen once an array append may have been applied.
+  private static DbException toClientError(
+      WalWriter.Write write, WriteRequest.Upsert request, Throwable failure) {
+    DbException error = WireStatus.classify(failure);
+    boolean clientWouldRetry =
+        error.isRetriable()
+            || error.code().isRetriable()
+            || (error.code() == ErrorCode.COLLECTION_SCHEMA_MISMATCH && write.isPartlyApplied());
+    if (clientWouldRetry
+        && !write.isIdempotent()
+        && write.mayBeApplied()
+        && request.options().arrayOps().containsValue(ArrayOp.APPEND)) {
+      return DbException.withMessageSuffix(
+              ErrorCode.SERVICE_INTERNAL,
+              "the array append may have been applied to some rows, read them before retrying: "
+                  + error.getMessage())
+          .causedBy(error);
     }
-  }
-
-  private CompletableFuture<WriteResponse> append(
-      WalWriter.Write write,
-      CachedCollection collection,
-      PartitionId partition,
-      ColumnBatch batch,
-      PrimaryKeys oldKeys) {
-    PrimaryKeys keys = WriteSteps.keysOf(collection, batch);
-    int count = batch.rows();
-    return write
-        .append(RowRouter.upserts(collection, partition, oldKeys, batch))
-        .thenApply(timeTick ->
-            new WriteResponse(
-                keys,
-                /* inserted= */ count,
-                /* deleted= */ count,
-                /* upserted= */ count,
-                timeTick));
+    return error;
   }
 }

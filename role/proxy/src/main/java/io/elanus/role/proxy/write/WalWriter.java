@@ -13,6 +13,7 @@ import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageHeader;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.message.WriteHeader;
+import io.elanus.wire.message.WriteReceipt;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.StreamingService.Precondition;
@@ -26,6 +27,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -71,7 +73,11 @@ public final class WalWriter {
     private final CallContext context;
     private final Map<VChannel, CompletableFuture<WriteHeader>> headers =
         new ConcurrentSkipListMap<>();
-    private @Nullable CompletableFuture<TsoService.IdRange> ids;
+    private final WriteProgress progress = new WriteProgress();
+    private volatile @Nullable IdempotentWrite idempotency;
+
+    /// The start of the range of generated ids, or 0.
+    private volatile long firstId;
 
     /// Whether an append failed in a way that leaves its outcome unknown.
     private volatile boolean uncertain;
@@ -87,14 +93,80 @@ public final class WalWriter {
       return context;
     }
 
-    /// Returns the auto ids of the write. Every attempt receives the same range.
-    CompletableFuture<TsoService.IdRange> ids(int count) {
-      CompletableFuture<TsoService.IdRange> cached = ids;
-      if (cached == null) {
-        cached = tso.allocId(context, new TsoService.AllocId(count));
-        ids = cached;
+    WriteProgress progress() {
+      return progress;
+    }
+
+    boolean isIdempotent() {
+      return idempotency != null;
+    }
+
+    void makeIdempotent(IdempotentWrite state) {
+      idempotency = state;
+    }
+
+    /// Begins a further write of the same request.
+    Write next() {
+      Write next = new Write(context);
+      IdempotentWrite keyed = idempotency;
+      next.idempotency = keyed == null ? null : keyed.next();
+      return next;
+    }
+
+    /// Returns the first of `count` auto ids. Every attempt receives the same range.
+    CompletableFuture<Long> ids(int count) {
+      return firstId != 0
+          ? CompletableFuture.completedFuture(firstId)
+          : tso.allocId(context, new TsoService.AllocId(count))
+              .thenApply(range -> firstId = range.first());
+    }
+
+    /// Runs `work`. Another request with the same idempotency key can make it fail in many ways, so
+    /// after any failure it resumes from the receipts, if there are new ones.
+    CompletableFuture<WriteResponse> resume(Supplier<CompletableFuture<WriteResponse>> work) {
+      IdempotentWrite keyed = idempotency;
+      if (keyed == null) {
+        return work.get();
       }
-      return cached;
+      // A part can outlive the claim, for example in a force promotion, and its ids must be reused.
+      return keyed.shards().size() == 1
+          ? resume(keyed, work)
+          : recover(keyed).thenCompose(_ -> resume(keyed, work));
+    }
+
+    private CompletableFuture<WriteResponse> resume(
+        IdempotentWrite keyed, Supplier<CompletableFuture<WriteResponse>> work) {
+      long before = context.memory().bytes();
+      return Futures.call(work)
+          .exceptionallyCompose(failure ->
+              recover(keyed)
+                  .thenCompose(hasProgressed -> {
+                    context.memory().shrink(Math.max(0, context.memory().bytes() - before));
+                    return hasProgressed
+                        ? resume(keyed, work)
+                        : CompletableFuture.failedFuture(failure);
+                  }));
+    }
+
+    /// Looks up the receipts of all shards, and returns whether one was unknown.
+    private CompletableFuture<Boolean> recover(IdempotentWrite keyed) {
+      AtomicBoolean hasProgressed = new AtomicBoolean();
+      return Futures.allOf(
+              keyed.shards(),
+              shard ->
+                  retry
+                      .onRoutingError(
+                          context, () -> streaming.receipts(context, keyed.lookupOn(shard)))
+                      .thenAccept(found -> {
+                        for (WriteReceipt receipt : found.receipts()) {
+                          if (keyed.recover(shard, receipt, progress)) {
+                            firstId = keyed.storedFirstId();
+                            applied = true;
+                            hasProgressed.set(true);
+                          }
+                        }
+                      }))
+          .thenApply(_ -> hasProgressed.get());
     }
 
     /// Returns whether some VChannel has applied its part, or may have.
@@ -133,29 +205,27 @@ public final class WalWriter {
       return retry.onError(context, retriable, attempt).whenComplete((_, _) -> end());
     }
 
-    /// Returns the largest time tick once all messages are durable. A failure is reported only
-    /// after every VChannel has responded.
-    CompletableFuture<HybridTs> append(Map<VChannel, ? extends List<Message>> messages) {
-      List<CompletableFuture<HybridTs>> appends = new ArrayList<>(messages.size());
-      messages.forEach(
-          (channel, bodies) -> appends.add(appendTo(channel, bodies, /* precondition= */ null)));
-      if (appends.size() == 1) {
-        return appends.get(0);
-      }
-      return Futures.allOf(appends)
-          .thenApply(done -> {
-            HybridTs last = HybridTs.ZERO;
-            for (CompletableFuture<HybridTs> append : appends) {
-              last = HybridTs.max(last, append.join());
-            }
-            return last;
-          });
+    /// Appends to the VChannels that have not committed, and completes once all messages are
+    /// durable. A failure is reported only after every VChannel has responded.
+    CompletableFuture<Void> append(
+        Map<VChannel, List<Message>> messages, WriteProgress.Outcome outcome) {
+      List<CompletableFuture<Void>> appends = new ArrayList<>(messages.size());
+      messages.forEach((channel, bodies) -> {
+        if (!progress.isCommitted(channel)) {
+          appends.add(appendTo(channel, bodies, outcome, /* precondition= */ null));
+        }
+      });
+      return appends.size() == 1 ? appends.getFirst() : Futures.allOf(appends);
     }
 
-    /// Appends one VChannel's part and returns its time tick. All calls for a VChannel share one
-    /// [WriteHeader], so at most one takes effect. Calls for different VChannels may overlap.
-    CompletableFuture<HybridTs> appendTo(
-        VChannel channel, List<Message> bodies, @Nullable Precondition precondition) {
+    /// Appends one VChannel's part, which may be empty if the write is idempotent. All calls for a
+    /// VChannel share one [WriteHeader], so at most one takes effect. Calls for different VChannels
+    /// may overlap.
+    CompletableFuture<Void> appendTo(
+        VChannel channel,
+        List<Message> bodies,
+        WriteProgress.Outcome outcome,
+        @Nullable Precondition precondition) {
       Span span =
           context
               .span()
@@ -168,14 +238,29 @@ public final class WalWriter {
                   .thenCompose(writeHeader -> {
                     MessageHeader header =
                         MessageHeader.of(channel).withTraceContext(span).withWrite(writeHeader);
-                    StreamingService.AppendRequest request = request(header, bodies, precondition);
-                    return retry.onError(
-                        traced, new AppendRetryPolicy(), () -> send(traced, request));
+                    IdempotentWrite keyed = idempotency;
+                    List<WalMessage> messages =
+                        keyed == null
+                            ? bodies.stream().map(body -> new WalMessage(header, body)).toList()
+                            : keyed.messagesOf(header, bodies, outcome, firstId);
+                    var request =
+                        new StreamingService.AppendRequest(
+                            channel, messages, /* atomic= */ messages.size() > 1, precondition);
+                    return keyed == null
+                        ? sendWithRetries(traced, request)
+                        : keyed
+                            .claim(firstId, claim -> sendWithRetries(traced, claim))
+                            .thenCompose(_ -> sendWithRetries(traced, request));
                   }))
-          .thenApply(response -> {
+          .thenAccept(response -> {
             applied = true;
-            return lastTick(response);
+            progress.commit(channel, lastTick(response), outcome);
           });
+    }
+
+    private CompletableFuture<StreamingService.AppendResponse> sendWithRetries(
+        CallContext traced, StreamingService.AppendRequest request) {
+      return retry.onError(traced, new AppendRetryPolicy(), () -> send(traced, request));
     }
 
     private CompletableFuture<StreamingService.AppendResponse> send(
@@ -213,16 +298,6 @@ public final class WalWriter {
               && (error.code() == ErrorCode.TOO_MANY_REQUESTS
                   || error.code() == ErrorCode.RATE_LIMIT));
     }
-  }
-
-  private static StreamingService.AppendRequest request(
-      MessageHeader header, List<Message> bodies, @Nullable Precondition precondition) {
-    List<WalMessage> messages = new ArrayList<>(bodies.size());
-    for (Message body : bodies) {
-      messages.add(new WalMessage(header, body));
-    }
-    return new StreamingService.AppendRequest(
-        header.vchannel(), messages, /* atomic= */ messages.size() > 1, precondition);
   }
 
   private static HybridTs lastTick(StreamingService.AppendResponse response) {

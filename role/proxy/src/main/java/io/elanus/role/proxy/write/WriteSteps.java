@@ -5,6 +5,7 @@ import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PartitionId;
+import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.common.ingest.RowAssembler;
@@ -65,8 +66,39 @@ public final class WriteSteps {
         error -> isStale(error) && (schemaTimestamp == 0 || write.isPartlyApplied()),
         () ->
             deps.resolveCollection(write.context(), request.database(), request.collection())
-                .thenCompose(
-                    collection -> attempt(write, request, schemaTimestamp, collection, work)));
+                .thenCompose(collection ->
+                    withKey(
+                        write,
+                        request,
+                        collection,
+                        () -> attempt(write, request, schemaTimestamp, collection, work))));
+  }
+
+  /// Runs `work` under the request's idempotency key, if it has one.
+  private CompletableFuture<WriteResponse> withKey(
+      WalWriter.Write write,
+      WriteRequest request,
+      CachedCollection collection,
+      Supplier<CompletableFuture<WriteResponse>> work) {
+    CallContext context = write.context();
+    if (!write.isIdempotent() && !WriteKey.isPresent(context, collection)) {
+      return work.get();
+    }
+    long bytes =
+        switch (request) {
+          case WriteRequest.Insert insert -> sizeBytes(insert.columns());
+          case WriteRequest.Upsert upsert -> sizeBytes(upsert.columns());
+          case WriteRequest.Delete delete -> delete.expression().length();
+        };
+    return deps.runInlineOrOnPool(
+        context,
+        collection,
+        bytes,
+        () -> {
+          write.makeIdempotent(
+              new IdempotentWrite(WriteKey.of(context, collection.id(), request), collection));
+          return write.resume(work);
+        });
   }
 
   private CompletableFuture<WriteResponse> attempt(
@@ -166,16 +198,21 @@ public final class WriteSteps {
     return PrimaryKeys.ofColumn(RowPartitioner.column(rows, collection.primaryKey()));
   }
 
-  /// Like [#completeRows], after giving the `count` rows auto ids, which stay the same when the
-  /// write is retried.
-  CompletableFuture<ColumnBatch> completeWithNewKeys(
-      WalWriter.Write write, CachedCollection collection, RowAssembler rows, int count) {
+  static PrimaryKeys noKeys(CachedCollection collection) {
+    return collection.primaryKey().type() == DataType.INT64
+        ? PrimaryKeys.of(new long[0])
+        : PrimaryKeys.of(new String[0]);
+  }
+
+  /// Gives the rows auto ids, which stay the same when the write is retried.
+  static CompletableFuture<Void> generateKeys(
+      WalWriter.Write write, CachedCollection collection, RowAssembler rows) {
+    int count = rows.rows();
     FieldSchema key = collection.primaryKey();
     write.context().memory().grow(WriteFootprint.ofGeneratedKeys(key, count));
     return write
         .ids(count)
-        .thenAccept(range -> rows.put(key, RowPartitioner.autoIdColumn(key, range.first(), count)))
-        .thenCompose(_ -> completeRows(write.context(), collection, rows));
+        .thenAccept(first -> rows.put(key, RowPartitioner.autoIdColumn(key, first, count)));
   }
 
   /// Rejects an explicit partition name if the collection has a partition key.

@@ -8,6 +8,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.role.proxy.node.FakeCluster;
 import io.elanus.testkit.ManualClock;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import java.util.ArrayList;
@@ -44,7 +45,8 @@ class CollectionCacheTest {
         List.of("alias"),
         Map.of(),
         /* writeDenial= */ null,
-        /* fence= */ null);
+        /* fence= */ null,
+        ClusterVersion.LATEST);
   }
 
   @Test

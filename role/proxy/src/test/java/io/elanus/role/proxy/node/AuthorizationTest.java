@@ -30,6 +30,7 @@ import io.elanus.wire.access.Caller;
 import io.elanus.wire.access.Operation;
 import io.elanus.wire.access.Privileges;
 import io.elanus.wire.message.Message;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.RbacMeta;
@@ -150,7 +151,12 @@ final class AuthorizationTest {
           ? CompletableFuture.failedFuture(DbException.of(ErrorCode.COLLECTION_NOT_FOUND))
           : CompletableFuture.completedFuture(
               new CollectionView(
-                  found, List.of(), Map.of(), /* writeDenial= */ null, /* fence= */ null));
+                  found,
+                  List.of(),
+                  Map.of(),
+                  /* writeDenial= */ null,
+                  /* fence= */ null,
+                  ClusterVersion.LATEST));
     }
 
     @Override

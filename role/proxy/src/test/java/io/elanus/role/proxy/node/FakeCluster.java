@@ -29,6 +29,7 @@ import io.elanus.testkit.TestThreads;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.message.WriteHeader;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.FileResourceMeta;
 import io.elanus.wire.meta.IndexMeta;
@@ -63,6 +64,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// Fakes the other roles for proxy tests. It serves one collection with scripted responses and
@@ -233,7 +235,10 @@ public final class FakeCluster {
             new Rng(1),
             metrics,
             InferenceRuntime.create(
-                ProxyConfig.DEFAULT.models(), MemoryBudget.unlimited(), threads),
+                ProxyConfig.DEFAULT.models(),
+                MemoryBudget.unlimited(),
+                threads,
+                UnaryOperator.identity()),
             MemoryBudget.unlimited()),
         config);
   }
@@ -478,7 +483,8 @@ public final class FakeCluster {
                 request.name()));
       }
       return CompletableFuture.completedFuture(
-          new CollectionView(meta, List.of(), Map.of(), writeDenial, /* fence= */ null));
+          new CollectionView(
+              meta, List.of(), Map.of(), writeDenial, /* fence= */ null, ClusterVersion.LATEST));
     }
 
     @Override

@@ -14,6 +14,7 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.role.proxy.node.FakeCluster;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.access.RateClass;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.service.CallContext;
@@ -105,7 +106,8 @@ class QuotaManagerTest {
                             List.of(),
                             PropertyKeys.databaseQuotas(databaseProperties),
                             /* writeDenial= */ null,
-                            /* fence= */ null)),
+                            /* fence= */ null,
+                            ClusterVersion.LATEST)),
             () -> CompletableFuture.completedFuture("done"))
         .join();
   }

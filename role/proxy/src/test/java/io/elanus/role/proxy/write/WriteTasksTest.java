@@ -746,6 +746,7 @@ class WriteTasksTest {
     return new CallContext(
         Deadline.NONE,
         "test",
+        false,
         "",
         Span.NONE,
         Cancellation.NONE,

@@ -51,7 +51,8 @@ final class GrowingSegmentSet {
           schema.fields().stream()
               .filter(field -> insert.rows().column(field.id()) != null)
               .toList();
-      GrowingRows rows = store.open(id, tick, schema.withFields(present));
+      GrowingRows rows =
+          store.open(id, tick, schema.withFields(present).withVersion(insert.schemaVersion()));
       existing = new Growing(insert.partitionId(), new GrowingSegment(rows));
       growing.put(id, existing);
     }

@@ -75,6 +75,7 @@ final class SearchRead extends ShardRead {
     }
     targets = RowSlice.restrict(search, local);
     ShardSchema schema = view().schema();
+    SegmentSearch.checkBackfilled(schema.schema(), spec.field(), local);
     SearchStrategy strategy =
         SearchStrategy.of(
             search,

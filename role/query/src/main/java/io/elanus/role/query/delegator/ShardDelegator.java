@@ -290,6 +290,7 @@ final class ShardDelegator implements WalTail.Listener {
         }
         yield isNew;
       }
+      case Message.Delete delete when delete.keys().size() == 0 -> false; // Only a receipt.
       case Message.Delete delete -> {
         markActive();
         delete(new DeleteBuffer.Entry(delete.partitionId(), delete.keys(), message.timeTick()));

@@ -21,6 +21,7 @@ import io.elanus.role.query.search.ParallelRunner;
 import io.elanus.role.query.search.SegmentPins;
 import io.elanus.role.query.search.SegmentTarget;
 import io.elanus.role.query.search.SegmentWork;
+import io.elanus.wire.meta.History;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.QueryNodeService.QuerySegments;
@@ -251,6 +252,12 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
       current.unpin();
       if (snapshotTs == null && !shard.serviceTime().isAfter(readTs)) {
         throw shard.unavailable(); // WAL consumption has not reached the view yet.
+      }
+      if (snapshotTs != null && !request.guarantee().iterating()) {
+        throw DbException.withMessageSuffix(
+            ErrorCode.INCONSISTENT_REQUERY,
+            History.tooOld(snapshotTs, current.readableFrom())
+                + "; it is older than a compaction or truncation");
       }
       if (snapshotTs != null) {
         throw DbException.withMessageSuffix(

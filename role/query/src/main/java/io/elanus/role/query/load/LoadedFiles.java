@@ -151,6 +151,11 @@ final class LoadedFiles implements SegmentMemory {
     return data.modifications();
   }
 
+  @Override
+  public long pollModifications() {
+    return data.pollModifications();
+  }
+
   /// Also starts fetching the files that the load will read.
   @Override
   public MemorySegment open(StoredObject object) {

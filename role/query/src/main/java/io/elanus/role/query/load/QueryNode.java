@@ -242,6 +242,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
       acquired = keepMatching(acquired, filter);
       List<SegmentTarget> targets =
           RowSlice.restrict(search, targets(acquired, request.snapshot()));
+      SegmentSearch.checkBackfilled(request.snapshot().schema(), spec.field(), targets);
       List<LoadedSegment> searched = acquired;
       return read(
           context,

@@ -1,8 +1,11 @@
 package io.elanus.role.query.search;
 
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.merge.HitMerge;
 import io.elanus.base.merge.HitSource;
+import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.trace.Span;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.TopK;
@@ -174,6 +177,21 @@ public final class SegmentSearch implements SegmentWork {
     this.unitsPerSegment = (nq + queriesPerUnit - 1) / queriesPerUnit;
     this.queriesPerJointUnit = Math.min(queriesPerUnit, MAX_QUERIES_IN_JOINT_UNIT);
     this.jointUnits = joint.isEmpty() ? 0 : Math.ceilDiv(nq, queriesPerJointUnit);
+  }
+
+  /// Throws the retriable COLLECTION_NOT_FULLY_LOADED if a search of `field` would miss rows that
+  /// are not backfilled (rule C-12).
+  public static void checkBackfilled(
+      CollectionSchema schema, FieldId field, List<SegmentTarget> targets) {
+    for (SegmentTarget target : targets) {
+      if (schema.needsBackfillOf(target.segment().schemaVersion(), field)) {
+        throw DbException.withExactMessage(
+            ErrorCode.COLLECTION_NOT_FULLY_LOADED,
+            "field "
+                + Objects.requireNonNull(schema.field(field)).name()
+                + " cannot be searched until its backfill is complete; describe its index for the progress");
+      }
+    }
   }
 
   private void chooseJointSegments() {

@@ -135,7 +135,7 @@ final class ShardFlushState {
   }
 
   void delete(Message.Delete delete, HybridTs tick, MessageId from) {
-    if (tick.isAfter(deltaTick)) {
+    if (tick.isAfter(deltaTick) && delete.keys().size() > 0) {
       long before = deltas.bytes();
       deltas.add(delete, tick, from);
       memory.deletes().force(deltas.bytes() - before);

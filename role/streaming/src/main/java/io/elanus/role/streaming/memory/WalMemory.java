@@ -30,6 +30,7 @@ public final class WalMemory {
   private final MemoryGate flushes;
   private final Reservation cache;
   private final Reservation deletes;
+  private final Reservation receipts;
   private final AtomicLong bufferedRowBytes = new AtomicLong();
 
   public WalMemory(GrowingRowStore growingRows) {
@@ -45,6 +46,7 @@ public final class WalMemory {
     this.flushes = new MemoryGate(pool.open("flushes"), MAX_CONCURRENT_IO);
     this.cache = pool.open("the WAL tail");
     this.deletes = pool.open("buffered deletes");
+    this.receipts = budget.pool(MemoryUse.METADATA).open("idempotency keys");
   }
 
   public MemoryBudget budget() {
@@ -93,6 +95,11 @@ public final class WalMemory {
   /// Returns the reservation for buffered deletes.
   public Reservation deletes() {
     return deletes;
+  }
+
+  /// Returns the reservation for the receipts of idempotent writes.
+  public Reservation receipts() {
+    return receipts;
   }
 
   /// Returns the counter of off-heap bytes in unflushed rows.

@@ -49,6 +49,8 @@ final class AppendValidator {
             Message.Flush _ ->
             throw DbException.invalid(message.type() + " can only be written by the sequencer");
         case Message.Insert insert -> checkData(request.vchannel(), insert.rows().rows());
+        case Message.Delete delete
+            when delete.keys().size() == 0 && message.header().receipt() != null -> {}
         case Message.Delete delete -> checkData(request.vchannel(), delete.keys().size());
         default -> {
           if (txn) {

@@ -13,6 +13,7 @@ import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.log.WalLog;
+import io.elanus.role.streaming.recovery.IdempotencyWindow;
 import io.elanus.role.streaming.shard.ChannelState;
 import io.elanus.role.streaming.shard.SegmentAssigner;
 import io.elanus.role.streaming.shard.ShardState;
@@ -21,6 +22,7 @@ import io.elanus.role.streaming.timetick.TickWatermark;
 import io.elanus.role.streaming.txn.WalUnit;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.message.WriteHeader;
+import io.elanus.wire.message.WriteReceipt;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.Done;
 import io.elanus.wire.service.StreamingService.AppendRequest;
@@ -28,7 +30,10 @@ import io.elanus.wire.service.StreamingService.AppendResponse;
 import io.elanus.wire.service.StreamingService.UnflushedSegments;
 import io.elanus.wire.service.TsoService.ChannelTerm;
 import io.micrometer.core.instrument.Meter;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -92,6 +97,8 @@ public final class PChannelSequencer {
   private final TickPublisher publisher;
   private final LogWatch watch;
   private final WriteConflicts conflicts;
+  private final IdempotencyWindow window;
+  private final Set<WriteReceipt.Key> receiptsInFlight = new HashSet<>();
   private final FinishedBroadcasts finished = new FinishedBroadcasts();
   private final TimestampGrants grants;
   private final InFlightBatches inFlight;
@@ -118,6 +125,7 @@ public final class PChannelSequencer {
     this.config = deps.config();
     this.log = deps.channel().log();
     this.tail = deps.channel().tail();
+    this.window = deps.channel().window();
     this.assigner = services.sealing().assigner();
     this.faults = services.faults();
     this.metrics = services.metrics();
@@ -147,7 +155,7 @@ public final class PChannelSequencer {
             this::onTsoResponse);
     this.inFlight =
         new InFlightBatches(config.maxInFlightBatches(), this::confirm, this::onBatchFailed);
-    this.gauges = metrics.registerGauges(log.pchannel(), ticks);
+    this.gauges = metrics.registerGauges(log.pchannel(), ticks, window);
     this.sealTimer = timers.every(config.sealCheckInterval(), loop, guarded(this::checkSeals));
   }
 
@@ -361,8 +369,9 @@ public final class PChannelSequencer {
 
   /// Returns whether `append` is a retry of an append that is stamped but not yet durable.
   private boolean duplicatesInFlight(PendingAppend append) {
-    return working.findResponse(append.first()) != null
-        && confirmed.findResponse(append.first()) == null;
+    return receiptsInFlight.contains(append.receiptKey())
+        || (working.findResponse(append.first()) != null
+            && confirmed.findResponse(append.first()) == null);
   }
 
   /// Completes an expired, duplicate or stale append. Returns false if it has to be written.
@@ -378,6 +387,15 @@ public final class PChannelSequencer {
     if (first != null) {
       queue.release();
       append.response().complete(first);
+      return true;
+    }
+    WriteReceipt.Key key = append.receiptKey();
+    if (key != null && window.contains(key)) {
+      reject(
+          append,
+          DbException.withExactMessage(
+              ErrorCode.UNEXPECTED,
+              "a write with this idempotency key has been applied; retry to get its result"));
       return true;
     }
     if (working.isSettled(append.first()) || finished.contains(append.first())) {
@@ -468,6 +486,7 @@ public final class PChannelSequencer {
           return;
         }
         stamper.stamp(head);
+        Optional.ofNullable(head.receiptKey()).ifPresent(receiptsInFlight::add);
         conflicts.recordWrite(head, working);
       }
       queue.poll();
@@ -518,6 +537,7 @@ public final class PChannelSequencer {
     List<WalUnit> units = batch.size() == 0 ? List.of() : batch.units();
     for (WalUnit unit : units) {
       confirmed.apply(unit);
+      window.apply(unit);
       metrics.recordUnit(unit);
     }
     if (units.isEmpty()) {
@@ -533,6 +553,7 @@ public final class PChannelSequencer {
     }
     batch.completeCallers();
     for (PendingAppend append : batch.appends()) {
+      receiptsInFlight.remove(append.receiptKey());
       queue.release();
       metrics.recordLatency(clock.nanoTime() - append.arrivedNanos());
     }
@@ -545,6 +566,7 @@ public final class PChannelSequencer {
     workingStale = true;
     ticks.confirm(batch.lastTick());
     for (PendingAppend append : batch.appends()) {
+      receiptsInFlight.remove(append.receiptKey());
       reject(append, failure);
     }
     boolean fatal =

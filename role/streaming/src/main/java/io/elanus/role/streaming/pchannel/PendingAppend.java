@@ -3,12 +3,14 @@ package io.elanus.role.streaming.pchannel;
 import io.elanus.base.id.VChannel;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;
+import io.elanus.wire.message.WriteReceipt;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.StreamingService.AppendRequest;
 import io.elanus.wire.service.StreamingService.AppendResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /// An append that is queued or in flight; `bytes` estimates its encoded size.
 ///
@@ -60,5 +62,12 @@ record PendingAppend(
 
   WalMessage first() {
     return request.messages().getFirst();
+  }
+
+  /// Returns the key of a client's idempotent write, or null. The primary has deduplicated a
+  /// replicated one.
+  WriteReceipt.@Nullable Key receiptKey() {
+    WriteReceipt receipt = first().header().receipt();
+    return receipt == null || first().header().replicate() != null ? null : receipt.key();
   }
 }

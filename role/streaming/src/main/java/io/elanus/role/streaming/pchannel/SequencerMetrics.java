@@ -1,11 +1,13 @@
 package io.elanus.role.streaming.pchannel;
 
 import io.elanus.base.id.PChannel;
+import io.elanus.role.streaming.recovery.IdempotencyWindow;
 import io.elanus.role.streaming.timetick.TickWatermark;
 import io.elanus.role.streaming.txn.WalUnit;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;
 import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -50,11 +52,24 @@ public final class SequencerMetrics {
     return Counter.builder(name).description(description).register(registry);
   }
 
-  /// Registers the tick gauges of a PChannel. Pass the result to [#removeGauges] on close.
-  List<Meter> registerGauges(PChannel pchannel, TickWatermark ticks) {
+  /// Registers the meters of a PChannel. Pass the result to [#removeGauges] on close.
+  List<Meter> registerGauges(PChannel pchannel, TickWatermark ticks, IdempotencyWindow window) {
     return List.of(
         gauge("milvus_wal_last_allocated_time_tick", pchannel, ticks::allocatedMs),
-        gauge("milvus_wal_last_confirmed_time_tick", pchannel, ticks::confirmedMs));
+        gauge("milvus_wal_last_confirmed_time_tick", pchannel, ticks::confirmedMs),
+        Gauge.builder("elanus_wal_idempotency_keys", window::size)
+            .description("Idempotency keys of writes that the channel remembers")
+            .tag("channel_name", pchannel.name())
+            .register(registry),
+        Gauge.builder("elanus_wal_idempotency_window_seconds", () -> window.oldestAge().toSeconds())
+            .description("Age of the oldest idempotency key that the channel remembers")
+            .tag("channel_name", pchannel.name())
+            .register(registry),
+        FunctionCounter.builder(
+                "elanus_wal_idempotency_evictions", window, IdempotencyWindow::evictions)
+            .description("Idempotency keys that were evicted for lack of memory")
+            .tag("channel_name", pchannel.name())
+            .register(registry));
   }
 
   private Gauge gauge(String name, PChannel pchannel, Supplier<Number> ms) {

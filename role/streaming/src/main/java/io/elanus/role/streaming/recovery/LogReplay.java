@@ -7,6 +7,7 @@ import io.elanus.base.id.MessageId;
 import io.elanus.engine.log.WalLog;
 import io.elanus.role.streaming.shard.ChannelState;
 import io.elanus.role.streaming.txn.WalUnit;
+import java.util.function.Consumer;
 
 /// Rebuilds the state of a PChannel by applying the log to a snapshot.
 ///
@@ -23,6 +24,12 @@ public final class LogReplay {
   ///   tick, an insert into a sealed segment), OPERATION_UNSUPPORTED if a newer version wrote a
   ///   record
   public static ChannelState run(ChannelState.Snapshot snapshot, WalLog log) {
+    return run(snapshot, log, _ -> {});
+  }
+
+  /// Like [#run(ChannelState.Snapshot, WalLog)], and also passes each unit to `listener`.
+  public static ChannelState run(
+      ChannelState.Snapshot snapshot, WalLog log, Consumer<WalUnit> listener) {
     ChannelState state = ChannelState.of(snapshot);
     MessageId end = log.lastId();
     if (!end.isAfter(snapshot.position())) {
@@ -32,6 +39,7 @@ public final class LogReplay {
       while (!units.isDone(end)) {
         for (WalUnit unit : units.next(BATCH_BYTES, end)) {
           state.apply(unit);
+          listener.accept(unit);
         }
       }
     } catch (InvariantViolation e) {

@@ -1,10 +1,13 @@
 package io.elanus.role.streaming.recovery;
 
+import io.elanus.base.bytes.ByteReader;
+import io.elanus.base.bytes.ByteWriter;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Futures;
+import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.meta.Compare;
 import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.meta.KeyValue;
@@ -14,11 +17,15 @@ import io.elanus.engine.storage.meta.Txn;
 import io.elanus.engine.storage.meta.TxnSplitter;
 import io.elanus.role.streaming.shard.ChannelState;
 import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.message.WriteReceipt;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.Iterator;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -33,11 +40,14 @@ import java.util.zip.GZIPOutputStream;
 /// | --- | --- |
 /// | `streaming/<pchannel>/owner` | the owner's term in decimal |
 /// | `streaming/<pchannel>/state` | [ChannelState.Snapshot] as gzipped JSON |
+/// | `streaming/<pchannel>/receipts/<tick>` | encoded [WriteReceipt]s up to that tick |
 /// | `streaming/<pchannel>/flush/<vchannel>` | [FlushPoint] as JSON |
 ///
 /// Thread-safe.
 public final class RecoveryStore {
   private static final int CLAIM_ATTEMPTS = 8;
+  private static final int RECEIPT_CHUNK_BYTES = 256 << 10;
+  private static final String RECEIPTS = "receipts/";
 
   private final MetaStore meta;
   private final PChannel pchannel;
@@ -54,9 +64,11 @@ public final class RecoveryStore {
     this.owner = Long.toString(term).getBytes(StandardCharsets.UTF_8);
   }
 
-  /// The persisted state and flush points of a PChannel; both are empty for a new one.
+  /// The persisted state, flush points and receipts of a PChannel; all are empty for a new one.
   public record Checkpoint(
-      ChannelState.Snapshot state, SortedMap<VChannel, FlushPoint> flushPoints) {}
+      ChannelState.Snapshot state,
+      SortedMap<VChannel, FlushPoint> flushPoints,
+      List<WriteReceipt> receipts) {}
 
   /// Claims ownership for this term and reads the last checkpoint. Fails with CHANNEL_NOT_AVAILABLE
   /// if a higher term owns the channel.
@@ -104,6 +116,7 @@ public final class RecoveryStore {
   private Checkpoint decode(RangeResult range) {
     ChannelState.Snapshot state = ChannelState.Snapshot.EMPTY;
     SortedMap<VChannel, FlushPoint> points = new TreeMap<>();
+    List<WriteReceipt> receipts = new ArrayList<>();
     for (KeyValue entry : range.entries()) {
       String name = entry.key().substring(prefix.length());
       if (name.equals("state")) {
@@ -111,9 +124,13 @@ public final class RecoveryStore {
       } else if (name.startsWith("flush/")) {
         FlushPoint point = WireJson.read(entry.value(), FlushPoint.class);
         points.put(point.vchannel(), point);
+      } else if (name.startsWith(RECEIPTS)) {
+        for (ByteReader in = new ByteReader(entry.value()); in.remaining() > 0; ) {
+          receipts.add(WriteReceipt.readFrom(in));
+        }
       }
     }
-    return new Checkpoint(state, points);
+    return new Checkpoint(state, points, receipts);
   }
 
   /// Fails with CHANNEL_NOT_AVAILABLE if ownership was lost.
@@ -159,6 +176,31 @@ public final class RecoveryStore {
     points.forEach(point -> all.put(flushKey(point.vchannel()), WireJson.write(point)));
     dropped.forEach(vchannel -> all.delete(flushKey(vchannel)));
     return Futures.allOf(TxnSplitter.split(all.build(), Txn.builder().build()), this::write);
+  }
+
+  /// Writes the chunks in order, so that the stored receipts never have a gap.
+  CompletableFuture<Void> saveReceipts(IdempotencyWindow.Changes changes) {
+    CompletableFuture<Void> saved = deleteReceiptsBefore(changes.oldest());
+    for (Iterator<WriteReceipt> rest = changes.added().iterator(); rest.hasNext(); ) {
+      ByteWriter chunk = new ByteWriter(1024);
+      WriteReceipt last;
+      do {
+        last = rest.next();
+        last.writeTo(chunk);
+      } while (rest.hasNext() && chunk.size() < RECEIPT_CHUNK_BYTES);
+      Txn put = Txn.put(receiptsKey(last.tick()), chunk.toArray());
+      saved = saved.thenCompose(_ -> write(put));
+    }
+    return saved;
+  }
+
+  /// Deletes the chunks whose receipts are all older than `tick`.
+  public CompletableFuture<Void> deleteReceiptsBefore(HybridTs tick) {
+    return write(Txn.builder().delete(new KeyRange(prefix + RECEIPTS, receiptsKey(tick))).build());
+  }
+
+  private String receiptsKey(HybridTs tick) {
+    return prefix + RECEIPTS + HexFormat.of().toHexDigits(tick.value());
   }
 
   private String flushKey(VChannel vchannel) {

@@ -1,0 +1,80 @@
+package io.elanus.wire.meta;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.schema.PropertyKeys;
+import io.elanus.base.time.HybridTs;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+
+/// The period in which a collection can be read as it was (rule C-10).
+public final class History {
+  /// The search parameter or filter template value with the time of a read.
+  public static final String AS_OF = "elanus_as_of";
+
+  private History() {}
+
+  /// Parses a hybrid timestamp, or an ISO 8601 time with an offset, which includes its whole
+  /// millisecond. Throws PARAMETER_INVALID for anything else.
+  public static HybridTs parse(String text) {
+    try {
+      return text.matches("[0-9]+")
+          ? new HybridTs(Long.parseUnsignedLong(text))
+          : HybridTs.of(
+              Math.clamp(
+                  OffsetDateTime.parse(text).toInstant().toEpochMilli(),
+                  0,
+                  HybridTs.MAX.physicalMs()),
+              HybridTs.LOGICAL_MASK);
+    } catch (NumberFormatException | DateTimeException | ArithmeticException e) {
+      throw DbException.invalid(
+              AS_OF,
+              "a hybrid timestamp, or an ISO 8601 time with an offset such as 2026-01-31T12:00:00Z",
+              text)
+          .causedBy(e);
+    }
+  }
+
+  /// Returns the oldest timestamp that compactions must keep readable at `nowMs`, or [HybridTs#MAX]
+  /// if the collection has no history.
+  public static HybridTs start(CollectionMeta collection, long nowMs) {
+    long historyMs = PropertyKeys.historyMs(collection.options().properties());
+    return historyMs == 0 ? HybridTs.MAX : HybridTs.of(nowMs, 0).minusMs(historyMs);
+  }
+
+  /// Returns the timestamp of a read as of `requested`.
+  ///
+  /// @param now a fresh timestamp, which replaces a time that is at most a second later, because
+  ///   the oracle can lag behind the client's clock
+  /// @throws DbException PARAMETER_INVALID if the time is outside the history
+  public static HybridTs resolve(CollectionMeta collection, HybridTs requested, HybridTs now) {
+    HybridTs start = start(collection, now.physicalMs());
+    if (start.equals(HybridTs.MAX)) {
+      throw DbException.invalid(
+          "time travel is disabled for collection "
+              + collection.name()
+              + "; set its property "
+              + PropertyKeys.HISTORY_SECONDS);
+    }
+    if (start.isAfter(requested)) {
+      throw DbException.invalid(tooOld(requested, start) + " by " + PropertyKeys.HISTORY_SECONDS);
+    }
+    if (requested.minusMs(1000).isAfter(now)) {
+      throw DbException.invalid(
+          "cannot read as of " + format(requested) + ", because the time is " + format(now));
+    }
+    return HybridTs.min(requested, now);
+  }
+
+  /// Returns the message for a read before `oldest`.
+  public static String tooOld(HybridTs requested, HybridTs oldest) {
+    return "cannot read as of "
+        + format(requested)
+        + ", because the oldest readable time is "
+        + format(oldest);
+  }
+
+  private static String format(HybridTs ts) {
+    return Instant.ofEpochMilli(ts.physicalMs()) + " (timestamp " + ts + ")";
+  }
+}
