@@ -15,6 +15,7 @@ import io.elanus.wire.proto.milvus.GetMetricsRequest;
 import io.elanus.wire.proto.milvus.InsertRequest;
 import io.elanus.wire.proto.milvus.RunAnalyzerRequest;
 import io.elanus.wire.proto.milvus.SearchRequest;
+import io.elanus.wire.proto.milvus.SubSearchRequest;
 import io.elanus.wire.proto.milvus.UpsertRequest;
 import io.elanus.wire.proto.newer.SearchRequestPart;
 import io.elanus.wire.proto.schema.CollectionSchema;
@@ -76,6 +77,8 @@ final class RequestHeapEstimator {
           field(AddCollectionFieldRequest.getDescriptor(), "schema"),
           FieldSchema.getDescriptor(),
           field(SearchRequest.getDescriptor(), "placeholder_group"),
+          PlaceholderGroup.getDescriptor(),
+          field(SubSearchRequest.getDescriptor(), "placeholder_group"),
           PlaceholderGroup.getDescriptor());
 
   /// Strings that may be parsed as JSON later.

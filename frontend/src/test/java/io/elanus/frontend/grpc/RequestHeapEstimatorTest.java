@@ -17,6 +17,7 @@ import io.elanus.wire.proto.milvus.InsertRequest;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.proto.milvus.RunAnalyzerRequest;
 import io.elanus.wire.proto.milvus.SearchRequest;
+import io.elanus.wire.proto.milvus.SubSearchRequest;
 import io.elanus.wire.proto.newer.OrderSpec;
 import io.elanus.wire.proto.newer.SearchAggregationSpec;
 import io.elanus.wire.proto.newer.SearchRequestPart;
@@ -124,6 +125,8 @@ class RequestHeapEstimatorTest {
             expandsMoreThan(
                 20, SearchRequest.newBuilder().setPlaceholderGroup(queries.toByteString()).build()))
         .isTrue();
+    var sub = SubSearchRequest.newBuilder().setPlaceholderGroup(queries.toByteString());
+    assertThat(expandsMoreThan(20, SearchRequest.newBuilder().addSubReqs(sub).build())).isTrue();
     assertThat(expandsMoreThan(20, SearchRequest.parseFrom(part.toByteString()))).isTrue();
   }
 
