@@ -15,6 +15,8 @@ import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http2.Http2Error;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +45,9 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
   /// Larger messages are parsed and started off the event loop.
   private static final int INLINE_BYTES = 64 * 1024;
 
+  /// How long a complete message waits for the half-close, which the Node.js SDK omits in retries.
+  private static final long HALF_CLOSE_WAIT_MS = 20;
+
   private final GrpcStream stream;
   private final RequestScope scope;
   private final AtomicBoolean closed = new AtomicBoolean();
@@ -56,6 +61,7 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
   private int prefixBytes;
 
   private @Nullable InboundBody body;
+  private @Nullable Future<?> halfCloseTimer;
   private boolean halfClosed;
   private boolean streamClosed;
 
@@ -94,8 +100,7 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
     return new Listener<>() {
       @Override
       public void onHalfClose() {
-        halfClosed = true;
-        dispatchIfAdmitted();
+        onRequestEnded();
       }
 
       @Override
@@ -117,6 +122,14 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
         }
       }
     };
+  }
+
+  private void onRequestEnded() {
+    if (halfCloseTimer != null) {
+      halfCloseTimer.cancel(/* mayInterruptIfRunning= */ false);
+    }
+    halfClosed = true;
+    dispatchIfAdmitted();
   }
 
   /// Defers an event until dispatch has finished, because listeners expect serialized calls.
@@ -146,6 +159,13 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
     if (prefixBytes < PREFIX_BYTES || closed.get()) {
       return;
     }
+    if (dispatched != null) {
+      if (data.isReadable()) {
+        // Failing the call would release the memory that its service still uses.
+        scope.execute(() -> stream.reset(Http2Error.PROTOCOL_ERROR));
+      }
+      return;
+    }
     if (messageBytes() > maxMessageBytes()) {
       fail(tooLarge());
       return;
@@ -158,6 +178,13 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
       return;
     }
     body.append(data);
+    if (body.received() == messageBytes() && !halfClosed && halfCloseTimer == null) {
+      halfCloseTimer =
+          stream
+              .channel()
+              .eventLoop()
+              .schedule(this::onRequestEnded, HALF_CLOSE_WAIT_MS, TimeUnit.MILLISECONDS);
+    }
     if (body.isDecided() && messageBytes() > GrpcConnection.STREAM_WINDOW_BYTES / 4) {
       stream.openWindow();
     }

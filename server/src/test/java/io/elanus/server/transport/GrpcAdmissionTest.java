@@ -25,6 +25,7 @@ import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
@@ -194,9 +195,40 @@ class GrpcAdmissionTest {
     ClientCall<QueryRequest, QueryResults> call =
         channel.newCall(MilvusServiceGrpc.getQueryMethod(), CallOptions.DEFAULT);
     call.start(new ClientCall.Listener<>() {}, headers);
-    call.sendMessage(query(0));
-    stub.query(query(0)).get(); // Flushes the connection.
+    call.sendMessage(query(0).toBuilder().setCollectionName("hold").build());
+    call.halfClose();
+    StreamObserver<QueryResults> response = held.take();
 
-    await(() -> requests.reservedBytes() > 10_000);
+    assertThat(requests.reservedBytes()).isGreaterThan(10_000);
+    response.onCompleted();
+  }
+
+  @Test
+  void servesARequestWithoutHalfCloseAndResetsASecondMessage() throws Exception {
+    // Unlike a unary call, a streaming one flushes each message.
+    ClientCall<QueryRequest, QueryResults> call =
+        channel.newCall(
+            MilvusServiceGrpc.getQueryMethod().toBuilder()
+                .setType(MethodType.CLIENT_STREAMING)
+                .build(),
+            CallOptions.DEFAULT);
+    CompletableFuture<io.grpc.Status> closed = new CompletableFuture<>();
+    call.start(
+        new ClientCall.Listener<>() {
+          @Override
+          public void onClose(io.grpc.Status status, Metadata trailers) {
+            closed.complete(status);
+          }
+        },
+        new Metadata());
+    call.sendMessage(query(MB).toBuilder().setCollectionName("hold").build());
+    StreamObserver<QueryResults> response = held.take();
+
+    call.sendMessage(query(0));
+
+    assertThat(closed.get().getCode()).isEqualTo(io.grpc.Status.Code.INTERNAL);
+    assertThat(requests.reservedBytes()).isGreaterThan(MB);
+    response.onNext(QueryResults.getDefaultInstance());
+    response.onCompleted();
   }
 }
