@@ -35,7 +35,7 @@ public final class DiskBudget {
   /// The size of the last rejected write, until there is room for it or another one succeeds.
   private volatile long wantedBytes;
 
-  private final AtomicInteger updatesSinceRejection = new AtomicInteger();
+  private final AtomicInteger updatesSinceRejection = new AtomicInteger(MAX_REJECTION_AGE + 1);
 
   /// The number of measurements for which a rejected file still makes the disk [low][#isLow].
   private final AtomicInteger lowUpdates = new AtomicInteger();
@@ -51,7 +51,7 @@ public final class DiskBudget {
     watermarkBytes = newWatermarkBytes;
     freeBytes.set(usableBytes);
     lowUpdates.updateAndGet(left -> Math.max(0, left - 1));
-    if (!isExhausted() || updatesSinceRejection.incrementAndGet() > MAX_REJECTION_AGE) {
+    if (updatesSinceRejection.incrementAndGet() > MAX_REJECTION_AGE || !isExhausted()) {
       wantedBytes = 0;
     }
   }
@@ -101,7 +101,10 @@ public final class DiskBudget {
   /// Returns whether writes are being rejected or soon will be, so that dispensable data should be
   /// deleted.
   public boolean isLow() {
-    return freeBytes.get() - wantedBytes < 2 * watermarkBytes || lowUpdates.get() > 0;
+    // A drop that follows the advice of a rejection frees space even if a flush has just freed
+    // some.
+    int margin = updatesSinceRejection.get() > MAX_REJECTION_AGE ? 2 : 4;
+    return freeBytes.get() - wantedBytes < margin * watermarkBytes || lowUpdates.get() > 0;
   }
 
   private boolean isExhausted() {
