@@ -48,7 +48,7 @@ final class RowGatherer {
   /// must stay open.
   ColumnBatch take(CollectionSchema schema, LiveRows source) {
     int[] positions = IntStream.range(0, source.rows().length).toArray();
-    if (positions.length < source.segment().rows()) {
+    if (positions.length != source.segment().rows()) {
       return take(schema, List.of(source), positions);
     }
     source.segment().updateSchema(schema);
