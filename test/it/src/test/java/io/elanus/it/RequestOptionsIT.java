@@ -388,7 +388,7 @@ class RequestOptionsIT {
       assertRejected("collections/alter_properties", members, "property of a database");
     }
     String idempotency = "'properties':{'collection.insert.idempotency.enabled':%s}";
-    assertRejected("collections/alter_properties", idempotency.formatted(true), "deduplicated");
+    assertRejected("collections/alter_properties", idempotency.formatted(true), "idempotency-key");
     ok("collections/alter_properties", idempotency.formatted(false));
     assertRejected(
         "indexes/create",

@@ -336,11 +336,14 @@ final class ReplicatedWorkload {
     return proxy(primary)
         .read(context(), CatalogService.listDropped())
         .thenCompose(dropped -> {
-          if (dropped.collections().isEmpty()) {
+          var own =
+              dropped.collections().stream()
+                  .filter(each -> !RetriedWrites.COLLECTIONS.contains(each.name()))
+                  .toList();
+          if (own.isEmpty()) {
             return CompletableFuture.completedFuture(null);
           }
-          CollectionId id =
-              dropped.collections().get(rng.nextInt(dropped.collections().size())).id();
+          CollectionId id = own.get(rng.nextInt(own.size())).id();
           return ddl(rng.nextInt(3) == 0
                   ? new DdlRequest.PurgeCollection(id)
                   : new DdlRequest.UndropCollection(id, "", name))

@@ -44,6 +44,7 @@ import java.util.stream.LongStream;
 final class RetriedWrites {
   private static final String UNIQUE = "unique_keys";
   private static final String GENERATED = "generated_keys";
+  static final Set<String> COLLECTIONS = Set.of(UNIQUE, GENERATED);
   private static final int ROWS = 3;
 
   private final SimMachine machine;

@@ -45,6 +45,7 @@ import io.elanus.wire.status.WireStatus;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
@@ -381,20 +382,19 @@ abstract class CrashPointSuite {
   @MethodSource("kinds")
   void ddlIsAtomicAndIdempotentAtEveryCrashPoint(Kind kind) throws Exception {
     List<Step> steps = Step.numbered(stepsOf(kind));
-    assertThat(steps)
-        .extracting(Step::name)
-        .as("every phase has steps")
+
+    List<String> crashed = new ArrayList<>();
+    for (int i = 0; i < steps.size(); i++) {
+      if (crashAndRecover(kind, steps.get(i), kind.label() + "_" + i)) {
+        crashed.add(steps.get(i).name());
+      }
+    }
+    // Other recorded steps belong to background work and may not recur.
+    assertThat(crashed)
+        .as("every phase has crashed")
         .contains("before write of broadcast/task/", "after write of broadcast/task/")
         .anyMatch(name -> name.startsWith("before append"))
         .anyMatch(name -> name.startsWith("after append"));
-    int crashed = 0;
-    for (int i = 0; i < steps.size(); i++) {
-      if (crashAndRecover(kind, steps.get(i), kind.label() + "_" + i)) {
-        crashed++;
-      }
-    }
-    // Some recorded steps belong to background work and may not recur.
-    assertThat(crashed).isGreaterThan(steps.size() / 2);
   }
 
   /// Runs the operation without a crash and returns the names of the storage steps that it passed.

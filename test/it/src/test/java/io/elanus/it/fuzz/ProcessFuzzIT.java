@@ -118,7 +118,7 @@ class ProcessFuzzIT {
 
   /// Sends requests for the configured duration and returns their number.
   private int fuzz(SoakServer server, FuzzClient user, FuzzClient anonymous, FuzzFindings findings)
-      throws InterruptedException {
+      throws IOException, InterruptedException {
     Deadline end = Deadline.after(SystemClock.INSTANCE, Duration.ofSeconds(SECONDS));
     Semaphore permits = new Semaphore(IN_FLIGHT);
     int count = 0;
@@ -134,7 +134,13 @@ class ProcessFuzzIT {
         }
       } catch (IOException | AssertionError e) {
         throw new AssertionError(
-            "seed " + SEED + ", recent requests:" + recent() + findings.report(), e);
+            "seed "
+                + SEED
+                + ", recent requests:"
+                + recent()
+                + findings.report()
+                + server.lastOutput(),
+            e);
       }
       int index = count;
       latest.put(index, request);

@@ -105,6 +105,13 @@ public final class SoakServer implements AutoCloseable {
     }
   }
 
+  /// Returns the end of the server's output, after giving a dying server time to exit.
+  public String lastOutput() throws IOException, InterruptedException {
+    process.waitFor(5, TimeUnit.SECONDS);
+    String all = Files.readString(output);
+    return process + "\n" + all.substring(Math.max(0, all.length() - 8000));
+  }
+
   /// Sends SIGKILL.
   @Override
   public void close() {
