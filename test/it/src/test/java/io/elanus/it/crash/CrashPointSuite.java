@@ -389,7 +389,8 @@ abstract class CrashPointSuite {
         crashed.add(steps.get(i).name());
       }
     }
-    // Other recorded steps belong to background work and may not recur.
+    // Some recorded steps belong to background work and may not recur.
+    assertThat(crashed).hasSizeGreaterThan(steps.size() / 2);
     assertThat(crashed)
         .as("every phase has crashed")
         .contains("before write of broadcast/task/", "after write of broadcast/task/")

@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import io.elanus.base.error.ErrorCode;
-import io.elanus.base.time.Deadline;
-import io.elanus.base.time.SystemClock;
 import io.elanus.wire.proto.common.Status;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
@@ -33,9 +31,6 @@ import java.util.regex.Pattern;
 /// One client's gRPC and REST connections. Only the start of a response is retained, so that the
 /// test needs far less memory than the server.
 final class SoakClient implements AutoCloseable {
-  /// The default timeout of the server.
-  private static final Duration REST_TIMEOUT = Duration.ofSeconds(30);
-
   private static final Pattern CODE = Pattern.compile("\"code\":(\\d+)");
   private static final Pattern COUNT = Pattern.compile("\"count\\(\\*\\)\":(\\d+)");
 
@@ -115,9 +110,7 @@ final class SoakClient implements AutoCloseable {
             .timeout(Duration.ofMinutes(2))
             .POST(HttpRequest.BodyPublishers.ofString(body(collection, members)))
             .build();
-    Deadline deadline = Deadline.after(SystemClock.INSTANCE, REST_TIMEOUT);
-    InputStream in = http.send(request, HttpResponse.BodyHandlers.ofInputStream()).body();
-    try (in) {
+    try (InputStream in = http.send(request, HttpResponse.BodyHandlers.ofInputStream()).body()) {
       String start = new String(in.readNBytes(1024), UTF_8);
       in.transferTo(OutputStream.nullOutputStream());
       int code = number(CODE, start);
@@ -125,12 +118,6 @@ final class SoakClient implements AutoCloseable {
         throw new Rejected(code, route + " " + start);
       }
       return start;
-    } catch (IOException e) {
-      // The deadline also ends the transfer of a response.
-      if (deadline.hasPassed(SystemClock.INSTANCE)) {
-        throw new Rejected(ErrorCode.DEADLINE_EXCEEDED.number(), e.toString());
-      }
-      throw e;
     }
   }
 
