@@ -29,6 +29,7 @@ REQUEST_IDS = {"elanus.write.idempotentRequestIds": "true"}
 PROPERTIES = {"replaced": {"elanus.insert.onConflict": "replace"}, "skipped": {"elanus.insert.onConflict": "skip"},
               "generated": REQUEST_IDS, "appended": REQUEST_IDS, "plain": {}}
 ARRAYS = 500
+STALL_SECONDS = 180
 
 
 def install_writers(directory):
@@ -72,6 +73,16 @@ def acknowledged(writers):
     return [each for writer in writers for each in re.findall(r"written (?!plain)(\w+) (\d+) (\d+)\n", writer.output())]
 
 
+def await_writes(writers, count):
+    """Returns the number of acknowledged writes once it has reached `count`. Fails if they stall."""
+    done = 0
+    while done < count:
+        done = wait_for(f"more than {done} writes", lambda last=done: (now := len(acknowledged(writers))) > last and now,
+                        STALL_SECONDS, interval=2)
+        time.sleep(2)
+    return done
+
+
 def verify(client, writes):
     for name in PROPERTIES:
         pages = client.query_iterator(name, batch_size=5000, output_fields=["tags"])
@@ -102,15 +113,15 @@ def main():
         writers = [start_writer(cluster, sdk, [*command, uri], range(i, options.writes, len(commands)), rng)
                    for i, (sdk, command) in enumerate(commands.items())]
         for number, name in enumerate(VICTIMS, 1):
-            while (done := len(acknowledged(writers))) < options.writes * number // (2 * len(VICTIMS)):
-                time.sleep(1)
+            done = await_writes(writers, options.writes * number // (len(VICTIMS) + 1))
             print(f"killing {name} after {done} writes", flush=True)
             roles[name].kill()
             roles[name].start()
             roles[name].await_ready()
-        wait_for("the clients", lambda: not any(writer.is_alive() for writer in writers), 1800)
+        await_writes(writers, options.writes)
+        wait_for("the clients", lambda: not any(writer.is_alive() for writer in writers), STALL_SECONDS)
         if len(writes := acknowledged(writers)) != options.writes:
-            raise Failure(f"only {len(writes)} writes were acknowledged")
+            raise Failure(f"{len(writes)} of {options.writes} writes were acknowledged")
         verify(client, writes)
     print("every write took effect once")
 

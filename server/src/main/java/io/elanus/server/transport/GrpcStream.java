@@ -18,6 +18,8 @@ import io.netty.handler.codec.http2.Http2RemoteFlowController;
 import io.netty.handler.codec.http2.Http2Stream;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// The HTTP/2 stream of one gRPC call, with manual inbound flow control. It keeps the request from
@@ -28,6 +30,9 @@ import org.jspecify.annotations.Nullable;
 final class GrpcStream implements CallGate, RequestScope.Carrier {
   /// The window of an admitted stream, large enough for links with a high latency.
   private static final int OPEN_WINDOW_BYTES = 8 << 20;
+
+  /// How long a stream stays open for its client's half-close after the response.
+  private static final long LINGER_MS = 1000;
 
   /// Receives the stream's events instead of grpc-java.
   interface Receiver {
@@ -58,6 +63,7 @@ final class GrpcStream implements CallGate, RequestScope.Carrier {
   /// The data that arrived while the stream was held. The client sends it unasked.
   private @Nullable ByteBuf early;
 
+  private @Nullable Future<?> lingerTimer;
   private boolean pausesConnection;
   private long overheadBytes;
   private boolean windowOpen;
@@ -329,24 +335,31 @@ final class GrpcStream implements CallGate, RequestScope.Carrier {
     }
   }
 
-  /// Called when the response is complete. Tells a client that is still sending to stop, so that it
-  /// cannot keep the stream open.
+  /// Called when the response is complete but the request is not. Resets the stream, so that the
+  /// client cannot keep it open.
+  ///
+  /// An identified client first gets time to end the stream itself. HAProxy forwards the reset as
+  /// CANCEL, and grpc-js never completes a call that receives that together with its response.
   void onResponseSent() {
-    context
-        .executor()
-        .execute(() -> {
+    Runnable reset =
+        () -> {
           if (!closed && !resetSent) {
             resetSent = true;
             long noError = Http2Error.NO_ERROR.code();
             handler.resetStream(context, stream.id(), noError, context.newPromise());
             context.flush();
           }
-        });
+        };
+    long delayMs = scope != null && scope.isIdentified() ? LINGER_MS : 0;
+    lingerTimer = context.executor().schedule(reset, delayMs, TimeUnit.MILLISECONDS);
   }
 
   /// Called when the stream has closed, normally or by a reset.
   void onClosed() {
     closed = true;
+    if (lingerTimer != null) {
+      lingerTimer.cancel(/* mayInterruptIfRunning= */ false);
+    }
     if (scope == null) {
       return;
     }

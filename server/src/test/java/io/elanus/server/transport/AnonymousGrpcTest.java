@@ -8,6 +8,7 @@ import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.MemoryPool;
 import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.random.Rng;
+import io.elanus.base.time.Deadline;
 import io.elanus.base.time.SystemClock;
 import io.elanus.frontend.grpc.CallGate;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
@@ -49,6 +50,7 @@ import org.junit.jupiter.api.Timeout;
 @SuppressWarnings("NullAway.Init") // Each test starts the server with its own timeout.
 class AnonymousGrpcTest {
   private static final int MB = 1 << 20;
+  private static final int DATA = 0;
   private static final int HEADERS = 1;
   private static final int RST_STREAM = 3;
   private static final int SETTINGS = 4;
@@ -172,6 +174,22 @@ class AnonymousGrpcTest {
       client.call("content-type", "application/grpc");
 
       assertThat(client.next(RST_STREAM)).isEqualTo("00000000"); // NO_ERROR
+    }
+  }
+
+  @Test
+  void givesIdentifiedClientTimeToHalfCloseAfterItsResponse() throws Exception {
+    start(Duration.ofMinutes(1));
+    try (RawClient client = new RawClient(INITIAL_WINDOW_SIZE, MB)) {
+      String path = "/" + MilvusServiceGrpc.getQueryMethod().getFullMethodName();
+      client.call(":path", path, "content-type", "application/grpc");
+      client.send(DATA, /* flags= */ 0, /* stream= */ 1, new byte[5]); // An empty message.
+      Deadline linger = Deadline.after(SystemClock.INSTANCE, Duration.ofSeconds(1));
+      held.take().gate().admit("ann");
+
+      assertThat(client.next(DATA)).isEqualTo("0000000000");
+      assertThat(client.next(RST_STREAM)).isEqualTo("00000000"); // NO_ERROR
+      assertThat(linger.hasPassed(SystemClock.INSTANCE)).isTrue();
     }
   }
 
