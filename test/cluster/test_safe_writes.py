@@ -130,6 +130,20 @@ def test_a_policy_applies_from_its_change_on_and_defaults_only_to_new_collection
             shop.alter_collection_properties(old, {key: value})
 
 
+def test_an_import_job_is_accepted_only_if_all_keys_are_generated(server, client):
+    name = create(client, {ON_CONFLICT: "error"}, auto_id=True)
+    assert server.import_job(name, "generated.json", json.dumps(rows((None, 1), (None, 2))).encode())["state"] == "Completed"
+    assert sorted(stored(client, name).values()) == [1, 2]
+
+    job = server.rest("jobs/import/create", collectionName=name, files=[["generated.json"]], options={"auto_commit": "false"})
+    with pytest.raises(MilvusException, match="during an import"):
+        client.alter_collection_properties(name, {"allow_insert_auto_id": "true"})
+    server.rest("jobs/import/abort", **job)
+    wait_for("the abort", lambda: not client.alter_collection_properties(name, {"allow_insert_auto_id": "true"}), tolerate=MilvusException)
+    with pytest.raises(CallFailed, match=ON_CONFLICT):
+        server.rest("jobs/import/create", collectionName=name, files=[["generated.json"]])
+
+
 def test_a_counter_equals_the_number_of_successful_compare_and_sets(client):
     def increment(_):
         return sum(client.upsert(name, rows((1, client.get(name, [1])[0]["n"] + 1)))["upsert_count"] for _ in range(100 if LONG else 15))

@@ -5,6 +5,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.PropertyKeys;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -109,6 +110,14 @@ public record WritePolicy(
           "an INT64 field other than the primary key, in a collection without auto ids",
           field);
     }
+  }
+
+  /// Returns whether a collection has unique keys that clients may choose. Generated keys need no
+  /// check.
+  public static boolean checksKeys(CollectionMeta collection) {
+    return of(collection).hasUniqueKeys()
+        && (!collection.schema().primaryKey().isAutoId()
+            || PropertyKeys.allowsInsertAutoId(collection.options().properties()));
   }
 
   public boolean hasUniqueKeys() {

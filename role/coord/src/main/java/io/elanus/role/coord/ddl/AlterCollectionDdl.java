@@ -153,12 +153,13 @@ final class AlterCollectionDdl {
         meta.withSchema(schema).withOptions(new CollectionMeta.Options(consistency, properties));
     loads.checkReplicaChanges(ReplicaProperties.changes(catalog, after));
     WritePolicy.checkVersionField(schema, properties);
-    WritePolicy policy = WritePolicy.of(after);
-    if (!policy.equals(WritePolicy.of(meta))) {
-      if (policy.hasUniqueKeys() && imports.hasJobs(meta.id())) {
-        throw DbException.invalid(
-            "cannot enable unique keys during an import or a restore; wait for the job or abort it");
-      }
+    if (WritePolicy.checksKeys(after)
+        && !WritePolicy.checksKeys(meta)
+        && imports.hasJobs(meta.id())) {
+      throw DbException.invalid(
+          "cannot enable unique keys during an import or a restore; wait for the job or abort it");
+    }
+    if (!WritePolicy.of(after).equals(WritePolicy.of(meta))) {
       // The shards then reject the writes that a proxy has prepared under the previous policy.
       return planAlter(
           meta,

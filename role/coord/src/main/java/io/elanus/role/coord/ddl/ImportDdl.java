@@ -130,7 +130,7 @@ final class ImportDdl {
 
   private DdlPlan check(Import request, AtomicLong createdJobId) {
     CollectionMeta meta = catalog.requireCollection(request.database(), request.collection());
-    if (WritePolicy.of(meta).hasUniqueKeys()) {
+    if (WritePolicy.checksKeys(meta)) {
       throw DbException.invalid(
           "an import job cannot enforce "
               + WritePolicy.ON_CONFLICT
