@@ -81,15 +81,18 @@ def nft(host, *commands):
 
 
 @contextlib.contextmanager
-def lossy_proxy(address, is_lost, spared=11):
-    """Yields the URI of a TCP proxy that breaks a connection instead of passing on a response whenever `is_lost(data)`."""
-    def forward(source, target, should_break):
+def lossy_proxy(address, is_lost, spared=11, edit=bytes):
+    """Yields the URI of a TCP proxy that breaks a connection instead of passing on a response whenever `is_lost(data)`.
+
+    It passes on `edit(data)` for the data of a request.
+    """
+    def forward(source, target, should_break, convert):
         with contextlib.suppress(OSError), source:
             for count in itertools.count():
                 # The first messages are spared, because pymilvus does not retry a failed reconnect.
                 if not (data := source.recv(1 << 16)) or (count >= spared and should_break(data)):
                     break
-                target.sendall(data)
+                target.sendall(convert(data))
         with contextlib.suppress(OSError):
             target.shutdown(socket.SHUT_RDWR)
 
@@ -102,7 +105,7 @@ def lossy_proxy(address, is_lost, spared=11):
                 except ConnectionError:
                     front.close()
                     continue
-                for arguments in (front, back, lambda _: False), (back, front, is_lost):
+                for arguments in (front, back, lambda _: False, edit), (back, front, is_lost, bytes):
                     arguments[0].setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
                     threading.Thread(target=forward, args=arguments, daemon=True).start()
 

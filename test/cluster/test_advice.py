@@ -59,6 +59,7 @@ def test_advice_on_a_running_server(tmp_path):
         create(server, "notes", [1, 2])
         assert "Without --data" in offline("backup", "--data", server.data, "--to", tmp_path / "backup", status=1)
         server.run("backup", "--to", tmp_path / "backup")
+        assert "without --data" in offline("restore", "--from", tmp_path / "backup", "--data", tmp_path / "new", status=1)
         server.rest("jobs/snapshot/create", collectionName="notes", snapshotName="kept")
         damage(flushed_segment(server, "notes"))
         assert "run 'elanus verify'" in server.run("backup", "--to", tmp_path / "other", status=1).stderr
@@ -77,6 +78,30 @@ def test_advice_on_a_running_server(tmp_path):
         name = server.run("restore", "--from", tmp_path / "backup", "--list").stdout.strip()
         server.run("restore", "--from", tmp_path / "backup", "--name", name)
         assert keys_of(server, "notes") == [1, 2]
+
+
+def test_advice_on_a_segment_that_is_put_back_or_migrated_from_a_backup(tmp_path):
+    with standalone(tmp_path / "east") as server, standalone(tmp_path / "west") as temporary:
+        create(server, "notes", range(500))
+        server.run("backup", "--to", tmp_path / "backup")
+        restart(server)
+        assert len(keys_of(server, "notes")) == 500
+        damage(compound := flushed_segment(server, "notes"))
+        assert "release and load" in server.run("verify", status=1).stdout
+        for file in tmp_path.glob(f"backup/backup-files/*/{compound.parent.name}/*"):
+            shutil.copy(file, compound.parent)
+        for route in "release", "load":
+            server.rest(f"collections/{route}", collectionName="notes")
+        server.run("verify")
+        assert len(keys_of(server, "notes")) == 500
+
+        temporary.run("restore", "--from", tmp_path / "backup")
+        assert len(keys_of(temporary, "notes")) == 500
+        migrate = ["migrate", "--from", temporary.uri, "--collection", "notes"]
+        assert "first rename or drop" in server.run(*migrate, status=1).stderr
+        server.rest("collections/rename", collectionName="notes", newCollectionName="damaged")
+        server.run(*migrate)
+        assert len(keys_of(server, "notes")) == 500
 
 
 def test_advice_on_versions_undrop_and_collection_backups(tmp_path):
@@ -255,6 +280,40 @@ def test_advice_on_an_outdated_wal(tmp_path):
         restart(server, "--set=elanus.storage.forceStart=true")
         restart(server)
         assert (keys_of(server, "notes"), keys_of(server, "later")) == ([1], [2])
+
+
+def test_advice_on_a_log_that_ends_before_its_checkpoint(tmp_path):
+    with standalone(tmp_path) as server:
+        create(server, "notes", [1])
+        server.stop()
+        log = max((server.data / "wal").glob("*_*"), key=lambda each: sum(len(f.read_bytes().rstrip(b"\0")) for f in each.iterdir()))
+        shutil.copytree(log, tmp_path / "outdated")
+        restart(server)
+        server.rest("entities/insert", collectionName="notes", data=[{"id": 2, "vector": [1, 2]}])
+        flushed_segment(server, "notes")
+        server.stop()
+        offline("backup", "--data", server.data, "--to", tmp_path / "backup")
+        shutil.rmtree(log)
+        (tmp_path / "outdated").rename(log)
+        assert re.search("ends before record .* restore the directory from a backup", refusal(server))
+        shutil.rmtree(server.data)
+        offline("restore", "--from", tmp_path / "backup", "--data", server.data)
+        restart(server)
+        assert keys_of(server, "notes") == [1, 2]
+
+
+def test_advice_on_a_verification_that_the_secondary_does_not_know(tmp_path):
+    def change_id(request):
+        return re.sub(rb'("ComputeChecksums","id":)\d\d', rb"\g<1>10", request) if is_unknown else request
+
+    is_unknown = True
+    with (standalone(tmp_path / "east") as east, standalone(tmp_path / "west", WEST) as west,
+          lossy_proxy(("127.0.0.1", west.port), lambda _: False, edit=change_id) as uri):
+        create(east, "notes", [1])
+        east.run("replication", "add", "--target", uri)
+        assert "run it again" in east.run("replication", "verify", status=1).stderr
+        is_unknown = False
+        assert "matches" in east.run("replication", "verify").stdout
 
 
 def test_advice_of_interrupted_commands(tmp_path):

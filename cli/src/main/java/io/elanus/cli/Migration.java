@@ -130,7 +130,8 @@ final class Migration {
   private Checkpoint readCheckpoint() {
     CollectionDefinition existing = target.describe();
     if (existing.description().getCollectionID() == sourceId) {
-      throw new CommandException("--from and --uri name the same server, or a replica of it");
+      throw new CommandException(
+          "--from and --uri name the same server, a replica or a restored backup of it; to copy from a backup, first rename or drop the collection and its aliases on the target");
     }
     String json = existing.properties().get(CollectionDefinition.CHECKPOINT_PROPERTY);
     Checkpoint checkpoint =

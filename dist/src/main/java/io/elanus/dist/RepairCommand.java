@@ -93,6 +93,7 @@ final class RepairCommand implements Command {
     if (damaged.stream().anyMatch(file -> file.path("path").asString().startsWith("deltas/"))) {
       consequences.add(Repair.ROWS_RETURN);
     }
+    consequences.add("A file that a snapshot refers to is left until you drop that snapshot.");
     consequences.add(
         "A repair is not replicated. If another cluster has the intact data, make it the primary and resync instead.");
     if (!confirm(invocation, consequences)) {
@@ -113,7 +114,7 @@ final class RepairCommand implements Command {
     }
     boolean isIntact =
         VerifyCommand.losses(VerifyCommand.poll(client, /* start= */ false)).isEmpty();
-    out.println(isIntact ? "Repaired." : "Damage remains; run the command again.");
+    out.println(isIntact ? "Repaired." : "Damage remains; correct the errors above and run the command again.");
     return isIntact;
   }
 

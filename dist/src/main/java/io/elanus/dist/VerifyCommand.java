@@ -55,7 +55,7 @@ final class VerifyCommand implements Command {
         terminal
             .out()
             .println(
-                "Put intact copies of the files back, restore a backup, or run 'elanus repair'; see docs/guides/damage.md.");
+                "Put intact copies of the files back and then release and load their collections, restore a backup, or run 'elanus repair'; see docs/guides/damage.md.");
       }
       return isIntact;
     }

@@ -412,7 +412,7 @@ final class CollectionDdl {
               + database.name()
               + " has a collection or an alias named "
               + name
-              + "; restore the dropped one under another name");
+              + "; restore the dropped one under another name (--as)");
     }
     // Its shards and segments refer to these copies, so registering a file again would not help.
     if (!files.bindResources(meta.schema()).fields().equals(meta.schema().fields())) {

@@ -143,15 +143,40 @@ class RocksMetaStoreTest extends PersistentMetaStoreContract {
     assertCorrupt();
   }
 
-  @Test
-  void rejectsNewerFormatVersion() throws RocksDBException {
+  private void closeWithFormatVersion(long version) throws RocksDBException {
     store.close();
-    byte[] newer = ByteBuffer.allocate(8).order(ByteOrder.LITTLE_ENDIAN).putLong(3).array();
+    byte[] value = ByteBuffer.allocate(8).order(ByteOrder.LITTLE_ENDIAN).putLong(version).array();
     try (Options options = new Options();
         WriteOptions sync = new WriteOptions().setSync(true);
         RocksDB db = RocksDB.open(options, directory.resolve("meta/rocks").toString())) {
-      db.put(sync, "m/format".getBytes(StandardCharsets.US_ASCII), newer);
+      db.put(sync, "m/format".getBytes(StandardCharsets.US_ASCII), value);
     }
+  }
+
+  @Test
+  void rejectsInvalidFormatVersionUntilACopyIsRestored() throws Exception {
+    put("kept", "value");
+    store.close();
+    Path meta = directory.resolve("meta");
+    Path copy = directory.resolve("copy");
+    try (Stream<Path> files = Files.walk(meta)) {
+      for (Path file : files.toList()) {
+        Files.copy(file, copy.resolve(meta.relativize(file)));
+      }
+    }
+    store = open();
+    closeWithFormatVersion(0);
+    assertCorrupt();
+
+    Files.move(meta, directory.resolve("damaged"));
+    Files.move(copy, meta);
+    store = open();
+    assertThat(await(store.get("kept"))).isPresent();
+  }
+
+  @Test
+  void rejectsNewerFormatVersion() throws RocksDBException {
+    closeWithFormatVersion(3);
 
     assertThatThrownBy(this::open)
         .isInstanceOfSatisfying(
