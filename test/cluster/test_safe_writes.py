@@ -144,6 +144,28 @@ def test_an_import_job_is_accepted_only_if_all_keys_are_generated(server, client
         server.rest("jobs/import/create", collectionName=name, files=[["generated.json"]])
 
 
+def test_a_version_field_cannot_be_enabled_during_a_job(server, client):
+    name = create(client)
+    server.import_job(name, "keyed.json", json.dumps(rows((1, 1))).encode())
+    job = server.rest("jobs/import/create", collectionName=name, files=[["keyed.json"]], options={"auto_commit": "false"})
+    with pytest.raises(MilvusException, match="during an import"):
+        client.alter_collection_properties(name, {VERSION_FIELD: "n"})
+    server.rest("jobs/import/abort", **job)
+
+
+@pytest.mark.parametrize("properties", [{ON_CONFLICT: "skip"}, {VERSION_FIELD: "n"}, {HISTORY: 60}])
+def test_a_load_waits_for_the_restored_rows_that_a_property_depends_on(server, client, properties):
+    name, target = create(client, properties), next(NAMES)
+    client.insert(name, rows(*((key, 5) for key in range(2000))))
+    client.create_snapshot("all", name)
+    client.restore_snapshot("all", name, target)
+    server.rest("collections/load", collectionName=target)
+    if HISTORY not in properties:
+        write = "insert" if ON_CONFLICT in properties else "upsert"
+        assert server.rest(f"entities/{write}", collectionName=target, data=rows((1, 1)))[f"{write}Count"] == 0
+    assert len(stored(client, target)) == 2000
+
+
 def test_a_counter_equals_the_number_of_successful_compare_and_sets(client):
     def increment(_):
         return sum(client.upsert(name, rows((1, client.get(name, [1])[0]["n"] + 1)))["upsert_count"] for _ in range(100 if LONG else 15))

@@ -393,9 +393,9 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
     return holds.unreadySegments();
   }
 
-  /// Returns whether rows of a committed import are still missing from the collection's segments.
-  public boolean isRegisteringImport(CollectionId id) {
-    return holds.isRegistering(id);
+  /// Returns whether a load must wait for rows that an import or a restore has yet to register.
+  public boolean importDelaysLoad(CollectionId id) {
+    return holds.delaysLoad(id);
   }
 
   /// Returns the segment with its finished indexes, including those that need no file.

@@ -153,11 +153,14 @@ final class AlterCollectionDdl {
         meta.withSchema(schema).withOptions(new CollectionMeta.Options(consistency, properties));
     loads.checkReplicaChanges(ReplicaProperties.changes(catalog, after));
     WritePolicy.checkVersionField(schema, properties);
-    if (WritePolicy.checksKeys(after)
-        && !WritePolicy.checksKeys(meta)
-        && imports.hasJobs(meta.id())) {
+    boolean addsCondition =
+        (WritePolicy.checksKeys(after) && !WritePolicy.checksKeys(meta))
+            || (WritePolicy.of(after).versionField() != null
+                && WritePolicy.of(meta).versionField() == null);
+    if (addsCondition && imports.hasJobs(meta.id())) {
       throw DbException.invalid(
-          "cannot enable unique keys during an import or a restore; wait for the job or abort it");
+          "cannot enable unique keys or a version field during an import or a restore;"
+              + " wait for the job or abort it");
     }
     if (!WritePolicy.of(after).equals(WritePolicy.of(meta))) {
       // The shards then reject the writes that a proxy has prepared under the previous policy.

@@ -580,6 +580,12 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
       return runs.values().stream()
           .anyMatch(run -> run.collection().equals(collection) && run.isRegistering());
     }
+
+    @Override
+    public boolean delaysLoad(CollectionId collection) {
+      return runs.values().stream()
+          .anyMatch(run -> run.collection().equals(collection) && run.delaysLoad());
+    }
   }
 
   // Catalog events.

@@ -120,11 +120,11 @@ final class ShardLoad {
     return served;
   }
 
-  /// Returns whether partitions are being loaded while a committed import has yet to register its
-  /// segments. The load must wait for them: on a secondary cluster it can follow the commit
+  /// Returns whether partitions are being loaded while a job has yet to register segments that the
+  /// load must wait for. On a secondary cluster, for example, a load can follow the commit
   /// immediately, although the import had completed on the primary.
   boolean awaitsImport() {
-    return context.dataCoord.isRegisteringImport(load.id())
+    return context.dataCoord.importDelaysLoad(load.id())
         && !replicated.containsAll(load.partitions());
   }
 

@@ -47,4 +47,9 @@ public interface ImportHolds {
   default boolean isRegistering(CollectionId collection) {
     return false;
   }
+
+  /// Returns whether a load of `collection` must wait for a job to register its segments.
+  default boolean delaysLoad(CollectionId collection) {
+    return false;
+  }
 }
