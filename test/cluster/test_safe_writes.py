@@ -306,6 +306,15 @@ def test_reads_of_the_past_equal_a_model(server, client):
         server.rest("jobs/snapshot/create", collectionName=name, snapshotName="late", asOf=timestamp)
 
 
+def test_an_iterator_page_from_before_the_collection_does_not_hold_back_compactions(server, client):
+    name = create(client, shards=1)
+    client.insert(name, rows((1, 1), (2, 2)))
+    client.delete(name, ids=[1])
+    server.rest("collections/flush", collectionName=name)
+    client.query(name, "n >= 0", limit=1, iterator="True", guarantee_timestamp=3)
+    wait_for("the purge", lambda: client.compact(name) and [each.num_rows for each in client.list_persistent_segments(name)] == [1], 10)
+
+
 def test_an_index_is_replaced_under_searches_and_writes_despite_a_crash(server, client):
     def replace(field="v", **params):
         server.rest("indexes/create", collectionName=name, indexParams=[{"fieldName": field, "params": {"elanus.replace": True, **params}}])

@@ -81,7 +81,8 @@ public interface DataCoordService {
   CompletableFuture<CompactionStatus> compactionStatus(CallContext context, FindCompaction request);
 
   /// Prevents compactions planned from now on from removing rows that are visible at or after a
-  /// timestamp. The pin expires unless it is renewed within `elanus.iterator.idleTimeout`.
+  /// timestamp. The pin expires unless it is renewed within `elanus.iterator.idleTimeout`. A
+  /// timestamp that precedes the collection is ignored.
   CompletableFuture<Done> pinReads(CallContext context, PinReads request);
 
   // The remaining methods are called by the consumers of the WAL.

@@ -479,7 +479,11 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   @Override
   public CompletableFuture<Done> pinReads(CallContext context, PinReads request) {
     return serveValue(() -> {
-      compaction.pinReads(queries.requireCollection(request.collectionId()).id(), request.readTs());
+      CollectionMeta collection = queries.requireCollection(request.collectionId());
+      // Clients choose the timestamp of a later page. No row is visible before the creation.
+      if (request.readTs().isAtLeast(collection.createdTs())) {
+        compaction.pinReads(collection.id(), request.readTs());
+      }
       return Done.INSTANCE;
     });
   }
