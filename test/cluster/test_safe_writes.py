@@ -166,6 +166,12 @@ def test_a_load_waits_for_the_restored_rows_that_a_property_depends_on(server, c
     assert len(stored(client, target)) == 2000
 
 
+def test_rest_takes_the_properties_as_params(server, client):
+    name, params = next(NAMES), {ON_CONFLICT: "skip", REQUEST_IDS: "true", HISTORY: "60"}
+    server.rest("collections/create", collectionName=name, dimension=2, params=params)
+    assert client.describe_collection(name)["properties"].items() >= params.items()
+
+
 def test_a_counter_equals_the_number_of_successful_compare_and_sets(client):
     def increment(_):
         return sum(client.upsert(name, rows((1, client.get(name, [1])[0]["n"] + 1)))["upsert_count"] for _ in range(100 if LONG else 15))

@@ -14,6 +14,7 @@ import io.elanus.frontend.rest.convert.RestReadOptions;
 import io.elanus.frontend.rest.convert.RestSchemas;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.validation.UnsupportedOptionValidator;
+import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
 import java.util.ArrayList;
@@ -38,7 +39,12 @@ final class CreateCollectionHandler implements RouteHandler {
           PropertyKeys.WARMUP_SCALAR_FIELD,
           PropertyKeys.WARMUP_SCALAR_INDEX,
           PropertyKeys.WARMUP_VECTOR_FIELD,
-          PropertyKeys.WARMUP_VECTOR_INDEX);
+          PropertyKeys.WARMUP_VECTOR_INDEX,
+          PropertyKeys.HISTORY_SECONDS,
+          WritePolicy.ON_CONFLICT,
+          WritePolicy.VERSION_FIELD,
+          WritePolicy.VERSION_RULE,
+          WritePolicy.REQUEST_IDS);
 
   private final ProxyApi proxy;
 
