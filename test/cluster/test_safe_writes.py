@@ -290,9 +290,13 @@ def test_reads_of_the_past_equal_a_model(server, client):
     assert {hit["id"] for hit in client.hybrid_search(name, [search], RRFRanker(), 50)[0]} == set(expected)
     pages = client.search_iterator(name, [[0, 0]], batch_size=3, search_params={"elanus_as_of": timestamp})
     assert sorted(hit["id"] for page in itertools.takewhile(len, iter(pages.next, None)) for hit in page) == sorted(expected)
-    for members in {"asOf": timestamp}, {"params": {"elanus_as_of": timestamp}}:
-        for route, body in ("query", {"filter": "n >= 0"}), ("search", {"data": [[0, 0]]}):
+    hybrid = {"search": [{"data": [[0, 0]], "annsField": "v", "limit": 50}], "rerank": {"strategy": "rrf"}, "limit": 50}
+    travel = {"travel_timestamp": timestamp}
+    for members in {"asOf": timestamp}, {"params": {"elanus_as_of": timestamp}}, {"params": travel}:
+        for route, body in ("query", {"filter": "n >= 0"}), ("search", {"data": [[0, 0]]}), ("hybrid_search", hybrid):
             assert {int(row["id"]) for row in server.rest(f"entities/{route}", collectionName=name, **body, **members)} == set(expected)
+    hits = server.rest("entities/hybrid_search", collectionName=name, searchParams=travel, **hybrid)
+    assert {int(hit["id"]) for hit in hits} == set(expected)
     server.rest("jobs/snapshot/create", collectionName=name, snapshotName="past", asOf=timestamp)
     job = client.restore_snapshot("past", name, "restored")
     wait_for("the restore", lambda: "Completed" in str(client.get_restore_snapshot_state(job)))

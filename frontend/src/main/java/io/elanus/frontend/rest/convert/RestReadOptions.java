@@ -7,6 +7,7 @@ import io.elanus.common.ingest.RestValues;
 import io.elanus.role.proxy.api.Consistency;
 import io.elanus.role.proxy.api.ReadTarget;
 import io.elanus.role.proxy.api.TemplateArgument;
+import io.elanus.role.proxy.read.AsOf;
 import io.elanus.role.proxy.validation.RequestParams;
 import io.elanus.wire.meta.History;
 import java.util.ArrayList;
@@ -109,7 +110,9 @@ public final class RestReadOptions {
     Stream.of(
             object.get("asOf"),
             object.path("params").get(History.AS_OF),
-            object.path("searchParams").findValue(History.AS_OF))
+            object.path("searchParams").findValue(History.AS_OF),
+            travelTimestamp(object.path("params")),
+            travelTimestamp(object.path("searchParams")))
         .filter(time -> time != null && !time.isNull())
         .forEach(time -> out.put(History.AS_OF, template(History.AS_OF, time)));
     @Nullable ObjectNode params = JsonMembers.getObject(object, "exprParams");
@@ -117,6 +120,11 @@ public final class RestReadOptions {
       params.properties().forEach(e -> out.put(e.getKey(), template(e.getKey(), e.getValue())));
     }
     return out;
+  }
+
+  private static @Nullable JsonNode travelTimestamp(JsonNode params) {
+    JsonNode time = params.findValue(AsOf.TRAVEL_TIMESTAMP);
+    return time == null || AsOf.isUnset(time.toString()) ? null : time;
   }
 
   private static TemplateArgument template(String name, JsonNode json) {

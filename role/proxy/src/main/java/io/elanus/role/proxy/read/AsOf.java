@@ -13,9 +13,9 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Finds the past time that a read asks for in its parameters and template values. All methods
-/// return null for a read of the present, and throw PARAMETER_INVALID for an invalid time or for
-/// two different ones.
+/// Finds the past time that a read asks for in its parameters and template values. The `of`
+/// methods return null for a read of the present, and throw PARAMETER_INVALID for an invalid time
+/// or for two different ones.
 public final class AsOf {
   /// The parameter for Milvus's request field of this name.
   public static final String TRAVEL_TIMESTAMP = "travel_timestamp";
@@ -53,11 +53,16 @@ public final class AsOf {
     };
   }
 
+  /// Returns whether a `travel_timestamp`, which may be quoted, asks for the present.
+  public static boolean isUnset(String travelTimestamp) {
+    return PRESENT.contains(travelTimestamp.replace("\"", ""));
+  }
+
   private static @Nullable HybridTs in(Map<String, String> params) {
     String travel = params.getOrDefault(TRAVEL_TIMESTAMP, "").replace("\"", "");
     String asOf = params.get(History.AS_OF);
     return merge(
-        PRESENT.contains(travel) ? null : History.parse(travel),
+        isUnset(travel) ? null : History.parse(travel),
         asOf == null ? null : History.parse(asOf.replace("\"", "")));
   }
 
