@@ -346,6 +346,9 @@ def test_an_index_is_replaced_under_searches_and_writes_despite_a_crash(server, 
     for part in np.split(np.arange(count), 3):
         client.insert(name, [{"id": key, "n": key % 10, "v": vectors[key]} for key in part.tolist()])
         client.flush(name)
+    client.release_collection(name)
+    client.alter_index_properties(name, "v", {"mmap.enabled": True})
+    client.load_collection(name)
     serve_until(lambda index: index["state"] == "Finished")
     with pytest.raises(CallFailed, match="metric_type"):
         replace(index_type="HNSW", metric_type="IP")
@@ -358,6 +361,7 @@ def test_an_index_is_replaced_under_searches_and_writes_despite_a_crash(server, 
     serve_until(lambda index: index["indexed_rows"] > 0)
     restart(server, name)
     assert serve_until(lambda index: index["state"] == "Finished")["index_type"] == "HNSW_SQ"
+    assert "mmap.enabled" in client.describe_index(name, "v")
     for kind in "STL_SORT", "BITMAP":
         index = client.prepare_index_params()
         index.add_index("n", index_type=kind, params={"elanus.replace": True})

@@ -22,6 +22,7 @@ import io.elanus.wire.service.DdlRequest.CreateIndex;
 import io.elanus.wire.service.DdlRequest.DropIndex;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -86,7 +87,9 @@ final class IndexDdl {
       boolean sameField = index.fieldId().equals(field.id());
       boolean samePath = pathOf(field, index.buildParams()).equals(path);
       if (replaces && sameField && samePath) {
-        return checkReplace(index, name, userParams, request.buildParams());
+        Map<String, String> buildParams = new TreeMap<>(request.buildParams());
+        inheritProperties(index, userParams, buildParams);
+        return checkReplace(index, name, userParams, buildParams);
       }
       if (index.name().equals(name)) {
         if (sameField && samePath && sameParams(index.userParams(), request.userParams())) {
@@ -117,6 +120,22 @@ final class IndexDdl {
                         userParams,
                         request.buildParams(),
                         HybridTs.ZERO))));
+  }
+
+  /// Adds the alterable properties of `current` that its replacement does not set. The offset cache
+  /// is specific to the index type.
+  private static void inheritProperties(
+      IndexMeta current, Map<String, String> userParams, Map<String, String> buildParams) {
+    boolean sameType =
+        Objects.equals(
+            current.buildParams().get(IndexParamKeys.INDEX_TYPE),
+            buildParams.get(IndexParamKeys.INDEX_TYPE));
+    for (String key : ALTERABLE_PROPERTIES) {
+      if (!buildParams.containsKey(key) && (sameType || !key.equals(IndexParamKeys.OFFSET_CACHE))) {
+        userParams.computeIfAbsent(key, current.userParams()::get);
+        buildParams.computeIfAbsent(key, current.buildParams()::get);
+      }
+    }
   }
 
   /// Starts a replacement, which supersedes a pending one. The current parameters therefore cancel
