@@ -57,7 +57,8 @@ final class IdempotentWrite {
   synchronized boolean recover(VChannel shard, WriteReceipt receipt, WriteProgress progress) {
     if (receipt.digest() != key.digest()) {
       throw DbException.invalid(
-          "the idempotency key was used for a different request; send a new key");
+          "the idempotency key was used for a different request, or before a schema change;"
+              + " that write may have been applied, so use a new key only for a new write");
     }
     if (storedFirstId != 0 && storedFirstId != receipt.firstId()) {
       throw DbException.invalid(
