@@ -1,6 +1,7 @@
 package io.elanus.role.proxy.ddl;
 
 import io.elanus.base.error.DbException;
+import io.elanus.base.id.CollectionId;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
@@ -9,6 +10,8 @@ import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.validation.FunctionValidator;
 import io.elanus.role.proxy.validation.SchemaValidator;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.DataCoordService;
+import io.elanus.wire.service.DataCoordService.FlushState;
 import io.elanus.wire.service.DdlRequest;
 import java.util.ArrayList;
 import java.util.List;
@@ -60,11 +63,40 @@ final class FunctionDdlValidator {
                 for (FunctionSchema function : collection.schema().functions()) {
                   if (function.name().equals(drop.name())) {
                     requireTextEmbedding(function, "droping");
+                    return requireBackfilled(context, collection.id(), function)
+                        .thenCompose(_ -> submit.apply(context, drop));
                   }
                 }
                 return submit.apply(context, drop);
               });
     };
+  }
+
+  /// Fails while rows await the function's backfill, because nothing else marks its output as
+  /// incomplete (rule C-12). It flushes first, since only flushed segments are listed.
+  private CompletableFuture<Void> requireBackfilled(
+      CallContext context, CollectionId id, FunctionSchema function) {
+    if (!function.needsBackfillOf(/* schemaVersion= */ 0)) {
+      return CompletableFuture.completedFuture(null);
+    }
+    DataCoordService data = deps.services().data();
+    return data.flush(context, new DataCoordService.FlushCollection(id))
+        .thenApply(flush -> new DataCoordService.FindFlushState(id, List.of(), flush.flushTs()))
+        .thenCompose(state ->
+            deps.retry()
+                .pollUntil(
+                    context, () -> data.flushState(context, state).thenApply(FlushState::flushed)))
+        .thenCompose(_ -> data.segments(context, new DataCoordService.ListSegments(id)))
+        .thenAccept(live -> {
+          if (live.segments().stream()
+              .anyMatch(segment -> function.needsBackfillOf(segment.stats().schemaVersion()))) {
+            throw DbException.invalid(
+                "cannot drop function "
+                    + function.name()
+                    + " during its backfill; wait for that, or drop its field too with"
+                    + " drop_function_field");
+          }
+        });
   }
 
   /// Validates a function that is added together with its output field, and resolves the field's

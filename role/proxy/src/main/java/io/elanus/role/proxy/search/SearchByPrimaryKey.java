@@ -24,11 +24,13 @@ import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /// Turns a search by primary keys into an ordinary search. The queries are the stored vectors of
 /// those rows in request order or, for a BM25 or MinHash field, the stored input strings.
@@ -50,6 +52,20 @@ final class SearchByPrimaryKey {
   record Resolved(SearchRequest request, boolean[] hasVector, ReadResponse.Wait longestWait) {
     boolean isEmpty() {
       return request.queries().values().isEmpty();
+    }
+
+    /// Returns a search that succeeds only once the field is backfilled (rule C-12), or null unless
+    /// a backfill may be the reason for a null vector.
+    @Nullable SearchRequest backfillProbe(CachedCollection collection) {
+      FieldSchema field = SearchPlanner.annsField(collection, request.params());
+      if (request.queries().values().size() == hasVector.length
+          || !collection.schema().needsBackfillOf(/* rowVersion= */ 0, field.id())) {
+        return null;
+      }
+      byte[] vector =
+          new byte[field.dim() * (field.type() == DataType.INT8_VECTOR ? 1 : Float.BYTES)];
+      Arrays.fill(vector, (byte) 0x3f); // Finite and nonzero, as bytes and as floats.
+      return request.withQueries(new SearchRequest.Queries(field.type(), List.of(vector), 1));
     }
 
     /// Returns the response for the case that all vectors are null.

@@ -1,6 +1,7 @@
 package io.elanus.role.proxy.search;
 
 import io.elanus.base.column.Column;
+import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
@@ -77,8 +78,16 @@ public final class SearchTask {
   /// Searches with the stored vectors of the request's primary keys.
   private CompletableFuture<SearchResponse> searchByKeys(
       CallContext context, CachedCollection collection, SearchRequest request) {
+    PrimaryKeys keys = Objects.requireNonNull(request.keys());
     return byPrimaryKey
-        .resolve(context, collection, request, Objects.requireNonNull(request.keys()))
+        .resolve(context, collection, request, keys)
+        .thenCompose(resolved -> {
+          SearchRequest probe = resolved.backfillProbe(collection);
+          return probe == null
+              ? CompletableFuture.completedFuture(resolved)
+              : search(context, collection, probe)
+                  .thenCompose(_ -> byPrimaryKey.resolve(context, collection, request, keys));
+        })
         .thenCompose(resolved ->
             resolved.isEmpty()
                 ? CompletableFuture.completedFuture(resolved.emptyResponse(collection))
