@@ -373,7 +373,10 @@ def test_an_index_is_replaced_under_searches_and_writes_despite_a_crash(server, 
 
 @pytest.fixture
 def provider():
-    """Yields the parameters of a model whose vectors are seeded by their texts, and an event without which it stalls a backfill."""
+    """Yields the parameters of a model whose vectors are seeded by their texts, and an event without which it stalls a backfill.
+
+    The vector of the text "bad" is too short.
+    """
     class Handler(http.server.BaseHTTPRequestHandler):
         def do_POST(self):
             texts = json.loads(self.rfile.read(int(self.headers["Content-Length"])))["inputs"]
@@ -382,7 +385,7 @@ def provider():
             with contextlib.suppress(OSError):
                 self.send_response(200)
                 self.end_headers()
-                self.wfile.write(json.dumps([list(random.Random(text).randbytes(8)) for text in texts]).encode())
+                self.wfile.write(json.dumps([list(random.Random(text).randbytes(1 if text == "bad" else 8)) for text in texts]).encode())
 
     may_backfill = threading.Event()
     may_backfill.set()
@@ -414,6 +417,31 @@ def test_additions_to_a_schema_can_be_retried(server, provider):
             server.rest(f"collections/{route}", route, collectionName=name, **body)
         with pytest.raises(CallFailed, match="duplicate|already exists"):
             server.rest(f"collections/{route}", "another key", collectionName=name, **body)
+
+
+def test_an_incomplete_backfill_is_reported_until_its_cause_is_removed(server, client, provider):
+    name, schema = next(NAMES), client.create_schema()
+    schema.add_field("id", DataType.INT64, is_primary=True)
+    schema.add_field("text", DataType.VARCHAR, max_length=9)
+    schema.add_field("v", DataType.FLOAT_VECTOR, dim=2)
+    client.create_collection(name, schema=schema, index_params=client.prepare_index_params("v"), consistency_level="Strong")
+    client.insert(name, [{"id": key, "text": text, "v": [1, 0]} for key, text in enumerate(["good", "bad", "fine"], 1)])
+    client.add_collection_field(name, "new", DataType.FLOAT_VECTOR, dim=8, nullable=True)
+    client.add_collection_function(name, Function("f", FunctionType.TEXTEMBEDDING, ["text"], ["new"], params=provider[0]))
+    with pytest.raises(MilvusException, match="drop_function_field"):
+        client.drop_collection_function(name, "f")
+    client.create_index(name, client.prepare_index_params("new", metric_type="COSINE"), sync=False)
+    with pytest.raises(CallFailed, match="backfill"):
+        rest.call(server.uri, "entities/search", {"collectionName": name, "annsField": "new", "ids": [3]},
+                  {"Authorization": f"Bearer {ROOT}", "Request-Timeout": "2"})
+    wait_for("the failure", lambda: client.describe_index(name, "new")["state"] == "Failed", 120)
+
+    client.delete(name, ids=[2])
+    server.rest("collections/flush", collectionName=name)
+    client.compact(name)
+    client.insert(name, [{"id": 4, "text": "", "v": [1, 0]}])
+    assert [len(hits) for hits in client.search(name, ids=[1, 4], anns_field="new")] == [2, 0]
+    client.drop_collection_function(name, "f")
 
 
 def test_a_model_is_changed_under_searches_and_writes_despite_a_crash(server, client, provider):

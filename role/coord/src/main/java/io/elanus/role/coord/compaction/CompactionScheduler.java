@@ -190,6 +190,14 @@ public final class CompactionScheduler {
     pins.pin(collection, readTs);
   }
 
+  /// Returns why the compaction of a segment is reported as failed, or null if it is not.
+  public @Nullable String failureOf(SegmentRecord record) {
+    boolean isRunning =
+        tasksByCollection.getOrDefault(record.meta().location().collectionId(), Set.of()).stream()
+            .anyMatch(task -> task.plan.inputs().contains(record.id()));
+    return attempts.failureOf(record, TaskAttempts.COMPACTION, isRunning);
+  }
+
   /// Schedules a check for automatic compactions. Requests within the check delay are coalesced.
   public void requestCheck(CollectionId collection) {
     CollectionMeta meta = catalog.collection(collection);

@@ -114,7 +114,8 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
         new CompactionScheduler(
             deps, config.compaction(), new CompactionObserver(), () -> holds.unreadySegments());
     this.jobs = new CompactionJobs(context.store(), loop, segments, compaction, ids);
-    this.queries = new SegmentQueries(catalog, segments, indexing, config.indexing().minRows());
+    this.queries =
+        new SegmentQueries(catalog, segments, indexing, compaction, config.indexing().minRows());
     this.retirement =
         new SegmentRetirement(deps, indexing, compaction, gc, attachedListener, attachedUsage);
     this.reports =

@@ -7,6 +7,7 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
+import io.elanus.role.coord.compaction.CompactionScheduler;
 import io.elanus.role.coord.context.CatalogView;
 import io.elanus.role.coord.index.IndexFilePolicy;
 import io.elanus.role.coord.index.IndexProgress;
@@ -47,13 +48,19 @@ final class SegmentQueries {
   private final CatalogView catalog;
   private final SegmentCatalog segments;
   private final IndexScheduler indexing;
+  private final CompactionScheduler compaction;
   private final int minIndexedRows;
 
   SegmentQueries(
-      CatalogView catalog, SegmentCatalog segments, IndexScheduler indexing, int minIndexedRows) {
+      CatalogView catalog,
+      SegmentCatalog segments,
+      IndexScheduler indexing,
+      CompactionScheduler compaction,
+      int minIndexedRows) {
     this.catalog = catalog;
     this.segments = segments;
     this.indexing = indexing;
+    this.compaction = compaction;
     this.minIndexedRows = minIndexedRows;
   }
 
@@ -107,7 +114,12 @@ final class SegmentQueries {
   IndexList indexes(ListIndexes request) {
     CollectionMeta collection = requireCollection(request.collectionId());
     IndexProgress progress =
-        new IndexProgress(collection, segments.of(collection.id()), indexing, minIndexedRows);
+        new IndexProgress(
+            collection,
+            segments.of(collection.id()),
+            indexing,
+            compaction::failureOf,
+            minIndexedRows);
     return new IndexList(
         catalog.indexes(collection.id()).stream()
             .map(index -> progress.of(index, request.asOf()))

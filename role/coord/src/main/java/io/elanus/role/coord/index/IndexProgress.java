@@ -4,12 +4,13 @@ import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.SegmentRecord;
-import io.elanus.role.coord.segment.TaskAttempts;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.service.DataCoordService.IndexStatus;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /// Computes the build progress of a collection's indexes over its live segments. An index has
 /// failed if the build for any segment has, and is finished if no segment lacks a required file.
@@ -17,9 +18,14 @@ import java.util.TreeMap;
 ///
 /// Confined to the coordinator's data loop.
 ///
+/// @param backfillFailure returns why the backfill of a segment has failed, or null
 /// @param minRows the number of rows below which a segment needs no index file
 public record IndexProgress(
-    CollectionMeta collection, CollectionSegments state, IndexScheduler builds, int minRows) {
+    CollectionMeta collection,
+    CollectionSegments state,
+    IndexScheduler builds,
+    Function<SegmentRecord, @Nullable String> backfillFailure,
+    int minRows) {
   // Values of Milvus's IndexState.
   private static final int IN_PROGRESS = 2;
   private static final int FINISHED = 3;
@@ -76,7 +82,7 @@ public record IndexProgress(
           .schema()
           .needsBackfillOf(record.meta().stats().schemaVersion(), index.fieldId())) {
         indexed += record.meta().stats().backfilledRows();
-        failure = record.attemptsOf(TaskAttempts.COMPACTION).failure();
+        failure = backfillFailure.apply(record);
       } else if (IndexFilePolicy.isMissing(record.meta(), index, collection, minRows)) {
         failure = builds.failureOf(collection.id(), record.id(), index.id());
       } else {
