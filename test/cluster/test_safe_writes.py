@@ -419,6 +419,7 @@ def test_additions_to_a_schema_can_be_retried(server, provider):
             server.rest(f"collections/{route}", "another key", collectionName=name, **body)
 
 
+@pytest.mark.skipif(not LONG, reason="waits for the backoff of several failed compactions")
 def test_an_incomplete_backfill_is_reported_until_its_cause_is_removed(server, client, provider):
     name, schema = next(NAMES), client.create_schema()
     schema.add_field("id", DataType.INT64, is_primary=True)
