@@ -177,6 +177,31 @@ def test_advice_of_a_server_that_refuses_to_start(tmp_path):
         assert keys_of(server, "notes") == []
 
 
+@pytest.mark.parametrize("online", [False, True])
+def test_a_repair_revives_the_inputs_of_a_compaction_whose_output_never_loaded(tmp_path, online):
+    with standalone(tmp_path, "dataCoord.compaction.enableAutoCompaction=false", "quotaAndLimits.flushRate.enabled=false") as server:
+        create(server, "notes", [1])
+        flushed_segment(server, "notes")
+        server.rest("entities/insert", collectionName="notes", data=[{"id": 2, "vector": [1, 2]}])
+        server.rest("collections/flush", collectionName="notes")
+        client = MilvusClient(server.uri)
+        wait_for("the handoff", lambda: sum(each.state_name == "Sealed" for each in client.list_loaded_segments("notes")) == 2)
+        inputs = set(segments(server))
+        threading.Thread(target=client.compact, args=["notes"]).start()
+        deadline = time.monotonic() + 60
+        while not (outputs := set(segments(server)) - inputs):
+            assert time.monotonic() < deadline
+        os.truncate(f"{outputs.pop()}/compound", 0)
+        wait_for("the failed load", lambda: "file failed verification" in server.output())
+        if online:
+            server.run("repair", "--yes")
+        else:
+            server.stop()
+            assert offline("repair", "--data", server.data, "--yes").count("Recovered: the 1 rows") == 2
+        restart(server)
+        assert keys_of(server, "notes") == [1, 2]
+
+
 def test_a_repair_that_is_killed_can_be_run_again(tmp_path):
     with standalone(tmp_path) as server:
         add_bulk(server, segments=40, rows=10)

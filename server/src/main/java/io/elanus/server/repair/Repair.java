@@ -209,11 +209,21 @@ public final class Repair {
             changes.delete(key);
           }
         });
+    Set<SegmentId> lost =
+        found.catalog.segments().values().stream()
+            .filter(record -> record.isLive() && damaged.contains(record.meta().path()))
+            .map(SegmentRecord::id)
+            .collect(Collectors.toSet());
     found
         .catalog
         .segments()
         .forEach((key, record) -> {
-          SegmentRecord repaired = repaired(record, damaged, lostDeltas);
+          SegmentRecord repaired = withoutFiles(record, damaged).repaired(lost, lostDeltas);
+          if (repaired.isLive() && !record.isLive()) {
+            consequences.add(
+                "Recovered: the %d rows of %s, which was compacted into a lost segment."
+                    .formatted(record.meta().stats().rows(), record.meta().path()));
+          }
           if (!repaired.equals(record)) {
             replaced.put(key, record);
             changes.put(key, WireJson.write(repaired));
@@ -236,17 +246,14 @@ public final class Repair {
         });
   }
 
-  private static SegmentRecord repaired(
-      SegmentRecord record, Set<String> damaged, Set<Long> lostDeltas) {
+  private static SegmentRecord withoutFiles(SegmentRecord record, Set<String> damaged) {
     SegmentMeta meta = record.meta();
     if (damaged.contains(meta.path())) {
       return record.dropped();
     }
-    SegmentRecord indexed =
-        record.withMeta(
-            meta.withIndexes(
-                meta.indexes().stream().filter(index -> !damaged.contains(index.path())).toList()));
-    return indexed.withoutDeltas(lostDeltas);
+    return record.withMeta(
+        meta.withIndexes(
+            meta.indexes().stream().filter(index -> !damaged.contains(index.path())).toList()));
   }
 
   private void planLogs() throws IOException {

@@ -2,6 +2,7 @@ package io.elanus.role.coord.scrub;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.SegmentId;
 import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.engine.storage.object.ObjectStore;
@@ -10,7 +11,6 @@ import io.elanus.engine.storage.object.ObjectWriter;
 import io.elanus.role.coord.segment.SchedulerDeps;
 import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.wire.meta.DeltaLogMeta;
-import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.meta.SnapshotMeta;
 import java.util.List;
 import java.util.Set;
@@ -71,7 +71,6 @@ public record OnlineRepair(SchedulerDeps deps, ObjectStore objects, Scrubber scr
 
   private CompletableFuture<CollectionId> removeRecord(Scrubber.Finding finding) {
     String path = finding.file().path();
-    SegmentMeta segment = finding.file().segment();
     return deps.segments()
         .change(
             finding.collection(),
@@ -82,18 +81,13 @@ public record OnlineRepair(SchedulerDeps deps, ObjectStore objects, Scrubber scr
                       .map(DeltaLogMeta::id)
                       .collect(Collectors.toSet());
               lost.forEach(change::removeDelta);
+              Set<SegmentId> lostSegments =
+                  state.live().stream()
+                      .filter(record -> record.meta().path().equals(path))
+                      .map(SegmentRecord::id)
+                      .collect(Collectors.toSet());
               for (SegmentRecord record : state.records()) {
-                SegmentRecord repaired =
-                    record.isLive() && record.meta().path().equals(path)
-                        ? record.dropped()
-                        : record.withoutDeltas(lost);
-                // The inputs of a compaction are kept while its output cannot be loaded.
-                if (record.isReplaced()
-                    && segment != null
-                    && state.live().stream().anyMatch(live -> live.id().equals(segment.id()))
-                    && record.replacedBy().equals(List.of(segment.id()))) {
-                  repaired = record.replaced(List.of());
-                }
+                SegmentRecord repaired = record.repaired(lostSegments, lost);
                 if (!repaired.equals(record)) {
                   change.put(repaired);
                 }

@@ -68,11 +68,17 @@ public record SegmentRecord(
         meta, replacedBy, attempts, newDeletes.equals(SegmentDeletes.NONE) ? null : newDeletes);
   }
 
-  /// Returns a copy that refers to none of the delta logs `lost`. The next match counts its deleted
-  /// rows again.
-  public SegmentRecord withoutDeltas(Set<Long> lost) {
+  /// Returns this record after a repair has given up the live segments `lost` and the delta logs
+  /// `lostDeltas`. A compaction input is live again if all its outputs are lost; while one remains,
+  /// it would duplicate rows. After the loss of a delta log, the next match counts the deleted rows
+  /// again.
+  public SegmentRecord repaired(Set<SegmentId> lost, Set<Long> lostDeltas) {
+    if (lost.contains(id())) {
+      return dropped();
+    }
+    SegmentRecord kept = isReplaced() && lost.containsAll(replacedBy) ? replaced(List.of()) : this;
     List<Long> logs = new ArrayList<>(knownDeletes().logs());
-    return logs.removeAll(lost) ? withDeletes(SegmentDeletes.inherited(logs)) : this;
+    return logs.removeAll(lostDeltas) ? kept.withDeletes(SegmentDeletes.inherited(logs)) : kept;
   }
 
   /// Returns a copy marked as compacted into `successors`, without task history.
