@@ -80,6 +80,23 @@ def test_advice_on_a_running_server(tmp_path):
         assert keys_of(server, "notes") == [1, 2]
 
 
+def test_advice_on_repeating_the_deletes_of_a_lost_delta_log(tmp_path):
+    with standalone(tmp_path, "dataCoord.compaction.enableAutoCompaction=false", "quotaAndLimits.flushRate.enabled=false") as server:
+        create(server, "notes", [1, 2])
+        flushed_segment(server, "notes")
+        server.rest("entities/delete", collectionName="notes", filter="id > 1")
+        server.rest("collections/flush", collectionName="notes")
+        server.run("backup", "--to", tmp_path / "backup")  # Waits for the checkpoint.
+        damage(next(server.data.glob("objects/deltas/*/*/*")))
+        assert "Release and load" in server.run("repair", "--yes").stdout
+        for route in "release", "load":
+            server.rest(f"collections/{route}", collectionName="notes")
+        assert keys_of(server, "notes") == [1, 2]
+        server.rest("entities/delete", collectionName="notes", filter="id > 1")
+        restart(server)
+        assert keys_of(server, "notes") == [1]
+
+
 def test_advice_on_a_segment_that_is_put_back_or_migrated_from_a_backup(tmp_path):
     with standalone(tmp_path / "east") as server, standalone(tmp_path / "west") as temporary:
         create(server, "notes", range(500))

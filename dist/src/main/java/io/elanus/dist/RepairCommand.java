@@ -92,6 +92,8 @@ final class RepairCommand implements Command {
     damaged.forEach(file -> consequences.add("LOST: " + file.path("contents").asString() + "."));
     if (damaged.stream().anyMatch(file -> file.path("path").asString().startsWith("deltas/"))) {
       consequences.add(Repair.ROWS_RETURN);
+      consequences.add(
+          "Release and load their collections before you repeat the deletes: loaded segments still hide those rows, also from a delete by filter.");
     }
     consequences.add("A file that a snapshot refers to is left until you drop that snapshot.");
     consequences.add(
