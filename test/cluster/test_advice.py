@@ -219,6 +219,23 @@ def test_a_repair_revives_the_inputs_of_a_compaction_whose_output_never_loaded(t
         assert keys_of(server, "notes") == [1, 2]
 
 
+@pytest.mark.parametrize("kind", ["segments", "deltas"])
+def test_a_file_in_the_place_of_another_is_damage(tmp_path, kind):
+    with standalone(tmp_path, "dataCoord.compaction.enableAutoCompaction=false", "quotaAndLimits.flushRate.enabled=false") as server:
+        create(server, "notes", [1, 2])
+        for key in 1, 2:
+            server.rest("entities/insert", collectionName="notes", data=[{"id": 10 + key, "vector": [1, 0]}])
+            server.rest("entities/delete", collectionName="notes", filter=f"id == {key}")
+            server.run("backup", "--to", tmp_path / "backup")  # Waits for the flush.
+        server.stop()
+        first, second = sorted(server.data.glob(f"objects/{kind}/*/*/*"))
+        shutil.copytree(second, first, dirs_exist_ok=True) if first.is_dir() else shutil.copy(second, first)
+        assert first.name in offline("verify", "--data", server.data, status=1)
+        server.start()
+        wait_for("the failed load", lambda: "file failed verification" in server.output())
+        assert "run 'elanus verify'" in server.run("backup", "--to", tmp_path / "other", status=1).stderr
+
+
 def test_a_repair_that_is_killed_can_be_run_again(tmp_path):
     with standalone(tmp_path) as server:
         add_bulk(server, segments=40, rows=10)

@@ -1,5 +1,6 @@
 """Online backups. Those that involve a cluster run only if $LONG is set."""
 import os
+import shutil
 import subprocess
 import time
 
@@ -76,6 +77,10 @@ def test_a_second_backup_copies_what_is_new_or_damaged(tmp_path):
         original = next((source.data / "objects/segments").rglob("compound"))
         original.write_bytes(b"garbage")
         assert "elanus verify" in source.run("backup", "--to", tmp_path / "other", status=1).stderr
+
+        smallest = min(location.rglob("compound"), key=lambda file: file.stat().st_size).parent
+        shutil.copytree(smallest, damaged.parent, dirs_exist_ok=True)
+        assert "instead of the expected" in source.run("restore", "--from", location, "--verify", status=1).stderr
 
         source.rest("collections/drop", collectionName="bulk")
         last = source.json("backup", "--to", location, "--keep", 1)

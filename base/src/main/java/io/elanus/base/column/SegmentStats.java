@@ -86,6 +86,10 @@ public record SegmentStats(
             : List.copyOf(spreads); // Absent in catalogs written by earlier builds.
   }
 
+  public ContentSummary summary() {
+    return new ContentSummary(rows, minTs, maxTs);
+  }
+
   /// Returns the statistics after setting every row's timestamp to `ts`.
   public SegmentStats withTimestamp(HybridTs ts) {
     return new SegmentStats(rows, sizeBytes, ts, ts, schemaVersion, spreads, backfilledRows);

@@ -74,8 +74,9 @@ public final class BackupRepository {
     List<Entry> entries = BackupLayout.entriesOf(read(name)).stream().distinct().toList();
     try (Progress progress = new Progress(terminal, "verifying", "files")) {
       for (int i = 0; i < entries.size(); i++) {
+        Entry entry = entries.get(i);
         try {
-          new ChecksumVerifier(store).verify(entries.get(i).format(), entries.get(i).path());
+          new ChecksumVerifier(store).verify(entry.format(), entry.path(), entry.summary());
         } catch (DbException e) {
           throw e.inContext("the backup " + name + " failed verification");
         }

@@ -115,7 +115,7 @@ public final class OnlineBackup {
     // Also for a file that is skipped, because the call keeps the backup from expiring.
     List<String> keys = call(new ListBackup(id, entry.source()), BackupObjects.class).keys();
     ObjectVerifier verifier = new ChecksumVerifier(repository.store());
-    if (verifier.isIntact(entry.format(), entry.path())) {
+    if (verifier.isIntact(entry.format(), entry.path(), entry.summary())) {
       return;
     }
     for (String key : keys) {
@@ -125,7 +125,7 @@ public final class OnlineBackup {
               entry.path() + key.substring(entry.source().length()),
               out -> download(key, out, onCopied));
     }
-    if (!verifier.isIntact(entry.format(), entry.path())) {
+    if (!verifier.isIntact(entry.format(), entry.path(), entry.summary())) {
       throw new CommandException(
           "the server's " + entry.source() + " is corrupt or missing; run 'elanus verify'");
     }

@@ -143,6 +143,7 @@ public final class Inspection {
         verifier.verify(
             file.format(),
             file.path(),
+            file.summary(),
             length -> {
               readBytes += length;
               listener.onProgress(readBytes, totalBytes);

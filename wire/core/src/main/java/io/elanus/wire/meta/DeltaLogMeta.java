@@ -1,6 +1,7 @@
 package io.elanus.wire.meta;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.elanus.base.column.ContentSummary;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
@@ -38,6 +39,10 @@ public record DeltaLogMeta(
       HybridTs minTs,
       HybridTs maxTs) {
     this(id, collectionId, vchannel, path, entries, minTs, maxTs, /* segment= */ null);
+  }
+
+  public ContentSummary summary() {
+    return new ContentSummary(entries, minTs, maxTs);
   }
 
   public DeltaLogMeta withId(long newId) {

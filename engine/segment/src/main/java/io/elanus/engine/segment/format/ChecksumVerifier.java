@@ -3,6 +3,7 @@ package io.elanus.engine.segment.format;
 import io.elanus.base.bytes.ByteReader;
 import io.elanus.base.bytes.ByteSource;
 import io.elanus.base.bytes.Sha256;
+import io.elanus.base.column.ContentSummary;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.fs.LocalDirectory;
@@ -17,6 +18,7 @@ import java.nio.IntBuffer;
 import java.util.Iterator;
 import java.util.function.LongConsumer;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /// Verifies the objects of a store by range reads, which bypass the block cache and memory
 /// mappings.
@@ -30,10 +32,16 @@ public final class ChecksumVerifier implements ObjectVerifier {
   }
 
   @Override
-  public void verify(Format format, String path, LongConsumer onRead) {
+  public void verify(
+      Format format, String path, @Nullable ContentSummary expected, LongConsumer onRead) {
     switch (format) {
-      case SEGMENT -> verifySegment(path, onRead);
-      case DELTA_LOG -> DeltaLog.decode(path, open(path, onRead).readAll());
+      case SEGMENT -> verifySegment(path, expected, onRead);
+      case DELTA_LOG -> {
+        DeltaLog log = DeltaLog.decode(path, open(path, onRead).readAll());
+        if (expected != null) {
+          log.checkMatches(path, expected);
+        }
+      }
       case INDEX -> verifyIndex(open(path, onRead));
       case FILE_RESOURCE -> {
         if (!path.endsWith("/" + Sha256.hex(open(path, onRead).readAll()))) {
@@ -43,9 +51,12 @@ public final class ChecksumVerifier implements ObjectVerifier {
     }
   }
 
-  private void verifySegment(String path, LongConsumer onRead) {
+  private void verifySegment(String path, @Nullable ContentSummary expected, LongConsumer onRead) {
     String key = SegmentFormat.key(path, SegmentFormat.MANIFEST);
     SegmentManifest manifest = SegmentManifest.decode(key, open(key, onRead).readAll());
+    if (expected != null) {
+      manifest.checkMatches(path, expected);
+    }
     Iterator<FileEntry> files = manifest.files().iterator();
     for (StoredObject stored : manifest.objects(path)) {
       Source object = open(stored.key(), onRead);

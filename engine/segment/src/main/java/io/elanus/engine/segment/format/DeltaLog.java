@@ -3,6 +3,7 @@ package io.elanus.engine.segment.format;
 import io.elanus.base.bytes.ByteReader;
 import io.elanus.base.bytes.ByteWriter;
 import io.elanus.base.column.ColumnCodec;
+import io.elanus.base.column.ContentSummary;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.object.ObjectReader;
@@ -54,20 +55,31 @@ public record DeltaLog(PrimaryKeys keys, long[] ticks, long[] partitions) {
     ByteWriter out = new ByteWriter(32 + 24 * ticks.length);
     out.i32(MAGIC).i32(VERSION);
     ColumnCodec.write(keys, out);
-    HybridTs min = HybridTs.MAX;
-    HybridTs max = HybridTs.ZERO;
     for (int i = 0; i < ticks.length; i++) {
       out.i64(ticks[i]).i64(partitions[i]);
-      HybridTs tick = new HybridTs(ticks[i]);
-      min = HybridTs.min(min, tick);
-      max = HybridTs.max(max, tick);
     }
     CRC32C crc = new CRC32C();
     crc.update(out.buffer(), 0, out.size());
     out.i32((int) crc.getValue());
     byte[] bytes = out.toArray();
     store.put(key, bytes);
-    return new WriteResult(ticks.length, bytes.length, ticks.length == 0 ? max : min, max);
+    ContentSummary summary = summary();
+    return new WriteResult(ticks.length, bytes.length, summary.minTs(), summary.maxTs());
+  }
+
+  private ContentSummary summary() {
+    HybridTs min = HybridTs.MAX;
+    HybridTs max = HybridTs.ZERO;
+    for (long tick : ticks) {
+      min = HybridTs.min(min, new HybridTs(tick));
+      max = HybridTs.max(max, new HybridTs(tick));
+    }
+    return new ContentSummary(ticks.length, ticks.length == 0 ? max : min, max);
+  }
+
+  /// Throws DATA_INTEGRITY unless this is the delta log that the metadata expects at `key`.
+  public void checkMatches(String key, ContentSummary expected) {
+    SegmentManifest.checkEqual(key, summary(), expected);
   }
 
   /// Reads a delta log. Blocks on the object store.

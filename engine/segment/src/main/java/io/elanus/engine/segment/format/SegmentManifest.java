@@ -2,6 +2,7 @@ package io.elanus.engine.segment.format;
 
 import io.elanus.base.bytes.ByteReader;
 import io.elanus.base.bytes.ByteWriter;
+import io.elanus.base.column.ContentSummary;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.FormatErrors;
@@ -97,6 +98,30 @@ public record SegmentManifest(
 
     long lengthOf(int section) {
       return sections[2 * section + 1];
+    }
+  }
+
+  /// Throws DATA_INTEGRITY unless this can be the segment that the metadata expects at `path`.
+  public void checkMatches(String path, ContentSummary expected) {
+    // An import rewrites the single timestamp of its rows, separately from the metadata.
+    boolean mayBeStamped = minTs.equals(maxTs) && expected.minTs().equals(expected.maxTs());
+    if (!mayBeStamped || rows != expected.entries()) {
+      checkEqual(path, new ContentSummary(rows, minTs, maxTs), expected);
+    }
+  }
+
+  static void checkEqual(String path, ContentSummary found, ContentSummary expected) {
+    if (!found.equals(expected)) {
+      throw corrupt(
+          path,
+          "it has %d entries from %s to %s instead of the expected %d from %s to %s"
+              .formatted(
+                  found.entries(),
+                  found.minTs(),
+                  found.maxTs(),
+                  expected.entries(),
+                  expected.minTs(),
+                  expected.maxTs()));
     }
   }
 

@@ -3,6 +3,7 @@ package io.elanus.engine.segment.sealed;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.Columns;
+import io.elanus.base.column.ContentSummary;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.column.VectorOrdinals;
 import io.elanus.base.error.DbException;
@@ -119,6 +120,11 @@ public final class SealedSegment implements Segment {
       memory.close();
       throw e;
     }
+  }
+
+  /// See [SegmentManifest#checkMatches].
+  public void checkMatches(String path, ContentSummary expected) {
+    manifest.checkMatches(path, expected);
   }
 
   /// Returns the segment's files, excluding the manifest.

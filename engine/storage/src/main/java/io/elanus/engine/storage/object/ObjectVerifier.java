@@ -1,9 +1,11 @@
 package io.elanus.engine.storage.object;
 
+import io.elanus.base.column.ContentSummary;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import java.util.List;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /// Verifies stored data against its own checksums, for components that do not know its formats.
 ///
@@ -11,7 +13,7 @@ import java.util.function.LongConsumer;
 @FunctionalInterface
 public interface ObjectVerifier {
   /// Accepts everything without reading it.
-  ObjectVerifier NONE = (_, _, _) -> {};
+  ObjectVerifier NONE = (_, _, _, _) -> {};
 
   /// The formats of stored data.
   enum Format {
@@ -33,20 +35,21 @@ public interface ObjectVerifier {
 
   /// Reads all data at `path`, a few megabytes at a time. Blocks.
   ///
+  /// @param expected what the metadata says of a segment or delta log; null to accept any
   /// @param onRead receives the number of bytes before each read, and may throw to cancel
   /// @throws DbException an error that names the object: [damage][#isDamage], OPERATION_UNSUPPORTED
   ///   if a newer version wrote it, or IO_FAILED if the store fails
-  void verify(Format format, String path, LongConsumer onRead);
+  void verify(Format format, String path, @Nullable ContentSummary expected, LongConsumer onRead);
 
   /// Verifies without reporting progress.
-  default void verify(Format format, String path) {
-    verify(format, path, _ -> {});
+  default void verify(Format format, String path, @Nullable ContentSummary expected) {
+    verify(format, path, expected, _ -> {});
   }
 
   /// Like [#verify], but returns false if the data is corrupt or missing.
-  default boolean isIntact(Format format, String path) {
+  default boolean isIntact(Format format, String path, @Nullable ContentSummary expected) {
     try {
-      verify(format, path);
+      verify(format, path, expected);
       return true;
     } catch (DbException e) {
       if (isDamage(e)) {

@@ -1,5 +1,6 @@
 package io.elanus.role.coord.ddl;
 
+import io.elanus.base.column.ContentSummary;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.engine.storage.object.ObjectKeys;
@@ -15,6 +16,7 @@ import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.meta.SnapshotMeta;
 import java.util.List;
 import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
 
 /// A self-contained export of a snapshot in an object store directory. It can be restored without
 /// the source collection or server. See docs/internals/format/snapshot-directory.md.
@@ -95,32 +97,36 @@ final class SnapshotDirectory {
       }
     }
     for (SegmentMeta segment : snapshot.contents().segments()) {
-      copy(verifier, Format.SEGMENT, segment.path());
+      copy(verifier, Format.SEGMENT, segment.path(), segment.stats().summary());
     }
     for (DeltaLogMeta delta : snapshot.contents().deltas()) {
-      copy(verifier, Format.DELTA_LOG, delta.path());
+      copy(verifier, Format.DELTA_LOG, delta.path(), delta.summary());
     }
     snapshot
         .collection()
         .schema()
         .fields()
         .forEach(field ->
-            field.files().values().forEach(key -> copy(verifier, Format.FILE_RESOURCE, key)));
+            field
+                .files()
+                .values()
+                .forEach(key -> copy(verifier, Format.FILE_RESOURCE, key, /* expected= */ null)));
     objects.put(uri(), WireJson.write(new Manifest(VERSION, snapshot)));
   }
 
-  private void copy(ObjectVerifier verifier, Format format, String path) {
+  private void copy(
+      ObjectVerifier verifier, Format format, String path, @Nullable ContentSummary expected) {
     List<ObjectStat> files = format.list(objects, path);
     if (files.isEmpty()) {
       throw ObjectKeys.notFound(path);
     }
     String target = root + "/" + path;
-    if (files.stream().allMatch(this::hasCopy) && verifier.isIntact(format, target)) {
+    if (files.stream().allMatch(this::hasCopy) && verifier.isIntact(format, target, expected)) {
       return;
     }
-    verifier.verify(format, path);
+    verifier.verify(format, path, expected);
     files.forEach(file -> objects.put(root + "/" + file.key(), ObjectWriter.copyOf(objects, file)));
-    verifier.verify(format, target);
+    verifier.verify(format, target, expected);
   }
 
   private boolean hasCopy(ObjectStat file) {

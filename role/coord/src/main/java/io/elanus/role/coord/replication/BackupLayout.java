@@ -1,6 +1,7 @@
 package io.elanus.role.coord.replication;
 
 import io.elanus.base.bytes.Sha256;
+import io.elanus.base.column.ContentSummary;
 import io.elanus.base.column.SegmentStats;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.object.ObjectStore;
@@ -21,6 +22,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// The keys of a backup repository. See docs/internals/format/backup-repository.md.
 public final class BackupLayout {
@@ -38,30 +40,33 @@ public final class BackupLayout {
   /// @param source its path in the server's object store
   /// @param path its path in the repository
   /// @param sizeBytes an estimate, for progress reports
-  public record Entry(Format format, String source, String path, long sizeBytes) {
+  /// @param summary null for a file resource
+  public record Entry(
+      Format format, String source, String path, long sizeBytes, @Nullable ContentSummary summary) {
     /// Locates a segment.
     public static Entry of(SegmentMeta segment) {
       SegmentStats stats = segment.stats();
-      return of(Format.SEGMENT, segment.path(), stats.sizeBytes(), stats.minTs(), stats.maxTs());
+      return of(Format.SEGMENT, segment.path(), stats.sizeBytes(), stats.summary());
     }
 
     /// Locates a delta log.
     public static Entry of(DeltaLogMeta delta) {
-      return of(
-          Format.DELTA_LOG, delta.path(), 24L * delta.entries(), delta.minTs(), delta.maxTs());
+      return of(Format.DELTA_LOG, delta.path(), 24L * delta.entries(), delta.summary());
     }
 
     static Entry of(FileResourceMeta file) {
-      return of(Format.FILE_RESOURCE, file.contentPath(), 0, HybridTs.ZERO, HybridTs.ZERO);
+      return of(Format.FILE_RESOURCE, file.contentPath(), 0, /* summary= */ null);
     }
 
     /// The path alone is ambiguous, because two copies of a data directory allocate the same ids.
     private static Entry of(
-        Format format, String source, long sizeBytes, HybridTs minTs, HybridTs maxTs) {
-      String identity = source + " " + sizeBytes + " " + minTs.value() + " " + maxTs.value();
+        Format format, String source, long sizeBytes, @Nullable ContentSummary summary) {
+      String range =
+          summary == null ? "0 0" : summary.minTs().value() + " " + summary.maxTs().value();
+      String identity = source + " " + sizeBytes + " " + range;
       String digest = Sha256.hex(identity.getBytes(StandardCharsets.UTF_8));
-      return new Entry(
-          format, source, FILES + digest + source.substring(source.lastIndexOf('/')), sizeBytes);
+      String path = FILES + digest + source.substring(source.lastIndexOf('/'));
+      return new Entry(format, source, path, sizeBytes, summary);
     }
   }
 

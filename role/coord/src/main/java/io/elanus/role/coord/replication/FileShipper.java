@@ -175,7 +175,7 @@ final class FileShipper {
   private CompletableFuture<Void> copyDirectory(String from, String to) {
     return calls
         .blocking(() -> {
-          deps.verifier().verify(Format.SEGMENT, from);
+          deps.verifier().verify(Format.SEGMENT, from, /* expected= */ null);
           return deps.objects().list(from);
         })
         .thenCompose(listed -> {
@@ -191,7 +191,7 @@ final class FileShipper {
   private CompletableFuture<Void> copyObject(Format format, String from, String to) {
     return calls
         .blocking(() -> {
-          deps.verifier().verify(format, from);
+          deps.verifier().verify(format, from, /* expected= */ null);
           return deps.objects().sizeOrFail(from);
         })
         .thenCompose(size -> upload(new ObjectStat(from, size), to));

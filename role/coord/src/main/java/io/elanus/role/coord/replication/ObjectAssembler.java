@@ -34,7 +34,7 @@ final class ObjectAssembler {
   /// uploaded again.
   static boolean verifyOrDelete(
       ObjectStore store, ObjectVerifier verifier, Format format, String path) {
-    if (verifier.isIntact(format, validate(path))) {
+    if (verifier.isIntact(format, validate(path), /* expected= */ null)) {
       return true;
     }
     format.list(store, path).forEach(object -> store.delete(object.key()));

@@ -110,7 +110,7 @@ record ResyncBackup(ReplicationDeps deps, DataLoop loop) {
   private boolean copy(BackupLayout.Entry entry) {
     ObjectStore objects = deps.objects();
     try {
-      if (!deps.verifier().isIntact(entry.format(), entry.source())) {
+      if (!deps.verifier().isIntact(entry.format(), entry.source(), entry.summary())) {
         log.atError()
             .addKeyValue("path", entry.source())
             .log("the backup before a resync omits a damaged file");

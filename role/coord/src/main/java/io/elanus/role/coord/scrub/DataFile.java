@@ -1,5 +1,6 @@
 package io.elanus.role.coord.scrub;
 
+import io.elanus.base.column.ContentSummary;
 import io.elanus.base.column.SegmentStats;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.object.ObjectVerifier.Format;
@@ -22,12 +23,14 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param segment the segment that this is, or that an index belongs to; otherwise null
 /// @param sizeBytes the recorded size, or 0 if there is none
+/// @param summary null for an index or a file resource
 /// @param contents describes the data for an operator
 public record DataFile(
     Format format,
     String path,
     @Nullable SegmentMeta segment,
     long sizeBytes,
+    @Nullable ContentSummary summary,
     Supplier<String> contents) {
 
   /// Returns the files that the reads and snapshots of a collection need, by path.
@@ -51,6 +54,7 @@ public record DataFile(
                     index.path(),
                     segment,
                     index.sizeBytes(),
+                    /* summary= */ null,
                     () -> "an index of " + owner))
             .forEach(add);
       }
@@ -71,6 +75,7 @@ public record DataFile(
         resource.contentPath(),
         /* segment= */ null,
         /* sizeBytes= */ 0,
+        /* summary= */ null,
         () -> "file resource " + resource.name() + ", a copy of " + resource.path());
   }
 
@@ -81,6 +86,7 @@ public record DataFile(
         segment.path(),
         segment,
         stats.sizeBytes(),
+        stats.summary(),
         () -> describe(stats.rows() + " rows", owner, stats.minTs(), stats.maxTs()));
   }
 
@@ -90,6 +96,7 @@ public record DataFile(
         delta.path(),
         /* segment= */ null,
         /* sizeBytes= */ 0,
+        delta.summary(),
         () -> describe(delta.entries() + " deletes", owner, delta.minTs(), delta.maxTs()));
   }
 

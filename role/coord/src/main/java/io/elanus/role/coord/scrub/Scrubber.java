@@ -319,7 +319,8 @@ public final class Scrubber {
   private void verify(CollectionId collection, DataFile file, LongConsumer onRead, Runnable then) {
     loop.runBlocking(
         () -> {
-          verifier.verify(file.format(), file.path(), onRead.andThen(readBytes::increment));
+          verifier.verify(
+              file.format(), file.path(), file.summary(), onRead.andThen(readBytes::increment));
           return true;
         },
         outcome -> {

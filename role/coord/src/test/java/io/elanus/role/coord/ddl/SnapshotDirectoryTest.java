@@ -75,7 +75,7 @@ class SnapshotDirectoryTest {
   @Test
   void replacesACorruptCopyButNeverAnIntactOne() {
     ObjectVerifier verifier =
-        (format, path, _) -> {
+        (format, path, _, _) -> {
           if (format == ObjectVerifier.Format.DELTA_LOG && objects.get(path)[0] != 4) {
             throw DbException.withMessageSuffix(ErrorCode.DATA_INTEGRITY, path);
           }

@@ -52,7 +52,7 @@ public final class DeleteMatcher {
     try (InputSegments inputs = new InputSegments(store, workspace)) {
       Map<SegmentId, SealedSegment> segments = new TreeMap<>();
       for (MatchDeletes.Input input : request.inputs()) {
-        segments.put(input.segment().id(), inputs.open(input.segment().path()));
+        segments.put(input.segment().id(), inputs.open(input.segment()));
       }
       request.deltas().forEach(delta -> apply(request, delta, segments));
       List<DeletesMatched.Result> results = new ArrayList<>();

@@ -2,7 +2,6 @@ package io.elanus.role.data.compaction;
 
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
-import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.time.HybridTs;
@@ -27,15 +26,7 @@ record DeltaLogEntries(PrimaryKeys keys, long[] ticks, long[] partitions) {
     // allow for object overhead and the filtered copies.
     workspace.reserveHeap(2 * store.size(meta.path()).orElse(0) + 64L * meta.entries());
     DeltaLog log = DeltaLog.read(store, meta.path());
-    if (log.ticks().length != meta.entries()) {
-      throw DbException.withMessageSuffix(
-          ErrorCode.DATA_INTEGRITY,
-          "object "
-              + meta.path()
-              + " does not contain the expected "
-              + meta.entries()
-              + " deletes");
-    }
+    log.checkMatches(meta.path(), meta.summary());
     return upTo(log, readTs);
   }
 

@@ -34,7 +34,7 @@ final class InputSegments implements AutoCloseable {
 
   /// Returns the rows of segments of one partition that are neither deleted nor expired.
   List<LiveRows> live(List<SegmentMeta> metas, DeadRowFilter deadRows) {
-    List<SealedSegment> segments = metas.stream().map(meta -> open(meta.path())).toList();
+    List<SealedSegment> segments = metas.stream().map(this::open).toList();
     deadRows.applyTo(segments, metas.getFirst().location().partitionId(), store, workspace);
     // A row that was never deleted has the delete time tick 0.
     return segments.stream()
@@ -54,8 +54,14 @@ final class InputSegments implements AutoCloseable {
     return select(open(path), _ -> true);
   }
 
-  /// Opens the segment in the directory `path` until [#close].
-  SealedSegment open(String path) {
+  /// Opens a segment until [#close].
+  SealedSegment open(SegmentMeta meta) {
+    SealedSegment segment = open(meta.path());
+    segment.checkMatches(meta.path(), meta.stats().summary());
+    return segment;
+  }
+
+  private SealedSegment open(String path) {
     // There is one writer for all inputs, so only the first reserves its heap.
     workspace.reserveHeap(open.isEmpty() ? WRITER_HEAP_BYTES : 0);
     open.add(SealedSegment.open(store, path, SegmentMemory.mapped(store, workspace)));

@@ -20,6 +20,7 @@ import io.elanus.engine.segment.sealed.LazyIndex;
 import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.engine.storage.cache.CacheSession;
 import io.elanus.engine.storage.cache.CachedObjectStore;
+import io.elanus.engine.storage.object.ObjectReader;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.query.load.LoadDefaults.DataKind;
 import io.elanus.role.query.load.LoadDefaults.FileMode;
@@ -118,6 +119,7 @@ public final class SegmentLoader {
     try (var _ = files.reads().pin()) {
       SealedSegment segment = SealedSegment.open(files.store(), request.segment().path(), files);
       try {
+        segment.checkMatches(request.segment().path(), request.segment().stats().summary());
         LoadedSegment loaded = new LoadedSegment(request.segment(), segment, files);
         Consumer<StoredFile> warmUp =
             file -> warmUp(loaded, file, modeOf(file, request.modes()).warmup());
@@ -356,19 +358,23 @@ public final class SegmentLoader {
     DeltaLog existing = deltas.getIfPresent(meta.path());
     if (existing == null) {
       existing =
-          store instanceof CachedObjectStore cached
-              ? readCached(cached, meta)
-              : DeltaLog.read(store, meta.path());
+          store instanceof CachedObjectStore cached ? readCached(cached, meta) : read(store, meta);
       deltas.put(meta.path(), existing);
     }
     return existing;
+  }
+
+  private static DeltaLog read(ObjectReader reader, DeltaLogMeta meta) {
+    DeltaLog log = DeltaLog.read(reader, meta.path());
+    log.checkMatches(meta.path(), meta.summary());
+    return log;
   }
 
   private static DeltaLog readCached(CachedObjectStore cached, DeltaLogMeta meta) {
     String version = meta.entries() + " " + meta.minTs().value() + " " + meta.maxTs().value();
     CacheSession session = cached.cache().session(version, Runnable::run);
     try {
-      return DeltaLog.read(session, meta.path());
+      return read(session, meta);
     } catch (DbException e) {
       if (isCorruption(e)) {
         session.discard();
