@@ -66,7 +66,7 @@ final class RepairCommand implements Command {
         DataDirectory.openExisting(Path.of(invocation.required("data")))) {
       Repair.resume(directory);
       Inspection found = VerifyCommand.inspect(directory, terminal);
-      if (found.problems().isEmpty()) {
+      if (found.problems().isEmpty() && !Repair.isUnfinished(directory)) {
         terminal.out().println(INTACT);
         return true;
       }

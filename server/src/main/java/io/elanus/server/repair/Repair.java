@@ -1,5 +1,7 @@
 package io.elanus.server.repair;
 
+import static java.util.function.Predicate.not;
+
 import io.elanus.base.bytes.Sha256;
 import io.elanus.base.error.DbException;
 import io.elanus.base.fs.FileDirectory;
@@ -66,6 +68,10 @@ public final class Repair {
   /// The consequence of losing deletes.
   public static final String ROWS_RETURN =
       "WARNING: deleted rows may return, and so may the earlier versions of upserted rows.";
+
+  /// Has the consequences of a repair until it is complete. Its first steps change the metadata, so
+  /// a repetition could not work them out again.
+  private static final String UNFINISHED = ObjectKeys.QUARANTINE + "/unfinished.txt";
 
   private final Inspection found;
   private final DataDirectory directory;
@@ -148,6 +154,11 @@ public final class Repair {
     LocalDirectory.deleteTree(ready);
   }
 
+  /// Returns whether a repair was interrupted. If so, [#run] it again even if nothing is damaged.
+  public static boolean isUnfinished(DataDirectory directory) {
+    return Files.exists(directory.objects().resolve(UNFINISHED));
+  }
+
   private static Path readyLogs(DataDirectory directory) {
     return directory.wal().resolve(ObjectKeys.QUARANTINE).resolve("ready");
   }
@@ -177,6 +188,10 @@ public final class Repair {
           "A secondary may have the intact data: consider promoting it instead. Otherwise, resync all secondaries afterwards.");
     } else if (!found.catalog.replication().isPrimary()) {
       consequences.add("This is a secondary: resync it from its primary afterwards.");
+    }
+    if (isUnfinished(directory)) {
+      List<String> earlier = Files.readAllLines(directory.objects().resolve(UNFINISHED));
+      consequences.addAll(0, earlier.stream().filter(not(consequences::contains)).toList());
     }
   }
 
@@ -276,7 +291,7 @@ public final class Repair {
         Optional<List<Reconciliation.Restart>> restarts =
             reconciliation(meta, wal).plan(pchannel, shards);
         restarts.ifPresent(_ -> resetChannels.add(pchannel));
-        if (restarts.orElse(List.of()).isEmpty()) {
+        if (restarts.orElse(List.of()).isEmpty() && !isUnfinished(directory)) {
           consequences.add("The log of " + pchannel + " is rewritten without losing a write.");
         }
         for (Reconciliation.Restart restart : restarts.orElse(List.of())) {
@@ -330,6 +345,7 @@ public final class Repair {
           String.join("\n", found.problems()) + "\n\n" + String.join("\n", consequences) + "\n";
       objects.put(prefix + "report.txt", report.getBytes(StandardCharsets.UTF_8));
       objects.put(prefix + "records.json", WireJson.write(replaced));
+      objects.put(UNFINISHED, String.join("\n", consequences).getBytes(StandardCharsets.UTF_8));
       for (DataFile file : found.damagedFiles) {
         moveToQuarantine(directory.objects(), file.path());
       }
@@ -338,6 +354,7 @@ public final class Repair {
           .forEach(txn -> meta.txn(txn).join());
       replaceLogs(meta);
       found.lostWitness.ifPresent(witness -> writeIdentity(witness, objects));
+      objects.delete(UNFINISHED);
     }
     return directory.objects().resolve(prefix + "report.txt");
   }

@@ -207,6 +207,18 @@ class RepairIT {
   }
 
   @Test
+  void repeatedRepairReportsTheLossesOfAnInterruptedOne() throws Exception {
+    LocalDirectory.deleteTree(data.resolve("wal"));
+    // Fails the repair after it has moved the checkpoints.
+    Path obstacle = Files.createDirectories(data.resolve("wal/.quarantine/ready/obstacle"));
+    assertThatThrownBy(this::repair).isInstanceOf(IOException.class);
+    Files.delete(obstacle);
+
+    assertThat(repair()).contains("the " + ROWS + " rows").doesNotContain("without losing");
+    assertThat(repair()).isEmpty();
+  }
+
+  @Test
   void lostIdentityIsWrittenAgain() throws Exception {
     for (String kind : List.of("objects/store-identity", "wal/identity.*")) {
       Files.delete(files(kind).getFirst());
