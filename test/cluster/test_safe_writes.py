@@ -445,6 +445,27 @@ def test_an_incomplete_backfill_is_reported_until_its_cause_is_removed(server, c
     client.drop_collection_function(name, "f")
 
 
+@pytest.mark.skipif(not LONG, reason="starts two servers")
+def test_a_backfill_resumes_after_a_restore(tmp_path, provider):
+    (remote, may_backfill), endpoints = provider, "elanus.model.allowedEndpoints=http://127.0.0.1:*"
+    with standalone(tmp_path / "source", endpoints) as source:
+        client = MilvusClient(source.uri)
+        schema = client.create_schema().add_field("id", DataType.INT64, is_primary=True)
+        schema.add_field("text", DataType.VARCHAR, max_length=9).add_field("v", DataType.FLOAT_VECTOR, dim=2)
+        client.create_collection("notes", schema=schema)
+        client.insert("notes", [{"id": key, "text": str(key), "v": [1, key]} for key in range(60)])
+        may_backfill.clear()
+        client.add_collection_field("notes", "new", DataType.FLOAT_VECTOR, dim=8, nullable=True)
+        client.add_collection_function("notes", Function("new", FunctionType.TEXTEMBEDDING, ["text"], ["new"], params=remote))
+        client.create_index("notes", client.prepare_index_params("new", metric_type="L2"), sync=False)
+        source.run("backup", "--to", tmp_path / "backup")
+    may_backfill.set()
+    with standalone(tmp_path / "target", endpoints) as target:
+        target.run("restore", "--from", tmp_path / "backup")
+        client = MilvusClient(target.uri)
+        wait_for("the backfill", lambda: client.describe_index("notes", "new")["state"] == "Finished", 30)
+
+
 def test_a_model_is_changed_under_searches_and_writes_despite_a_crash(server, client, provider):
     """If $LONG is set, the new model is MiniLM in the directory $MODELS."""
     def finds_itself(field, key, **options):

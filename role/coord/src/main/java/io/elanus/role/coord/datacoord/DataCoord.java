@@ -121,7 +121,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
     this.reports =
         new FlushReportHandler(
             deps, indexing, compaction, gc, attachedListener, retirement, metrics);
-    this.transfer = new SegmentTransfer(deps, capturer, gc, indexing, () -> holds);
+    this.transfer = new SegmentTransfer(deps, capturer, gc, indexing, compaction, () -> holds);
     this.scrubber =
         new Scrubber(
             context,

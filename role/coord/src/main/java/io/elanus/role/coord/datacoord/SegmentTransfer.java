@@ -6,6 +6,7 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
+import io.elanus.role.coord.compaction.CompactionScheduler;
 import io.elanus.role.coord.context.CatalogView;
 import io.elanus.role.coord.gc.GarbageCollector;
 import io.elanus.role.coord.index.IndexScheduler;
@@ -48,6 +49,7 @@ public final class SegmentTransfer {
   private final SnapshotCapturer capturer;
   private final GarbageCollector gc;
   private final IndexScheduler indexing;
+  private final CompactionScheduler compaction;
   private final Supplier<ImportHolds> imports;
   private final AtomicInteger pauses = new AtomicInteger();
 
@@ -56,6 +58,7 @@ public final class SegmentTransfer {
       SnapshotCapturer capturer,
       GarbageCollector gc,
       IndexScheduler indexing,
+      CompactionScheduler compaction,
       Supplier<ImportHolds> imports) {
     this.loop = deps.loop();
     this.catalog = deps.catalog();
@@ -63,6 +66,7 @@ public final class SegmentTransfer {
     this.capturer = capturer;
     this.gc = gc;
     this.indexing = indexing;
+    this.compaction = compaction;
     this.imports = imports;
   }
 
@@ -138,6 +142,12 @@ public final class SegmentTransfer {
                   return true;
                 }))
         .thenRun(() -> loop.post(() -> indexing.scheduleMissing(id)));
+  }
+
+  /// Starts the compactions and backfills that the registered segments need. Call it once a copy is
+  /// complete, because they must see all its delta logs.
+  public void checkCompactions() {
+    loop.post(() -> segments.all().forEach(state -> compaction.requestCheck(state.id())));
   }
 
   private CompletableFuture<Void> poll(

@@ -256,6 +256,7 @@ final class CopyReceiver {
     return dropAll(surplus.values())
         .thenCompose(
             _ -> broadcast(new Message.AlterReplicateConfig(topology, false, /* epoch= */ id, id)))
+        .thenRun(deps.segments()::checkCompactions)
         .thenRun(() ->
             log.atInfo().addKeyValue("contents", deps.contents()).log("initial copy finished"));
   }
