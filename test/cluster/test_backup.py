@@ -60,6 +60,8 @@ def test_a_second_backup_copies_what_is_new_or_damaged(tmp_path):
     location = tmp_path / "backups"
     with standalone(tmp_path / "source") as source, standalone(tmp_path / "target") as target:
         add_bulk(source, segments=2, rows=10_000)
+        source.rest("collections/alter_properties", collectionName="bulk", properties={"elanus.history.seconds": "3600"})
+        past = str(int(time.time() * 1000) << 18)
         first = source.json("backup", "--to", location)
         add_bulk(source, segments=1, rows=200, first=20_000)
         second = source.json("backup", "--to", location)
@@ -73,6 +75,8 @@ def test_a_second_backup_copies_what_is_new_or_damaged(tmp_path):
         source.run("backup", "--to", location)
         target.run("restore", "--from", location, "--name", first["name"])
         assert bulk_rows(target) == 20_000
+        with pytest.raises(CallFailed, match="oldest readable time"):
+            target.rest("jobs/snapshot/create", collectionName="bulk", snapshotName="past", asOf=past)
 
         original = next((source.data / "objects/segments").rglob("compound"))
         original.write_bytes(b"garbage")

@@ -294,7 +294,8 @@ public interface DataCoordService {
   /// @param tick the time tick up to which all writes are persisted
   /// @param truncationTick rows up to this tick were truncated; zero if the collection never was
   /// @param emptyCompactionTick the highest tick up to which a compaction applied deletes and left
-  ///   no rows, and hence no segment to record that tick. Only the coordinator sets it.
+  ///   no rows, and hence no segment to record that tick; for a restored or copied collection, at
+  ///   least the tick of its creation. Only the coordinator sets it.
   record ChannelCheckpoint(
       VChannel vchannel,
       MessageId position,

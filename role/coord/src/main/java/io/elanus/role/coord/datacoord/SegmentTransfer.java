@@ -20,9 +20,11 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.meta.SnapshotMeta;
+import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -121,6 +123,22 @@ public final class SegmentTransfer {
   public CompletableFuture<Void> reclaim(CollectionId id) {
     return poll(
         "collection " + id + " is still being removed", MAX_RECLAIM_WAIT, () -> gc.reclaim(id));
+  }
+
+  /// Rejects reads as of a time before a copied collection was created here, because the copy does
+  /// not tell when truncations and compactions removed rows (rule C-10). Idempotent.
+  public CompletableFuture<?> beginHistory(CollectionId id) {
+    return loop.submit(() ->
+        segments.change(
+            id,
+            (state, change) -> {
+              for (ChannelCheckpoint start : catalog.startPositions(id)) {
+                change.put(
+                    Objects.requireNonNullElse(state.checkpoint(start.vchannel()), start)
+                        .withTicksAtLeast(HybridTs.ZERO, start.tick()));
+              }
+              return true;
+            }));
   }
 
   /// Returns whether [#register] has added a segment.

@@ -209,7 +209,9 @@ final class CopyReceiver {
             : deps.segments()
                 .reclaim(id)
                 .thenCompose(_ -> handle.broadcast(deps.router().route(create, shardsOf(create))));
-    return created.whenComplete((_, _) -> handle.close());
+    return created
+        .whenComplete((_, _) -> handle.close())
+        .thenCompose(_ -> deps.segments().beginHistory(id));
   }
 
   CompletableFuture<?> restore(RestoreSegments request) {

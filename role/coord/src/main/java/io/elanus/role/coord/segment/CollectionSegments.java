@@ -89,7 +89,7 @@ public final class CollectionSegments {
   }
 
   /// Returns the tick before which reads would miss rows, whichever segments they use: that of the
-  /// last truncation, or of the last compaction that left no rows.
+  /// last truncation, of the last compaction that left no rows, or of its creation as a copy.
   public HybridTs readableFrom(VChannel vchannel) {
     ChannelCheckpoint checkpoint = checkpoints.get(vchannel);
     return checkpoint == null
