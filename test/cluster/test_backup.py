@@ -87,6 +87,10 @@ def test_a_second_backup_copies_what_is_new_or_damaged(tmp_path):
         assert "instead of the expected" in source.run("restore", "--from", location, "--verify", status=1).stderr
 
         source.rest("collections/drop", collectionName="bulk")
+        later = location / "backup-manifests/29990101T000000.000Z-1"
+        later.write_text("garbage")
+        assert f"{later.name} is corrupt; delete that file" in source.run("backup", "--to", location, "--keep", 1, status=1).stderr
+        later.unlink()
         last = source.json("backup", "--to", location, "--keep", 1)
         assert source.run("restore", "--from", location, "--list").stdout.split() == [last["name"]]
         assert not list(location.rglob("compound"))

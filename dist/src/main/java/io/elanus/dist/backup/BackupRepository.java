@@ -15,7 +15,6 @@ import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.BackupManifest;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
@@ -56,7 +55,9 @@ public final class BackupRepository {
     if (json.length == 0
         || !Sha256.hex(json)
             .equals(new String(stored, 0, CHECKSUM_CHARS, StandardCharsets.US_ASCII))) {
-      throw new CommandException("the manifest " + BackupLayout.MANIFESTS + name + " is corrupt");
+      throw new CommandException(
+          "the manifest %s is corrupt; delete that file to give up its backup, and run the command again"
+              .formatted(BackupLayout.MANIFESTS + name));
     }
     return parse(json);
   }
@@ -85,13 +86,11 @@ public final class BackupRepository {
     }
   }
 
-  /// Deletes all backups except `newest` and the latest others up to a total of `count`, and the
-  /// files that only they or interrupted backups have.
-  public void prune(String newest, int count) {
-    List<String> names = new ArrayList<>(names());
-    names.remove(newest);
-    names.add(newest);
-    int firstKept = Math.max(0, names.size() - count);
+  /// Deletes the backups before the `count` that end with `own`, and the files that only they or
+  /// interrupted backups have. Later backups belong to concurrent runs, and stay.
+  public void prune(String own, int count) {
+    List<String> names = names();
+    int firstKept = Math.max(0, names.indexOf(own) + 1 - count);
     Set<String> needed = new HashSet<>();
     for (String name : names.subList(firstKept, names.size())) {
       BackupLayout.entriesOf(read(name)).forEach(entry -> needed.add(digestOf(entry.path())));
