@@ -81,7 +81,7 @@ def test_advice_on_a_running_server(tmp_path):
 
 
 def test_advice_on_repeating_the_deletes_of_a_lost_delta_log(tmp_path):
-    with standalone(tmp_path, "dataCoord.compaction.enableAutoCompaction=false", "quotaAndLimits.flushRate.enabled=false") as server:
+    with standalone(tmp_path, "dataCoord.compaction.enableAutoCompaction=false") as server:
         create(server, "notes", [1, 2])
         flushed_segment(server, "notes")
         server.rest("entities/delete", collectionName="notes", filter="id > 1")
@@ -196,20 +196,27 @@ def test_advice_of_a_server_that_refuses_to_start(tmp_path):
 
 @pytest.mark.parametrize("online", [False, True])
 def test_a_repair_revives_the_inputs_of_a_compaction_whose_output_never_loaded(tmp_path, online):
-    with standalone(tmp_path, "dataCoord.compaction.enableAutoCompaction=false", "quotaAndLimits.flushRate.enabled=false") as server:
+    def sealed_count():
+        return sum(each.state_name == "Sealed" for each in client.list_loaded_segments("notes"))
+
+    def damages_output_before_its_load():
+        client.drop_collection("notes")
         create(server, "notes", [1])
         flushed_segment(server, "notes")
         server.rest("entities/insert", collectionName="notes", data=[{"id": 2, "vector": [1, 2]}])
         server.rest("collections/flush", collectionName="notes")
-        client = MilvusClient(server.uri)
-        wait_for("the handoff", lambda: sum(each.state_name == "Sealed" for each in client.list_loaded_segments("notes")) == 2)
+        wait_for("the handoff", lambda: sealed_count() == 2)
         inputs = set(segments(server))
         threading.Thread(target=client.compact, args=["notes"]).start()
-        deadline = time.monotonic() + 60
-        while not (outputs := set(segments(server)) - inputs):
-            assert time.monotonic() < deadline
-        os.truncate(f"{outputs.pop()}/compound", 0)
-        wait_for("the failed load", lambda: "file failed verification" in server.output())
+        output = wait_for("the output", lambda: set(segments(server)) - inputs, interval=0).pop()
+        os.truncate(f"{output}/compound", 0)
+        failure = re.compile(f"file failed verification.*{os.path.basename(output)}")
+        wait_for("the load", lambda: failure.search(server.output()) or sealed_count() == 1)
+        return sealed_count() == 2
+
+    with standalone(tmp_path, "dataCoord.compaction.enableAutoCompaction=false", "elanus.drop.retention.seconds=0") as server:
+        client = MilvusClient(server.uri)
+        wait_for("damage that wins the race against the load", damages_output_before_its_load)
         if online:
             server.run("repair", "--yes")
         else:
@@ -221,7 +228,7 @@ def test_a_repair_revives_the_inputs_of_a_compaction_whose_output_never_loaded(t
 
 @pytest.mark.parametrize("kind", ["segments", "deltas"])
 def test_a_file_in_the_place_of_another_is_damage(tmp_path, kind):
-    with standalone(tmp_path, "dataCoord.compaction.enableAutoCompaction=false", "quotaAndLimits.flushRate.enabled=false") as server:
+    with standalone(tmp_path, "dataCoord.compaction.enableAutoCompaction=false") as server:
         create(server, "notes", [1, 2])
         for key in 1, 2:
             server.rest("entities/insert", collectionName="notes", data=[{"id": 10 + key, "vector": [1, 0]}])
