@@ -3,15 +3,17 @@ package io.elanus.engine.model;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.loop.Tasks;
 import io.elanus.base.work.FairPool;
-import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 
 /// Runs the inputs of one request on a pool in small batches. After each batch the task rejoins the
-/// end of the queue, so a large request cannot starve the others.
+/// end of the queue, so a large request cannot starve the others. A batch has texts of similar
+/// length, because a model pads them to the longest.
 ///
 /// Thread-safe.
 final class FairBatchRunner<T> {
@@ -22,9 +24,12 @@ final class FairBatchRunner<T> {
   private final List<String> texts;
   private final Function<List<String>, List<T>> work;
 
-  /// The results by batch index. `next` is the next batch to claim, and `remaining` counts the
+  /// The indexes of the texts by ascending length.
+  private final List<Integer> order;
+
+  /// The results by text index. `next` is the next batch to claim, and `remaining` counts the
   /// unfinished ones.
-  private final AtomicReferenceArray<List<T>> results;
+  private final AtomicReferenceArray<T> results;
 
   private final AtomicInteger next = new AtomicInteger();
   private final AtomicInteger remaining;
@@ -36,9 +41,13 @@ final class FairBatchRunner<T> {
     this.key = key;
     this.texts = texts;
     this.work = work;
-    int batchCount = (texts.size() + BATCH_SIZE - 1) / BATCH_SIZE;
-    this.results = new AtomicReferenceArray<>(batchCount);
-    this.remaining = new AtomicInteger(batchCount);
+    this.order =
+        IntStream.range(0, texts.size())
+            .boxed()
+            .sorted(Comparator.comparingInt(index -> texts.get(index).length()))
+            .toList();
+    this.results = new AtomicReferenceArray<>(texts.size());
+    this.remaining = new AtomicInteger(Math.ceilDiv(texts.size(), BATCH_SIZE));
   }
 
   /// Starts the work. The future yields all results in input order, or the first failure.
@@ -46,7 +55,7 @@ final class FairBatchRunner<T> {
     if (texts.isEmpty()) {
       return CompletableFuture.completedFuture(List.of());
     }
-    int parallelism = Math.min(pool.threads(), results.length());
+    int parallelism = Math.min(pool.threads(), remaining.get());
     for (int i = 0; i < parallelism; i++) {
       schedule();
     }
@@ -64,24 +73,22 @@ final class FairBatchRunner<T> {
   }
 
   private void runNextBatch() {
-    int batch = next.getAndIncrement();
-    if (batch >= results.length() || done.isDone()) {
+    int from = BATCH_SIZE * next.getAndIncrement();
+    if (from >= texts.size() || done.isDone()) {
       return;
     }
     try {
-      int from = batch * BATCH_SIZE;
-      results.set(
-          batch, work.apply(texts.subList(from, Math.min(texts.size(), from + BATCH_SIZE))));
+      List<Integer> batch = order.subList(from, Math.min(texts.size(), from + BATCH_SIZE));
+      List<T> outputs = work.apply(batch.stream().map(texts::get).toList());
+      for (int i = 0; i < batch.size(); i++) {
+        results.set(batch.get(i), outputs.get(i));
+      }
     } catch (RuntimeException | Error e) {
       fail(e);
       return;
     }
     if (remaining.decrementAndGet() == 0) {
-      List<T> all = new ArrayList<>(texts.size());
-      for (int i = 0; i < results.length(); i++) {
-        all.addAll(results.get(i));
-      }
-      done.complete(all);
+      done.complete(IntStream.range(0, texts.size()).mapToObj(results::get).toList());
     } else {
       schedule();
     }

@@ -36,6 +36,9 @@ final class Transformer {
   /// Longer than a word, whose tokens depend on all its characters.
   private static final int MARGIN_CHARS = 512;
 
+  /// More padding costs more CPU time than a separate run of the model.
+  private static final int MAX_PADDING_TOKENS = 4;
+
   /// The configuration of a model, as [ModelDirectory] has read it.
   record Options(Pooling pooling, boolean normalizes, TextTruncator truncation) {}
 
@@ -197,7 +200,8 @@ final class Transformer {
       while (from < encoded.size()) {
         int to = from + 1;
         while (to < encoded.size()
-            && (to + 1 - from) * encoded.get(to).length() <= ModelDirectory.MAX_TOKENS) {
+            && (to + 1 - from) * encoded.get(to).length() <= ModelDirectory.MAX_TOKENS
+            && encoded.get(to).length() - encoded.get(from).length() <= MAX_PADDING_TOKENS) {
           to++;
         }
         runBatch(encoded.subList(from, to), output, reader, results);
