@@ -109,7 +109,8 @@ final class DataDirectoryBackup {
       throw new IOException(
           Files.exists(incompleteMarker)
               ? "the backup " + directory + " is not complete; run the backup again"
-              : directory + " is not a backup of a data directory: it has no file SHA256SUMS; restore an online backup into a running server, without --data");
+              : directory
+                  + " is not a backup of a data directory: it has no file SHA256SUMS; restore an online backup into a running server, without --data");
     }
     if (Files.exists(data.resolve(FORMAT))) {
       throw new IOException(data + " already contains data; choose another directory");

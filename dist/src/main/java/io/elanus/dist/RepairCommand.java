@@ -116,7 +116,10 @@ final class RepairCommand implements Command {
     }
     boolean isIntact =
         VerifyCommand.losses(VerifyCommand.poll(client, /* start= */ false)).isEmpty();
-    out.println(isIntact ? "Repaired." : "Damage remains; correct the errors above and run the command again.");
+    out.println(
+        isIntact
+            ? "Repaired."
+            : "Damage remains; correct the errors above and run the command again.");
     return isIntact;
   }
 

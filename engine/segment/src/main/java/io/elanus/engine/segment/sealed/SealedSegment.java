@@ -206,7 +206,8 @@ public final class SealedSegment implements Segment {
     if (damage != null) {
       throw DbException.withExactMessage(
           ErrorCode.DATA_INTEGRITY,
-          damage + "; the segment is quarantined: run 'elanus verify' for the ways to recover; if that finds no damage, release and load the collection");
+          damage
+              + "; the segment is quarantined: run 'elanus verify' for the ways to recover; if that finds no damage, release and load the collection");
     }
   }
 

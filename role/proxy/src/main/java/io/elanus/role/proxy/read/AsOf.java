@@ -13,9 +13,9 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Finds the past time that a read asks for in its parameters and template values. The `of`
-/// methods return null for a read of the present, and throw PARAMETER_INVALID for an invalid time
-/// or for two different ones.
+/// Finds the past time that a read asks for in its parameters and template values. The `of` methods
+/// return null for a read of the present, and throw PARAMETER_INVALID for an invalid time or for
+/// two different ones.
 public final class AsOf {
   /// The parameter for Milvus's request field of this name.
   public static final String TRAVEL_TIMESTAMP = "travel_timestamp";
