@@ -2,6 +2,7 @@
 import contextlib
 import datetime
 import decimal
+import gzip
 import json
 import os
 import pty
@@ -53,10 +54,10 @@ def test_parquet_and_append(server, tmp_path):
 
 def test_invalid_rows_are_skipped_on_request_and_a_collection_is_replaced(server, tmp_path):
     file = tmp_path / "a.csv"
-    file.write_text("id,text,day\n1,Rain jackets,2025-08-16\n2,,\n3,A lamp for reading,\n3,Repeated,\n4,Boots,soon\n")
+    file.write_text("id,text,day\n1,Rain jackets,2025-08-16\n,No key,\n3,A lamp for reading,\n3,Repeated,\n4,Boots,soon\n")
     command = ["import", file, "--collection", "n" * 255, "--embed", "text", "--model", "none",
                "--primary-key", "id", "--type", "day=Timestamptz"]
-    assert "line 3: field text has no value; --skip-invalid" in server.run(*command, status=1).stderr
+    assert "line 3: field id has no value; --skip-invalid" in server.run(*command, status=1).stderr
     result = server.run(*command, "--skip-invalid")
     assert "Skipped 3 invalid rows" in result.stdout and all(f"line {line}: " in result.stderr for line in (3, 5, 6))
     assert [hit["fields"] for hit in server.json("search", "n" * 255, "a jacket for rain")] == [
@@ -115,6 +116,37 @@ def test_documents_are_searched_by_keywords_without_a_model(server, tmp_path):
     server.run("import", tmp_path, "--collection", "notes", "--model", "none")
     output = server.run("search", "notes", "night").stdout
     assert "birds.markdown" in output and "Owls" in output and "hover" not in output and "\x1b" not in output
+
+
+def test_a_table_needs_no_options_but_for_the_model(server, tmp_path):
+    file = tmp_path / "recipes.csv.gz"
+    file.write_bytes(gzip.compress(("1,甜点,提拉米苏是一种非常有名的意大利甜点，不需要使用烤箱就可以在家里做出来\n2,汤,\n"
+                                    "3,家常菜,西红柿炒鸡蛋是一道非常常见的家常菜，我们可以在十分钟之内把它做好\n").encode("gb18030")))
+    result = server.run("import", file, "--collection", "recipes", "--model", "none")
+    assert all(guess in result.stderr for guess in ("GB18030", "--header=yes", "'column3' is searchable", "chinese"))
+    assert len(server.rows("recipes")) == 3
+    assert server.json("search", "recipes", "西红柿炒鸡蛋怎么做")[0]["fields"]["column1"] == 3
+    assert "write == instead" in server.run("search", "recipes", "汤", "--filter", "column1 > 1 and column2 = '汤'", status=1).stderr
+    properties = server.rest("collections/describe", collectionName="recipes")["properties"]
+    assert {"key": "elanus.insert.onConflict", "value": "replace"} in properties
+
+
+def test_several_columns_are_searched_and_long_texts_are_split(server, tmp_path):
+    file, filler = tmp_path / "films.csv", "Nothing happens for a while. " * 3000
+    extra = range(10)
+    file.write_text(f"id,title,plot,{','.join(f'note{i}' for i in extra)}\n"
+                    + "".join(f"{row},{','.join('a remark of some length' for _ in extra)}\n"
+                              for row in (f"1,Alien,{filler}A kite lands.", "2,Heat,A robbery.", "3,Untitled,")))
+    command = ["import", file, "--collection", "films", "--embed", "plot", "--embed", "title", "--model", "none"]
+    assert types(server.json(*command))["plot"] == "Text"
+    assert [[hit["fields"]["id"] for hit in server.json("search", "films", query)] for query in ("heat", "kite")] == [[2], [1]]
+    table = server.run("search", "films", "kite")
+    assert max(map(len, table.stdout.splitlines())) <= 120 and "note9" in table.stderr
+
+    server.run(*command, "--split", "--replace")
+    passages = sorted(server.rows("films"), key=lambda row: (row["id"], row["passage"]))
+    assert " ".join(row["plot"] for row in passages) == f"{filler}A kite lands. A robbery. "
+    assert len(passages) > 80 and max(len(row["plot"]) for row in passages) <= 1000
 
 
 GOOD_ROWS = 25_000  # More than the sample and than a batch, so rows have been written before the bad one.

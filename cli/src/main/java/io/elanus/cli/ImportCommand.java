@@ -1,81 +1,70 @@
 package io.elanus.cli;
 
 import io.elanus.base.schema.CollectionSchema;
-import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
 import io.elanus.cli.client.CollectionDefinition;
 import io.elanus.cli.client.CommandException;
 import io.elanus.cli.client.RemoteCollection;
-import io.elanus.cli.source.CsvDialect;
+import io.elanus.cli.source.DerivedFields;
 import io.elanus.cli.source.Input;
+import io.elanus.cli.source.ReadOptions;
 import io.elanus.cli.source.RowConverter;
-import io.elanus.cli.source.SchemaInference;
-import io.elanus.cli.source.SchemaInference.Choices;
-import io.elanus.cli.source.SchemaInference.Model;
 import io.elanus.cli.terminal.Terminal;
+import java.nio.charset.Charset;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeMap;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /// `elanus import`: creates a collection from files.
 ///
 /// The rows go to a staging collection, which is renamed once it is complete. The target therefore
-/// has all rows or does not exist, even if the command is killed.
+/// has all rows or does not exist, even if the command is killed. Only a [Synchronizer] and
+/// `--append` write to the target itself.
 final class ImportCommand implements Command {
-  private static final String DEFAULT_MODEL = "Xenova/all-MiniLM-L6-v2";
   private static final String STAGING_INFIX = "__importing_";
 
   /// Leaves room for the rest of the staging name within the limit of 255 characters.
   private static final int MAX_STAGING_PREFIX = 230;
 
-  private static final List<DataType> CHOOSABLE_TYPES =
-      Stream.of(DataType.values()).filter(ImportCommand::isChoosable).toList();
-
-  /// The options that shape a new schema.
-  private static final List<String> SCHEMA_OPTIONS =
-      List.of("embed", "model", "analyzer", "primary-key", "auto-id", "type", "metric");
-
-  private static boolean isChoosable(DataType type) {
-    return switch (type.kind()) {
-      case BOOLEAN, INTEGER, FLOAT, DOUBLE, JSON, ARRAY, FLOAT_VECTOR, SPARSE_VECTOR -> true;
-      case STRING -> type != DataType.STRING;
-      case BYTE_VECTOR, VECTOR_ARRAY, STRUCT_ARRAY -> false;
-    };
-  }
-
   @Override
   public String help() {
     return """
-    Usage: elanus import PATH --collection NAME [--embed COLUMN] [OPTIONS]
+    Usage: elanus import PATH --collection NAME [--sync] [OPTIONS]
 
     Creates a collection from a CSV, JSON Lines, JSON or Parquet file, or from a directory of such files.
     The schema is inferred from the first rows. Text and Markdown files are split into passages and embedded.
-    The collection appears only if every row is valid.
+    Files ending in .gz or .zst are decompressed. The collection appears only if every row is valid.
 
     Options:
       --collection NAME      The collection to create.
-      --embed COLUMN         Makes this text column searchable by meaning and by keywords (BM25).
+      --sync                 Creates the collection, or makes it equal to PATH again: writes the rows that
+                             are new or changed, and removes those that it imported and that are gone.
+                             Repeat the command to resume it.
+      --yes                  Lets --sync remove more than half of its rows.
+      --embed COLUMN         Makes this text column searchable by meaning and by keywords (BM25). Can be
+                             repeated (default: the column with the most text, unless there are vectors).
+      --split                Splits the long texts of the first such column into passages, one per row.
       --model NAME           The embedding model: a Hugging Face repository with an ONNX file, which the
                              server downloads, or a model in the server's model directory. With 'none', only
                              keywords are searched (default: Xenova/all-MiniLM-L6-v2).
-      --analyzer NAME        Splits the text into keywords: english (default), standard, chinese, or the
-                             parameters of an analyzer as JSON.
+      --analyzer NAME        Splits the text into keywords: english, standard, chinese, or the parameters
+                             of an analyzer as JSON (default: chosen by the script of the text).
       --primary-key COLUMN   The primary key (default: the column id if it is unique, else generated keys).
       --auto-id              Generates the primary keys.
       --type COLUMN=TYPE     Overrides an inferred type, such as zip=VarChar. Can be repeated.
       --metric NAME          COSINE (default), L2 or IP.
+      --encoding NAME        The encoding of CSV and text files, such as windows-1252 (default: detected).
       --delimiter CHARACTER  The separator in CSV files, or tab (default: detected).
+      --header yes|no        Whether the first row of CSV files names the columns (default: detected).
       --quotes yes|no        Whether double quotes enclose values in CSV files (default: yes).
       --skip-invalid         Omits the rows with an invalid value or a repeated key instead of failing.
-      --dry-run              Prints the schema and checks every row, but creates no collection.
+      --dry-run              Prints the schema and checks every row, but changes nothing.
       --replace              Drops an existing collection of that name once the new one is complete.
       --append               Writes to an existing collection, after checking every row. Rows replace those
                              with the same primary key.
@@ -105,14 +94,20 @@ final class ImportCommand implements Command {
         "skip-invalid",
         "dry-run",
         "replace",
-        "append");
+        "append",
+        "sync",
+        "yes",
+        "split",
+        "header=",
+        "encoding=");
   }
 
   @Override
   public boolean run(Invocation invocation) {
     RemoteCollection target = invocation.collection(invocation.required("collection"));
     Terminal terminal = invocation.terminal();
-    Input input = Input.of(Path.of(invocation.argument(0)), dialect(invocation));
+    Input input =
+        Input.of(Path.of(invocation.argument(0)), readOptions(invocation), terminal::note);
     if (input.skippedFiles() > 0) {
       terminal.note(
           "reading %s and skipping %s of other types"
@@ -120,70 +115,153 @@ final class ImportCommand implements Command {
                   Terminal.count(input.fileCount(), "file"),
                   Terminal.number(input.skippedFiles())));
     }
-    boolean appends = invocation.has("append");
+    SchemaOptions options = new SchemaOptions(invocation, input);
     checkTarget(invocation, target);
+    boolean syncs = invocation.has("sync") && !invocation.has("replace");
+    boolean appends = invocation.has("append");
+    boolean exists = appends || (syncs && target.exists());
     boolean isDryRun = invocation.has("dry-run");
-    ServerModels models = new ServerModels(target.client(), terminal, isDryRun);
     CollectionDefinition exported = input.exportedCollection();
-    CollectionDefinition definition = appends ? target.describe() : exported;
-    boolean isInferred = definition == null;
-    if (definition == null) {
-      definition = infer(invocation, input, target, models);
-    } else if (SCHEMA_OPTIONS.stream().anyMatch(invocation::has)) {
-      throw new UsageException(
-          "the schema is that of the "
-              + (appends ? "existing" : "exported")
-              + " collection, so options cannot change it");
-    }
+    CollectionDefinition definition =
+        define(invocation, target, options, input, exists ? target.describe() : exported, exists);
     CollectionSchema schema = definition.schema();
-    if (!isInferred && !appends) {
-      models.installFor(schema);
-    }
-    if (!terminal.json()) {
+    if (!terminal.json() && !(syncs && exists)) {
       terminal.out().println(SchemaReport.table(schema) + System.lineSeparator());
     }
     RowConverter converter =
-        isInferred
-            ? RowConverter.forInferred(schema, types(invocation).keySet())
-            : RowConverter.forDeclared(schema, /* isExport= */ exported != null);
+        appends || exported != null
+            ? RowConverter.forDeclared(schema, /* isExport= */ exported != null)
+            : RowConverter.forInferred(schema, options.typedColumns());
     RowWriter writer =
-        new RowWriter(input, definition, converter, invocation.has("skip-invalid"), terminal);
-    long rows =
-        isDryRun || appends
-            ? writer.check(appends)
-            : create(invocation, target, definition, writer);
-    if (appends && !isDryRun) {
-      rows = writer.append(target);
+        new RowWriter(
+            input,
+            definition,
+            converter,
+            invocation.has("skip-invalid"),
+            /* marksRows= */ !appends && exported == null,
+            terminal);
+    long rows = isDryRun || appends || syncs || writer.embeds() ? writer.check(exists) : 0;
+    ObjectNode json = JsonNodeFactory.instance.objectNode().put("collection", target.name());
+    String summary;
+    if (syncs && (exists || !isDryRun)) {
+      if (exists) {
+        target.load(terminal);
+      } else {
+        create(invocation, target, definition, /* writer= */ null);
+      }
+      summary =
+          report(
+              new Synchronizer(target, definition, writer, converter)
+                  .run(invocation.has("yes"), isDryRun),
+              isDryRun ? "Would synchronize " + target : "Synchronized " + target,
+              json);
+    } else if (isDryRun) {
+      summary = "Checked " + Terminal.count(rows, "row") + "; nothing was imported.";
+    } else {
+      rows = appends ? writer.append(target) : create(invocation, target, definition, writer);
+      summary = "Imported " + Terminal.count(rows, "row") + " into " + target + ".";
     }
-    ObjectNode json =
-        JsonNodeFactory.instance
-            .objectNode()
-            .put("collection", target.name())
-            .put("rows", rows)
-            .put("skipped", writer.skippedRows())
-            .put("imported", !isDryRun);
+    json.put("rows", rows).put("skipped", writer.skippedRows()).put("imported", !isDryRun);
     terminal.result(
         json.set("fields", SchemaReport.json(schema)),
-        (isDryRun
-                ? "Checked " + Terminal.count(rows, "row") + "; nothing was imported."
-                : "Imported " + Terminal.count(rows, "row") + " into " + target + ".")
-            + (writer.skippedRows() == 0
-                ? ""
-                : " Skipped " + Terminal.count(writer.skippedRows(), "invalid row") + "."));
+        writer.skippedRows() == 0
+            ? summary
+            : summary + " Skipped " + Terminal.count(writer.skippedRows(), "invalid row") + ".");
     return true;
   }
 
-  private static void checkTarget(Invocation invocation, RemoteCollection target) {
-    if (invocation.has("append") && invocation.has("replace")) {
-      throw new UsageException("--append and --replace exclude each other");
+  /// Returns the definition that the rows are converted to.
+  ///
+  /// @param given that of the target if it `exists`, or else of the export, or null
+  private static CollectionDefinition define(
+      Invocation invocation,
+      RemoteCollection target,
+      SchemaOptions options,
+      Input input,
+      @Nullable CollectionDefinition given,
+      boolean exists) {
+    ServerModels models =
+        new ServerModels(target.client(), invocation.terminal(), invocation.has("dry-run"));
+    if (invocation.has("sync") && input.exportedCollection() != null) {
+      throw new UsageException("--sync does not apply to an export; use --append or --replace");
     }
-    if (!invocation.has("replace") && target.exists() != invocation.has("append")) {
+    if (given == null) {
+      return options.infer(input, target.name(), models);
+    }
+    if (invocation.has("sync")) {
+      options.checkMatches(given);
+      return withChecksums(invocation, target, given);
+    }
+    if (!options.isEmpty()) {
+      throw new UsageException(
+          "the schema is that of the %s collection, so options cannot change it"
+              .formatted(exists ? "existing" : "exported"));
+    }
+    if (!exists) {
+      models.installFor(given.schema());
+    }
+    return given;
+  }
+
+  /// Adds the field for checksums to a collection that is synchronized for the first time.
+  private static CollectionDefinition withChecksums(
+      Invocation invocation, RemoteCollection target, CollectionDefinition definition) {
+    if (definition.schema().primaryKey().isAutoId()) {
+      throw new CommandException(
+          "collection %s generates its keys, so its rows cannot be matched; add --replace once to create it again"
+              .formatted(target));
+    }
+    if (DerivedFields.checksumOf(definition.schema()) != null) {
+      return definition;
+    }
+    if (invocation.has("dry-run")) {
+      throw new CommandException(
+          "collection %s has not been synchronized yet, so no row would be removed; to check the rows, use --append --dry-run"
+              .formatted(target));
+    }
+    FieldSchema field = DerivedFields.checksumField(DerivedFields.CHECKSUM_NAME);
+    invocation
+        .terminal()
+        .note("adding the field " + field.name() + "; rows that the input does not have are kept");
+    ObjectNode request = target.request();
+    request
+        .putObject("schema")
+        .put("fieldName", field.name())
+        .put("dataType", field.type().wireName())
+        .put("nullable", true)
+        .put("description", field.description());
+    target.client().rest("collections/fields/add", request);
+    return target.describe();
+  }
+
+  private static String report(Synchronizer.Result result, String verdict, ObjectNode json) {
+    json.put("written", result.written())
+        .put("embedded", result.embedded())
+        .put("removed", result.removed());
+    return "%s with %s: %s written, %s embedded, %s removed."
+        .formatted(
+            verdict,
+            Terminal.count(result.rows(), "row"),
+            Terminal.number(result.written()),
+            Terminal.number(result.embedded()),
+            Terminal.number(result.removed()));
+  }
+
+  private static void checkTarget(Invocation invocation, RemoteCollection target) {
+    invocation.checkExclusive("append", "replace");
+    invocation.checkExclusive("append", "sync");
+    if (invocation.has("yes") && !invocation.has("sync")) {
+      throw new UsageException("--yes needs --sync");
+    }
+    if (!invocation.has("replace")
+        && !invocation.has("sync")
+        && target.exists() != invocation.has("append")) {
       throw new CommandException(
           invocation.has("append")
               ? "collection " + target + " does not exist; omit --append to create it"
               : "collection "
                   + target
-                  + " exists already; choose another name, or add --append or --replace");
+                  + " exists already; choose another name, or add --sync, --append or --replace");
     }
     if (invocation.has("replace") && target.exists()) {
       List<String> aliases = target.describe().description().getAliasesList();
@@ -196,82 +274,37 @@ final class ImportCommand implements Command {
     }
   }
 
-  private static CsvDialect dialect(Invocation invocation) {
+  private static ReadOptions readOptions(Invocation invocation) {
     String delimiter = invocation.option("delimiter");
-    String quotes = invocation.option("quotes");
     if (delimiter != null && !delimiter.matches("tab|[\\x01-\\uffff&&[^\"\\r\\n]]")) {
       throw new UsageException("--delimiter needs one character, or tab");
     }
-    if (quotes != null && !quotes.matches("yes|no")) {
-      throw new UsageException("--quotes needs yes or no");
+    String name = invocation.option("encoding");
+    Charset encoding = name == null ? null : Charset.forName(name, /* fallback= */ null);
+    if (name != null && encoding == null) {
+      throw new UsageException("--encoding needs a name such as UTF-8, windows-1252 or GB18030");
     }
-    return new CsvDialect(
+    return new ReadOptions(
         delimiter == null ? null : delimiter.replace("tab", "\t").charAt(0),
-        quotes == null ? null : quotes.equals("yes"));
+        yesOrNo(invocation, "quotes"),
+        yesOrNo(invocation, "header"),
+        encoding);
   }
 
-  private static CollectionDefinition infer(
-      Invocation invocation, Input input, RemoteCollection target, ServerModels models) {
-    if (invocation.has("auto-id") && invocation.has("primary-key")) {
-      throw new UsageException("--auto-id and --primary-key exclude each other");
+  private static @Nullable Boolean yesOrNo(Invocation invocation, String option) {
+    String value = invocation.option(option);
+    if (value != null && !value.matches("yes|no")) {
+      throw new UsageException("--" + option + " needs yes or no");
     }
-    String metric = invocation.option("metric", "COSINE").toUpperCase(Locale.ROOT);
-    if (!Set.of("COSINE", "L2", "IP").contains(metric)) {
-      throw new UsageException("--metric needs COSINE, L2 or IP");
-    }
-    String embed = invocation.has("embed") ? invocation.option("embed") : input.passageColumn();
-    if (embed == null && (invocation.has("model") || invocation.has("analyzer"))) {
-      throw new UsageException("--model and --analyzer need --embed");
-    }
-    String analyzer = invocation.option("analyzer", "english");
-    Choices choices =
-        new Choices(
-            invocation.has("auto-id") ? "" : invocation.option("primary-key"),
-            embed,
-            analyzer.startsWith("{")
-                ? analyzer
-                : JsonNodeFactory.instance.objectNode().put("type", analyzer).toString(),
-            types(invocation));
-    if (embed != null && !choices.types().getOrDefault(embed, DataType.VARCHAR).isString()) {
-      throw new UsageException("the column of --embed must be a VarChar or a Text");
-    }
-    SchemaInference inference = new SchemaInference(input, choices, invocation.terminal()::note);
-    String modelName = invocation.option("model", DEFAULT_MODEL);
-    Model model = embed == null || modelName.equals("none") ? null : models.install(modelName);
-    CollectionSchema schema = inference.schema(target.name(), model);
-    if (invocation.has("metric")
-        && modelName.equals("none")
-        && schema.fields().stream().noneMatch(field -> field.type() == DataType.FLOAT_VECTOR)) {
-      throw new UsageException("--metric applies to dense vectors, and the collection has none");
-    }
-    return CollectionDefinition.of(schema, metric);
+    return value == null ? null : value.equals("yes");
   }
 
-  private static Map<String, DataType> types(Invocation invocation) {
-    Map<String, DataType> types = new TreeMap<>();
-    for (String pair : invocation.options("type")) {
-      int equals = pair.lastIndexOf('=');
-      DataType type =
-          CHOOSABLE_TYPES.stream()
-              .filter(each ->
-                  equals > 0
-                      && each.wireName()
-                          .equalsIgnoreCase(pair.substring(equals + 1).replace("_", "")))
-              .findFirst()
-              .orElseThrow(() ->
-                  new UsageException(
-                      "--type needs COLUMN=TYPE with one of "
-                          + CHOOSABLE_TYPES.stream().map(DataType::wireName).toList()));
-      types.put(pair.substring(0, equals), type);
-    }
-    return types;
-  }
-
+  /// Creates the loaded collection with the rows of `writer`, or empty if that is null.
   private static long create(
       Invocation invocation,
       RemoteCollection target,
       CollectionDefinition definition,
-      RowWriter writer) {
+      @Nullable RowWriter writer) {
     Terminal terminal = invocation.terminal();
     String prefix =
         target.name().substring(0, Math.min(target.name().length(), MAX_STAGING_PREFIX))
@@ -284,11 +317,12 @@ final class ImportCommand implements Command {
     }
     RemoteCollection staging =
         target.sibling(prefix + HexFormat.of().toHexDigits(new SecureRandom().nextInt()));
-    Map<String, String> temporary = writer.isExport() ? definition.copyProperties() : Map.of();
+    Map<String, String> temporary =
+        writer != null && writer.isExport() ? definition.copyProperties() : Map.of();
     invocation.onAbort(() -> discard(staging, terminal));
     staging.create(definition, temporary);
     staging.createParts(definition, terminal::note);
-    long rows = writer.insert(staging);
+    long rows = writer == null ? 0 : writer.insert(staging);
     staging.resetProperties(temporary.keySet(), definition);
     staging.load(terminal);
     long stored = staging.count("");

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 import org.apache.commons.cli.CommandLine;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +47,15 @@ public final class Invocation implements AutoCloseable {
 
   public boolean has(String option) {
     return line.hasOption(option);
+  }
+
+  /// Throws [UsageException] if more than one of the options is given.
+  void checkExclusive(String... options) {
+    List<String> given = Stream.of(options).filter(this::has).toList();
+    if (given.size() > 1) {
+      throw new UsageException(
+          "--%s and --%s exclude each other".formatted(given.get(0), given.get(1)));
+    }
   }
 
   @Nullable String option(String name) {

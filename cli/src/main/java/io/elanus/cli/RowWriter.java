@@ -8,6 +8,7 @@ import io.elanus.cli.client.CollectionDefinition;
 import io.elanus.cli.client.CommandException;
 import io.elanus.cli.client.Page;
 import io.elanus.cli.client.RemoteCollection;
+import io.elanus.cli.source.DerivedFields;
 import io.elanus.cli.source.Input;
 import io.elanus.cli.source.KeySet;
 import io.elanus.cli.source.Row;
@@ -32,7 +33,8 @@ final class RowWriter {
   /// Small enough for the progress bar to move while a model embeds the rows.
   private static final int EMBEDDED_BATCH_ROWS = 128;
 
-  private interface Sink {
+  /// Receives a batch of valid rows with distinct keys.
+  interface Sink {
     void accept(List<Row> rows, List<NamedColumn> columns);
   }
 
@@ -43,17 +45,24 @@ final class RowWriter {
   private final RowConverter converter;
   private final Terminal terminal;
   private final int batchRows;
+  private final boolean embeds;
   private final boolean skipsInvalid;
+  private final boolean marksRows;
+  private KeySet keys = new KeySet();
   private long finishedRows;
   private long skippedRows;
   private int passes;
   private boolean appends;
 
+  /// Creates a writer.
+  ///
+  /// @param marksRows whether a synchronization may remove the rows
   RowWriter(
       Input input,
       CollectionDefinition definition,
       RowConverter converter,
       boolean skipsInvalid,
+      boolean marksRows,
       Terminal terminal) {
     CollectionSchema schema = definition.schema();
     this.input = input;
@@ -63,7 +72,8 @@ final class RowWriter {
     this.converter = converter;
     this.skipsInvalid = skipsInvalid;
     this.terminal = terminal;
-    boolean embeds =
+    this.marksRows = marksRows;
+    this.embeds =
         !isExport
             && schema.functions().stream()
                 .anyMatch(function -> function.type() == FunctionType.TEXT_EMBEDDING);
@@ -73,6 +83,16 @@ final class RowWriter {
   /// Returns the number of invalid rows that the last pass omitted.
   long skippedRows() {
     return skippedRows;
+  }
+
+  /// Returns the keys of the rows of the last pass.
+  KeySet keys() {
+    return keys;
+  }
+
+  /// Returns whether the server runs a model on the rows, which takes far longer than a [#check].
+  boolean embeds() {
+    return embeds;
   }
 
   boolean isExport() {
@@ -109,6 +129,8 @@ final class RowWriter {
     List<String> missing =
         definition.schema().fields().stream()
             .filter(field -> field.isNullable() || field.defaultValue() != null)
+            .filter(field -> !field.flags().functionOutput())
+            .filter(field -> !DerivedFields.isChecksum(field.description()))
             .map(FieldSchema::name)
             .filter(name -> !names.contains(name))
             .toList();
@@ -136,9 +158,8 @@ final class RowWriter {
 
   /// Inserts all rows into a new collection, and returns their number.
   long insert(RemoteCollection target) {
-    return pass(
+    return write(
         "importing",
-        batchRows,
         (rows, columns) -> {
           try {
             target.insert(partitionOf(rows.getFirst()), columns, rows.size());
@@ -152,23 +173,7 @@ final class RowWriter {
   /// Writes rows that have passed [#check] to an existing collection, and returns their number.
   long append(RemoteCollection target) {
     try {
-      return pass(
-          "importing",
-          batchRows,
-          (rows, columns) -> {
-            String partition = partitionOf(rows.getFirst());
-            Page page = pageOf(columns);
-            if (page == null) {
-              target.insert(partition, columns, rows.size());
-            } else if (key.isAutoId()) {
-              // An upsert would generate new keys.
-              target.delete(/* partition= */ "", keysOf(page));
-              target.insert(partition, columns, rows.size());
-            } else {
-              target.upsert(partition, columns, rows.size());
-              deleteFromOtherPartitions(target, partition, page);
-            }
-          });
+      return write("importing", (rows, columns) -> upsert(target, rows, columns));
     } catch (CommandException e) {
       terminal.note(
           "the first %s remain in %s; %s"
@@ -180,6 +185,27 @@ final class RowWriter {
                       : "it is safe to repeat the command"));
       throw e;
     }
+  }
+
+  /// Writes one batch to an existing collection.
+  void upsert(RemoteCollection target, List<Row> rows, List<NamedColumn> columns) {
+    String partition = partitionOf(rows.getFirst());
+    Page page = pageOf(columns);
+    if (page == null) {
+      target.insert(partition, columns, rows.size());
+    } else if (key.isAutoId()) {
+      // An upsert would generate new keys.
+      target.delete(/* partition= */ "", keysOf(page));
+      target.insert(partition, columns, rows.size());
+    } else {
+      target.upsert(partition, columns, rows.size());
+      deleteFromOtherPartitions(target, partition, page);
+    }
+  }
+
+  /// Passes the rows to `sink` in batches of the size of a write, and returns their number.
+  long write(String label, Sink sink) {
+    return pass(label, batchRows, sink);
   }
 
   /// An upsert replaces rows only within its own partition.
@@ -202,8 +228,9 @@ final class RowWriter {
     finishedRows = 0;
     skippedRows = 0;
     passes++;
-    KeySet keys = new KeySet();
-    try (Input.Cursor cursor = input.open();
+    keys = new KeySet();
+    try (DerivedFields cursor =
+            new DerivedFields(input, definition.schema(), converter, marksRows);
         Progress progress = new Progress(terminal, label, "rows")) {
       Row next = cursor.next();
       while (next != null) {
@@ -218,7 +245,7 @@ final class RowWriter {
           batch.add(next);
           bytes += next.sizeBytes();
         }
-        process(skipsInvalid ? converter.withoutInvalid(batch, this::reject) : batch, keys, sink);
+        process(skipsInvalid ? converter.withoutInvalid(batch, this::reject) : batch, sink);
         progress.updateFraction(finishedRows, cursor.fraction());
       }
     }
@@ -228,12 +255,12 @@ final class RowWriter {
     return finishedRows;
   }
 
-  private void process(List<Row> rows, KeySet keys, Sink sink) {
+  private void process(List<Row> rows, Sink sink) {
     if (rows.isEmpty()) {
       return;
     }
     List<NamedColumn> columns = converter.convert(rows);
-    List<Row> distinct = withoutRepeatedKeys(keys, rows, columns);
+    List<Row> distinct = withoutRepeatedKeys(rows, columns);
     if (!distinct.isEmpty()) {
       sink.accept(distinct, distinct.size() == rows.size() ? columns : converter.convert(distinct));
       finishedRows += distinct.size();
@@ -256,7 +283,7 @@ final class RowWriter {
   }
 
   /// The server would store both rows, but return only one of them.
-  private List<Row> withoutRepeatedKeys(KeySet seen, List<Row> rows, List<NamedColumn> columns) {
+  private List<Row> withoutRepeatedKeys(List<Row> rows, List<NamedColumn> columns) {
     Page page = pageOf(columns);
     // One exported file repeats a key only where the collection did, in different partitions. A new
     // collection keeps those rows, but in an append one would replace the other.
@@ -265,7 +292,7 @@ final class RowWriter {
     }
     List<Row> distinct = new ArrayList<>();
     for (int i = 0; i < rows.size(); i++) {
-      if (seen.add(page.keys(), i)) {
+      if (keys.add(page.keys(), i)) {
         distinct.add(rows.get(i));
       } else {
         reject(

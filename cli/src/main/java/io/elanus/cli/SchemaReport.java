@@ -55,6 +55,9 @@ final class SchemaReport {
           + " of "
           + function.inputs().getFirst();
     }
+    if (!field.description().isEmpty()) {
+      return (field.isPrimaryKey() ? "primary key, " : "") + field.description();
+    }
     return field.isPrimaryKey()
         ? (field.isAutoId() ? "primary key, generated" : "primary key")
         : field.isNullable() ? "nullable" : "";

@@ -3,6 +3,7 @@ package io.elanus.cli;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.cli.client.CommandException;
 import io.elanus.cli.client.RemoteCollection;
+import io.elanus.cli.source.DerivedFields;
 import io.elanus.cli.terminal.Terminal;
 import io.elanus.common.ingest.ExactJson;
 import java.util.ArrayList;
@@ -13,6 +14,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
@@ -30,6 +33,14 @@ final class SearchCommand implements Command {
   /// Each search of a hybrid search returns at least this many candidates for the fusion.
   private static final int MIN_CANDIDATES = 50;
 
+  /// An equals sign that is neither part of an operator nor of a string.
+  private static final Pattern SINGLE_EQUALS =
+      Pattern.compile("(?:[^'\"=!<>]++|[=!<>][=~]|[!<>]|'[^']*+'|\"[^\"]*+\")*+=");
+
+  private static final int TABLE_WIDTH = 120;
+  private static final int MIN_TEXT_WIDTH = 50;
+  private static final int MAX_VALUE_WIDTH = 24;
+
   @Override
   public String help() {
     return """
@@ -42,7 +53,7 @@ final class SearchCommand implements Command {
       --limit N              The number of hits (default: 5).
       --filter EXPRESSION    Considers only the rows that match, such as 'year >= 2020'.
       --field NAME           Searches only this vector field.
-      --output FIELD,...     The fields to print (default: all but vectors).
+      --output FIELD,...     The fields to print (default: all but vectors, as far as they fit).
     """;
   }
 
@@ -77,10 +88,18 @@ final class SearchCommand implements Command {
       request.putArray("search").addAll(searches);
       request.putObject("rerank").put("strategy", "rrf");
     }
-    JsonNode hits =
-        collection
-            .client()
-            .rest(searches.size() == 1 ? "entities/search" : "entities/hybrid_search", request);
+    JsonNode hits;
+    try {
+      hits =
+          collection
+              .client()
+              .rest(searches.size() == 1 ? "entities/search" : "entities/hybrid_search", request);
+    } catch (CommandException e) {
+      throw SINGLE_EQUALS.matcher(invocation.option("filter", "")).lookingAt()
+              && String.valueOf(e.getMessage()).contains("expression")
+          ? new CommandException(e.getMessage() + "; to compare, write == instead of =", e)
+          : e;
+    }
     ArrayNode json = JsonNodeFactory.instance.arrayNode();
     String key = keyField(fields);
     Map<String, JsonNode> shadowed =
@@ -94,9 +113,12 @@ final class SearchCommand implements Command {
       }
       json.addObject().set("score", score).set("fields", simplify(row, fields));
     }
-    invocation
-        .terminal()
-        .result(json, json.isEmpty() ? "No row matches." : format(json, textField(described)));
+    Terminal terminal = invocation.terminal();
+    terminal.result(
+        json,
+        json.isEmpty() || terminal.json()
+            ? "No row matches."
+            : format(invocation, json, textField(described)));
     return true;
   }
 
@@ -159,6 +181,7 @@ final class SearchCommand implements Command {
                 .path("fields")
                 .valueStream()
                 .filter(field -> !isVector(field))
+                .filter(field -> !DerivedFields.isChecksum(field.path("description").asString("")))
                 .map(field -> field.path("name").asString()),
             described.path("enableDynamicField").asBoolean()
                 ? Stream.of(CollectionSchema.DYNAMIC_FIELD)
@@ -217,24 +240,60 @@ final class SearchCommand implements Command {
     return described.path("functions").path(0).path("inputFieldNames").path(0).asString("");
   }
 
-  /// Formats a table. The searched text is its last column, where it has the most room.
-  private static String format(ArrayNode hits, String textField) {
+  /// Formats a table. The searched text is its last column, where it has the most room. Unless the
+  /// user has chosen the fields, those that would make it wider than a terminal are omitted.
+  private static String format(Invocation invocation, ArrayNode hits, String textField) {
     Set<String> names = new LinkedHashSet<>();
     hits.forEach(hit -> names.addAll(hit.path("fields").propertyNames()));
-    if (names.remove(textField)) {
-      names.add(textField);
-    }
-    List<List<String>> rows = new ArrayList<>();
-    for (JsonNode hit : hits) {
-      List<String> row =
-          new ArrayList<>(
-              List.of(String.format(Locale.ROOT, "%.4f", hit.path("score").asDouble())));
-      for (String name : names) {
-        JsonNode value = hit.path("fields").path(name);
-        row.add(value.isContainer() ? value.toString() : value.isNull() ? "" : value.asString(""));
+    boolean hasText = names.remove(textField);
+    boolean isChosen = invocation.has("output");
+    List<List<String>> columns = new ArrayList<>();
+    columns.add(
+        Stream.concat(
+                Stream.of("score"),
+                hits.valueStream()
+                    .map(hit -> String.format(Locale.ROOT, "%.4f", hit.path("score").asDouble())))
+            .toList());
+    int room = TABLE_WIDTH - widthOf(columns.getFirst());
+    List<String> omitted = new ArrayList<>();
+    for (String name : names) {
+      List<String> column = column(hits, name, isChosen ? TABLE_WIDTH : MAX_VALUE_WIDTH);
+      if (isChosen || room - widthOf(column) >= (hasText ? MIN_TEXT_WIDTH : 0)) {
+        columns.add(column);
+        room -= widthOf(column);
+      } else {
+        omitted.add(name);
       }
-      rows.add(row);
     }
-    return Terminal.table(Stream.concat(Stream.of("score"), names.stream()).toList(), rows);
+    if (hasText) {
+      columns.add(column(hits, textField, isChosen ? TABLE_WIDTH : room));
+    }
+    if (!omitted.isEmpty()) {
+      invocation.terminal().note("no room for " + omitted + "; use --output or --json");
+    }
+    List<List<String>> lines =
+        IntStream.rangeClosed(0, hits.size())
+            .mapToObj(line -> columns.stream().map(column -> column.get(line)).toList())
+            .toList();
+    return Terminal.table(lines.getFirst(), lines.subList(1, lines.size()));
+  }
+
+  /// Returns the name of a field and its values, each shortened to `width`.
+  private static List<String> column(ArrayNode hits, String name, int width) {
+    return Stream.concat(
+            Stream.of(name),
+            hits.valueStream()
+                .map(hit -> hit.path("fields").path(name))
+                .map(value ->
+                    value.isContainer()
+                        ? value.toString()
+                        : value.isNull() ? "" : value.asString("")))
+        .map(value -> Terminal.cell(value, width))
+        .toList();
+  }
+
+  /// Returns the width of a column with the gap that follows it.
+  private static int widthOf(List<String> column) {
+    return 2 + column.stream().mapToInt(String::length).max().orElseThrow();
   }
 }

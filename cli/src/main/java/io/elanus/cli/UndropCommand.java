@@ -39,9 +39,7 @@ final class UndropCommand implements Command {
 
   @Override
   public boolean run(Invocation invocation) {
-    if (invocation.has("as") && invocation.has("purge")) {
-      throw new UsageException("--as and --purge exclude each other");
-    }
+    invocation.checkExclusive("as", "purge");
     if (!invocation.hasArguments() && (invocation.has("as") || invocation.has("purge"))) {
       throw new UsageException("NAME is missing");
     }

@@ -13,6 +13,7 @@ import io.elanus.common.ingest.ExactJson;
 import io.elanus.common.ingest.RowAssembler;
 import io.elanus.frontend.grpc.convert.KeyValuePairs;
 import io.elanus.frontend.grpc.convert.SchemaConverter;
+import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.proto.common.ConsistencyLevel;
 import io.elanus.wire.proto.common.KeyValuePair;
 import io.elanus.wire.proto.milvus.DescribeCollectionResponse;
@@ -51,7 +52,8 @@ public record CollectionDefinition(
 
   public static final String DEFAULT_PARTITION = "_default";
 
-  /// Returns the definition of a new collection with an AUTOINDEX on each vector field.
+  /// Returns the definition of a new collection with unique keys and an AUTOINDEX on each vector
+  /// field.
   public static CollectionDefinition of(CollectionSchema schema, String metric) {
     List<IndexDescription> indexes = new ArrayList<>();
     for (FieldSchema field : schema.vectorFields()) {
@@ -72,6 +74,7 @@ public record CollectionDefinition(
         DescribeCollectionResponse.newBuilder()
             .setSchema(SchemaConverter.toProto(schema, ZoneOffset.UTC))
             .setConsistencyLevel(ConsistencyLevel.Bounded)
+            .addProperties(KeyValuePairs.of(WritePolicy.ON_CONFLICT, "replace"))
             .build(),
         indexes,
         List.of(DEFAULT_PARTITION));

@@ -7,10 +7,31 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 
 /// Rows that a query returned, as `columns`, among them the primary `keys`.
 public record Page(List<NamedColumn> columns, Column keys) {
+  /// Returns the page of `columns`, which include the primary key `key`.
+  public static Page of(List<NamedColumn> columns, String key) {
+    return new Page(columns, find(columns, key).orElseThrow());
+  }
+
+  private static Optional<Column> find(List<NamedColumn> columns, String name) {
+    return columns.stream()
+        .filter(column -> column.name().equals(name))
+        .findFirst()
+        .map(NamedColumn::column);
+  }
+
+  public boolean has(String field) {
+    return find(columns, field).isPresent();
+  }
+
+  public Column column(String field) {
+    return find(columns, field).orElseThrow();
+  }
+
   public int rows() {
     return keys.rows();
   }

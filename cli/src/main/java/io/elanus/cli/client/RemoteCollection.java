@@ -236,7 +236,7 @@ public record RemoteCollection(ApiClient client, String database, String name) {
                     .setDbName(database)
                     .setCollectionName(name)
                     .build()));
-    try (Progress progress = new Progress(terminal, "loading", "percent")) {
+    try (Progress progress = new Progress(terminal, "loading", /* unit= */ "")) {
       while (!isLoaded()) {
         JsonNode state = client.rest("collections/get_load_state", request());
         if (state.path("loadState").asString("").equals("LoadStateNotLoad")) {
@@ -283,11 +283,19 @@ public record RemoteCollection(ApiClient client, String database, String name) {
 
   /// Like [#insert], but replaces the rows that have the same keys.
   public void upsert(String partition, List<NamedColumn> columns, int rows) {
+    upsert(UpsertRequest.newBuilder().setPartitionName(partition), columns, rows);
+  }
+
+  /// Replaces the values of these columns in existing rows.
+  public void update(List<NamedColumn> columns, int rows) {
+    upsert(UpsertRequest.newBuilder().setPartialUpdate(true), columns, rows);
+  }
+
+  private void upsert(UpsertRequest.Builder builder, List<NamedColumn> columns, int rows) {
     UpsertRequest request =
-        UpsertRequest.newBuilder()
+        builder
             .setDbName(database)
             .setCollectionName(name)
-            .setPartitionName(partition)
             .setNumRows(rows)
             .addAllFieldsData(FieldDataCodec.write(columns))
             .build();

@@ -1,10 +1,8 @@
 package io.elanus.cli.client;
 
-import io.elanus.base.column.Column;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.PropertyKeys;
-import io.elanus.common.ingest.NamedColumn;
 import io.elanus.frontend.grpc.convert.FieldDataCodec;
 import io.elanus.frontend.grpc.convert.KeyValuePairs;
 import io.elanus.wire.proto.milvus.QueryRequest;
@@ -38,10 +36,16 @@ public final class RowScanner {
 
   /// Creates a scanner that uses `zone` for filters and rows; empty for the collection's zone.
   public RowScanner(RemoteCollection collection, CollectionDefinition definition, String zone) {
+    this(collection, definition.schema().primaryKey(), definition.storedFields(), zone);
+  }
+
+  /// Creates a scanner of `fields`, which include the primary `key`.
+  public RowScanner(
+      RemoteCollection collection, FieldSchema key, List<String> fields, String zone) {
     this.zone = zone;
     this.collection = collection;
-    this.fields = definition.storedFields();
-    this.key = definition.schema().primaryKey();
+    this.fields = fields;
+    this.key = key;
   }
 
   /// Returns the filter for the keys above `after`, a result of [Page#key], or for all if it is
@@ -106,14 +110,8 @@ public final class RowScanner {
           "%s returned the fields %s instead of %s"
               .formatted(collection, data.stream().map(FieldData::getFieldName).toList(), fields));
     }
-    List<NamedColumn> columns = FieldDataCodec.read(data);
-    Column keys =
-        columns.stream()
-            .filter(column -> column.name().equals(key.name()))
-            .findFirst()
-            .orElseThrow()
-            .column();
-    pageRows = Math.clamp(PAGE_BYTES * keys.rows() / results.getSerializedSize(), 1, MAX_PAGE_ROWS);
-    return new Page(columns, keys);
+    Page page = Page.of(FieldDataCodec.read(data), key.name());
+    pageRows = Math.clamp(PAGE_BYTES * page.rows() / results.getSerializedSize(), 1, MAX_PAGE_ROWS);
+    return page;
   }
 }

@@ -2,7 +2,9 @@ package io.elanus.cli.source;
 
 import io.elanus.base.schema.DataType;
 import io.elanus.common.ingest.ExactJson;
+import java.lang.Character.UnicodeScript;
 import java.math.BigDecimal;
+import java.nio.charset.StandardCharsets;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.HashSet;
@@ -43,6 +45,9 @@ final class ColumnProfile {
   private static final Set<Kind> NUMBER_LISTS =
       EnumSet.of(Kind.INTEGER_LIST, Kind.REAL_LIST, Kind.EMPTY_LIST);
 
+  private static final int TOKEN_CHARS = 8;
+  private static final int SCRIPT_PROBE_CHARS = 200;
+
   private final Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
   private final Map<Kind, String> firstLocations = new EnumMap<>(Kind.class);
   private final Map<Integer, Integer> listLengths = new TreeMap<>();
@@ -51,6 +56,10 @@ final class ColumnProfile {
   private @Nullable String firstInexact;
   private boolean hasLargeElements;
   private int values;
+  private long characters;
+  private int maxBytes;
+  private int longTexts;
+  private final Map<UnicodeScript, Integer> scripts = new EnumMap<>(UnicodeScript.class);
 
   void add(JsonNode raw, Row row, boolean mayBeKey) {
     isText |= row.isText();
@@ -74,9 +83,56 @@ final class ColumnProfile {
                   .valueStream()
                   .anyMatch(element -> (long) (float) element.longValue() != element.longValue());
     }
+    if (raw.isString()) {
+      addText(raw.stringValue(), kind == Kind.STRING);
+    }
     if (mayBeKey) {
       distinctKeys.add(raw.toString());
     }
+  }
+
+  private void addText(String text, boolean isWords) {
+    maxBytes = Math.max(maxBytes, text.getBytes(StandardCharsets.UTF_8).length);
+    longTexts += text.length() > 2 * Passages.MAX_CHARS ? 1 : 0;
+    if (isWords) {
+      // Links and identifiers are long, but nobody searches them by meaning.
+      boolean isToken = text.chars().allMatch(each -> each > ' ' && each < 0x80);
+      characters += isToken ? Math.min(text.length(), TOKEN_CHARS) : text.length();
+      text.codePoints()
+          .limit(SCRIPT_PROBE_CHARS)
+          .filter(Character::isLetter)
+          .forEach(letter -> scripts.merge(UnicodeScript.of(letter), 1, Integer::sum));
+    }
+  }
+
+  /// Returns a measure of how much prose the column has.
+  long proseLength() {
+    return type().isString() ? (scripts.isEmpty() ? Math.min(characters, 1) : characters) : 0;
+  }
+
+  /// Returns the number of texts that are longer than a small model reads.
+  int longTexts() {
+    return longTexts;
+  }
+
+  /// Returns the type of a field that holds the values as strings.
+  DataType stringType() {
+    return maxBytes > SchemaInference.MAX_LENGTH ? DataType.TEXT : DataType.VARCHAR;
+  }
+
+  /// Returns the script that decides how the text is split into words. That is Latin only if others
+  /// are rare, because most texts contain some Latin names.
+  UnicodeScript script() {
+    int letters = scripts.values().stream().mapToInt(Integer::intValue).sum();
+    UnicodeScript most =
+        scripts.entrySet().stream()
+            .filter(each -> each.getKey() != UnicodeScript.LATIN && 10L * each.getValue() > letters)
+            .max(Map.Entry.comparingByValue())
+            .map(Map.Entry::getKey)
+            .orElse(UnicodeScript.LATIN);
+    // Japanese has more Han characters than kana at times, but Chinese has no kana.
+    boolean hasKana = 20L * scripts.getOrDefault(UnicodeScript.HIRAGANA, 0) > letters;
+    return most == UnicodeScript.HAN && hasKana ? UnicodeScript.HIRAGANA : most;
   }
 
   /// Returns the value that a CSV cell stands for, which is a string unless it looks like another.
@@ -180,7 +236,7 @@ final class ColumnProfile {
     }
     boolean isString =
         isText ? values == 0 || counts.containsKey(Kind.STRING) : hasOnly(Kind.STRING);
-    return isString ? DataType.VARCHAR : DataType.JSON;
+    return isString ? stringType() : DataType.JSON;
   }
 
   /// Returns the type of the elements if all values are lists of one, and otherwise null.

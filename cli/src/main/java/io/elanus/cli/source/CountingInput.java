@@ -4,52 +4,71 @@ import java.io.BufferedInputStream;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.io.PushbackReader;
 import java.io.Reader;
+import java.nio.channels.Channels;
+import java.nio.channels.SeekableByteChannel;
+import java.nio.charset.Charset;
 import java.nio.charset.CodingErrorAction;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 
-/// A file's content without a byte order mark. It counts the bytes that are read, and fails if too
-/// many of them belong to one row.
+/// A file's decompressed content. It counts the bytes that are read, and fails if too many of them
+/// belong to one row.
 ///
 /// Not thread-safe.
 final class CountingInput extends FilterInputStream {
-  /// Stands for bytes that are not UTF-8, so that they are reported with their row.
-  static final String MALFORMED = "\uFFFE";
+  /// Stands for bytes that are invalid in the file's encoding, so that they are reported with their
+  /// row.
+  static final char MALFORMED = '\uFFFE';
 
-  private static final byte[] BYTE_ORDER_MARK = {(byte) 0xEF, (byte) 0xBB, (byte) 0xBF};
+  private static final char BYTE_ORDER_MARK = '\uFEFF';
 
+  private final SeekableByteChannel channel;
   private final long sizeBytes;
-  private long readBytes;
-  private long rowStart;
+  private long rowBytes;
 
   CountingInput(Path file) throws IOException {
-    super(new BufferedInputStream(Files.newInputStream(file)));
+    super(null);
     sizeBytes = Files.size(file);
-    in.mark(BYTE_ORDER_MARK.length);
-    if (!Arrays.equals(in.readNBytes(BYTE_ORDER_MARK.length), BYTE_ORDER_MARK)) {
-      in.reset();
+    channel = Files.newByteChannel(file);
+    try {
+      in = Format.decompress(file, new BufferedInputStream(Channels.newInputStream(channel)));
+    } catch (IOException e) {
+      channel.close();
+      throw e;
     }
   }
 
-  Reader reader() {
-    return new InputStreamReader(
-        this,
-        StandardCharsets.UTF_8
-            .newDecoder()
-            .onMalformedInput(CodingErrorAction.REPLACE)
-            .replaceWith(MALFORMED));
+  /// Returns the text without a byte order mark.
+  Reader reader(Charset encoding) throws IOException {
+    PushbackReader reader =
+        new PushbackReader(
+            new InputStreamReader(
+                this,
+                encoding
+                    .newDecoder()
+                    .onMalformedInput(CodingErrorAction.REPLACE)
+                    .onUnmappableCharacter(CodingErrorAction.REPLACE)
+                    .replaceWith(String.valueOf(MALFORMED))));
+    int first = reader.read();
+    if (first >= 0 && first != BYTE_ORDER_MARK) {
+      reader.unread(first);
+    }
+    return reader;
   }
 
   /// Marks the beginning of a row.
   void beginRow() {
-    rowStart = readBytes;
+    rowBytes = 0;
   }
 
   double fraction() {
-    return (double) readBytes / Math.max(1, sizeBytes);
+    try {
+      return (double) channel.position() / Math.max(1, sizeBytes);
+    } catch (IOException e) {
+      return 1; // A parser closes its input at the end.
+    }
   }
 
   @Override
@@ -60,11 +79,11 @@ final class CountingInput extends FilterInputStream {
 
   @Override
   public int read(byte[] target, int offset, int length) throws IOException {
-    if (readBytes - rowStart > FileReader.MAX_ROW_BYTES) {
+    if (rowBytes > FileReader.MAX_ROW_BYTES) {
       throw new IOException("the row is longer than " + (FileReader.MAX_ROW_BYTES >> 20) + " MB");
     }
     int count = in.read(target, offset, length);
-    readBytes += Math.max(0, count);
+    rowBytes += Math.max(0, count);
     return count;
   }
 }

@@ -1,17 +1,19 @@
 package io.elanus.cli.source;
 
 import java.io.IOException;
-import java.io.InputStream;
+import java.io.PushbackReader;
+import java.io.Reader;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
+import java.nio.CharBuffer;
+import java.nio.charset.Charset;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.Comparator;
-import java.util.HashSet;
+import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.commons.csv.CSVException;
 import org.apache.commons.csv.CSVFormat;
@@ -21,76 +23,132 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
-/// Reads a CSV file with a header row. The separator is the comma, semicolon or tab that is most
-/// frequent in the header. An empty value is null.
+/// Reads a CSV file. The separator is the comma, semicolon, tab or vertical bar that is most
+/// frequent in the first line. An empty or missing value is null.
 ///
 /// Not thread-safe.
 final class CsvFileReader implements FileReader {
-  private static final int HEADER_PROBE_BYTES = 1 << 16;
+  private static final int SEPARATOR_PROBE_CHARS = 1 << 16;
+  private static final int HEADER_PROBE_ROWS = 100;
+  private static final int HEADER_PROBE_CHARS = 4 << 20;
+
+  /// The server's limit on dynamic keys is far lower. This one keeps the search for names short.
+  private static final int MAX_COLUMNS = 10_000;
+
+  private record Line(long number, List<String> values) {
+    long size() {
+      return values.stream().mapToLong(value -> value.length() + 1).sum();
+    }
+  }
 
   private final Path file;
+  private final ReadOptions options;
+  private final Charset encoding;
+  private final Consumer<String> notes;
   private final boolean suspectsQuotes;
   private final CountingInput input;
   private final CSVParser parser;
   private final Iterator<CSVRecord> records;
-  private @Nullable List<String> header;
-  private long line;
 
-  CsvFileReader(Path file, CsvDialect dialect) throws IOException {
+  /// The rows that were read to recognize the header.
+  private final Deque<Line> probed = new ArrayDeque<>();
+
+  /// The header, if lines that repeat it are skipped.
+  private List<String> header = List.of();
+
+  private @Nullable List<String> names;
+  private boolean hasShortRows;
+  private long repeatedHeaders;
+
+  /// Creates a reader that passes its guesses to `notes`.
+  CsvFileReader(Path file, ReadOptions options, Charset encoding, Consumer<String> notes)
+      throws IOException {
     this.file = file;
-    char separator = dialect.delimiter() == null ? separator(file) : dialect.delimiter();
-    this.suspectsQuotes = separator == '\t' && dialect.quoted() == null;
+    this.options = options;
+    this.encoding = encoding;
+    this.notes = note -> notes.accept(file + ": " + note);
     this.input = new CountingInput(file);
+    PushbackReader text = new PushbackReader(input.reader(encoding), SEPARATOR_PROBE_CHARS);
+    char separator = options.delimiter() == null ? separator(text) : options.delimiter();
+    this.suspectsQuotes = separator == '\t' && options.quoted() == null;
     CSVFormat.Builder format = CSVFormat.RFC4180.builder().setDelimiter(separator);
-    if (Boolean.FALSE.equals(dialect.quoted())) {
+    if (Boolean.FALSE.equals(options.quoted())) {
       format.setQuote((Character) null);
     }
-    this.parser = format.get().parse(input.reader());
+    this.parser = format.get().parse(text);
     this.records = parser.iterator();
   }
 
-  private static char separator(Path file) throws IOException {
-    try (InputStream in = Files.newInputStream(file)) {
-      String first =
-          new String(in.readNBytes(HEADER_PROBE_BYTES), StandardCharsets.ISO_8859_1)
-              .replaceAll("\"[^\"\\r\\n]*\"", "")
-              .lines()
-              .findFirst()
-              .orElse("");
-      return Stream.of(Format.extension(file).equals("tsv") ? '\t' : ',', ',', ';', '\t')
-          .max(Comparator.comparingLong(each -> count(first, each)))
-          .orElseThrow();
+  private char separator(PushbackReader text) throws IOException {
+    CharBuffer probe = readFully(text);
+    text.unread(probe.array(), 0, probe.limit());
+    String first =
+        probe.toString().replaceAll("\"[^\"\\r\\n]*\"", "").strip().lines().findFirst().orElse("");
+    char usual = Format.extension(file).equals("tsv") ? '\t' : ',';
+    char found =
+        Stream.of(usual, ',', ';', '\t', '|')
+            .max(Comparator.comparingLong(each -> count(first, each)))
+            .orElseThrow();
+    if (found != usual) {
+      notes.accept(
+          "the delimiter is %s; --delimiter overrides that"
+              .formatted(found == '\t' ? "tab" : "'" + found + "'"));
     }
+    return found;
+  }
+
+  private static CharBuffer readFully(Reader text) throws IOException {
+    CharBuffer probe = CharBuffer.allocate(SEPARATOR_PROBE_CHARS);
+    for (int count = 0; count >= 0 && probe.hasRemaining(); ) {
+      count = text.read(probe);
+    }
+    return probe.flip();
   }
 
   @Override
   public @Nullable Row next() {
-    List<String> names = header == null ? readHeader() : header;
-    header = names;
-    List<String> values = nextRecord();
-    if (values == null) {
+    List<String> columns = names == null ? readHeader() : names;
+    names = columns;
+    Line line = probed.isEmpty() ? nextLine() : probed.remove();
+    while (line != null && line.values.equals(header)) {
+      repeatedHeaders++;
+      line = probed.isEmpty() ? nextLine() : probed.remove();
+    }
+    if (line == null) {
+      if (repeatedHeaders > 0) {
+        notes.accept("skipping the lines that repeat the header (" + repeatedHeaders + ")");
+      }
       return null;
     }
-    if (values.size() != names.size()) {
-      throw Row.invalid(
-          file,
-          line,
-          "the row has %d values, but the header has %d columns"
-              .formatted(values.size(), names.size()));
+    List<String> values = line.values;
+    if (values.size() < columns.size() && !hasShortRows) {
+      hasShortRows = true;
+      notes.accept(
+          "line %d has only %d of %d values; missing values are null"
+              .formatted(line.number, values.size(), columns.size()));
     }
     ObjectNode row = JsonNodeFactory.instance.objectNode();
-    long size = 0;
-    for (int i = 0; i < values.size(); i++) {
-      if (suspectsQuotes && spansRows(values.get(i), names.size())) {
+    for (int i = 0; i < columns.size(); i++) {
+      String value = i < values.size() ? values.get(i) : "";
+      if (suspectsQuotes && spansRows(value, columns.size())) {
         throw Row.invalid(
             file,
-            line,
+            line.number,
             "a quoted value seems to contain whole rows; add --quotes=no if quotes are ordinary characters in this file, or else --quotes=yes");
       }
-      row.put(names.get(i), values.get(i).isEmpty() ? null : values.get(i));
-      size += values.get(i).length() + 1;
+      row.put(columns.get(i), value.isEmpty() ? null : value);
     }
-    return new Row(row, file, line, size);
+    return new Row(row, file, line.number, line.size(), defectOf(values, columns.size()));
+  }
+
+  private @Nullable String defectOf(List<String> values, int columns) {
+    if (values.stream().skip(columns).anyMatch(value -> !value.isEmpty())) {
+      return "the row has %d values, but the file has %d columns; try --delimiter, or --header=no if the first line is a title"
+          .formatted(values.size(), columns);
+    }
+    return values.stream().anyMatch(value -> value.indexOf(CountingInput.MALFORMED) >= 0)
+        ? Row.malformed(encoding)
+        : null;
   }
 
   /// Returns whether a value has as many tabs as its line breaks would bring if they ended rows.
@@ -104,21 +162,48 @@ final class CsvFileReader implements FileReader {
     return text.chars().filter(each -> each == character).count();
   }
 
+  /// Returns the names of the columns.
   private List<String> readHeader() {
-    List<String> names = Objects.requireNonNullElse(nextRecord(), List.of());
-    Set<String> seen = new HashSet<>();
-    for (String name : names) {
-      if (!seen.add(name)) {
-        throw Row.invalid(file, line, "the header has two columns named '" + name + "'");
+    long size = 0;
+    while (probed.size() < HEADER_PROBE_ROWS && size < HEADER_PROBE_CHARS) {
+      Line line = nextLine();
+      if (line == null) {
+        break;
       }
+      probed.add(line);
+      size += line.size();
     }
-    return names;
+    if (probed.isEmpty()) {
+      return List.of();
+    }
+    List<String> first = probed.element().values;
+    List<List<String>> rows = probed.stream().skip(1).map(Line::values).toList();
+    int widest = probed.stream().mapToInt(line -> line.values.size()).max().orElseThrow();
+    if (widest > MAX_COLUMNS) {
+      throw Row.invalid(file, 1, "a row has more than " + MAX_COLUMNS + " values");
+    }
+    // R's write.table has no header above the row names.
+    boolean lacksFirstName =
+        rows.size() > 1
+            && first.size() > 1
+            && rows.stream().allMatch(row -> row.size() == first.size() + 1)
+            && rows.stream().anyMatch(row -> !row.getLast().isEmpty());
+    List<String> aligned =
+        lacksFirstName ? Stream.concat(Stream.of(""), first.stream()).toList() : first;
+    if (!Objects.requireNonNullElseGet(
+        options.hasHeader(), () -> CsvHeader.isHeader(aligned, rows, notes))) {
+      return CsvHeader.names(List.of(), widest, notes);
+    }
+    probed.remove();
+    // A row could equal a header with fewer names by chance.
+    header = first.stream().filter(name -> !name.isEmpty()).count() > 1 ? first : List.of();
+    return CsvHeader.names(aligned, aligned.size(), notes);
   }
 
   /// Skips empty lines, but counts them.
-  private @Nullable List<String> nextRecord() {
+  private @Nullable Line nextLine() {
     while (true) {
-      line = parser.getCurrentLineNumber() + 1;
+      long number = parser.getCurrentLineNumber() + 1;
       input.beginRow();
       try {
         if (!records.hasNext()) {
@@ -128,18 +213,15 @@ final class CsvFileReader implements FileReader {
         IOException cause = Objects.requireNonNull(e.getCause());
         throw Row.invalid(
             file,
-            line,
+            number,
             cause.getMessage()
                 + (cause instanceof CSVException
                     ? "; if quotes are ordinary characters in this file, add --quotes=no"
                     : ""));
       }
       List<String> values = records.next().toList();
-      if (values.stream().anyMatch(value -> value.contains(CountingInput.MALFORMED))) {
-        throw Row.invalid(file, line, "the row is not valid UTF-8");
-      }
       if (!values.equals(List.of(""))) {
-        return values;
+        return new Line(number, values);
       }
     }
   }

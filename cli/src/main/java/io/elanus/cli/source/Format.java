@@ -1,7 +1,11 @@
 package io.elanus.cli.source;
 
+import com.github.luben.zstd.ZstdInputStream;
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.Locale;
+import java.util.zip.GZIPInputStream;
 import org.jspecify.annotations.Nullable;
 
 /// The formats of input files, which are recognized by their extension.
@@ -13,20 +17,38 @@ enum Format {
   TEXT;
 
   static final String EXTENSIONS =
-      ".csv, .tsv, .jsonl, .ndjson, .json, .parquet, .txt, .md or .markdown";
+      ".csv, .tsv, .jsonl, .ndjson, .json, .txt, .md or .markdown, optionally followed by .gz or .zst, or in .parquet";
 
   static @Nullable Format of(Path file) {
     return switch (extension(file)) {
       case "csv", "tsv" -> CSV;
       case "json", "jsonl", "ndjson" -> JSON;
-      case "parquet" -> PARQUET;
+      case "parquet" -> name(file).endsWith(".parquet") ? PARQUET : null;
       case "txt", "md", "markdown" -> TEXT;
       default -> null;
     };
   }
 
+  /// Returns the extension that precedes that of the compression, if there is one.
   static String extension(Path file) {
-    String name = String.valueOf(file.getFileName()).toLowerCase(Locale.ROOT);
-    return name.contains(".") ? name.substring(name.lastIndexOf('.') + 1) : "";
+    String name = name(file);
+    name = name.endsWith(".gz") || name.endsWith(".zst") ? name.substring(0, dot(name)) : name;
+    return dot(name) < 0 ? "" : name.substring(dot(name) + 1);
+  }
+
+  private static int dot(String name) {
+    return name.lastIndexOf('.');
+  }
+
+  private static String name(Path file) {
+    return String.valueOf(file.getFileName()).toLowerCase(Locale.ROOT);
+  }
+
+  /// Returns the content of `file`, given its `stored` bytes.
+  static InputStream decompress(Path file, InputStream stored) throws IOException {
+    if (name(file).endsWith(".gz")) {
+      return new GZIPInputStream(stored, 1 << 16);
+    }
+    return name(file).endsWith(".zst") ? new ZstdInputStream(stored) : stored;
   }
 }

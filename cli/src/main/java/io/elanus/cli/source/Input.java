@@ -4,6 +4,7 @@ import io.elanus.cli.client.CollectionDefinition;
 import io.elanus.cli.client.CommandException;
 import java.io.File;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,30 +12,45 @@ import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// The rows of a file, or of the files in a directory. A directory is read either as documents or
 /// as tables, whichever it has more bytes of, so that a stray README or CSV file does not matter.
 ///
-/// Immutable. Methods throw [CommandException].
+/// Not thread-safe. Methods throw [CommandException].
 public final class Input {
+  private static final int MAX_NOTES = 50;
+
   private record Entry(Path file, Format format, long sizeBytes) {}
 
   private final Path root;
   private final List<Entry> entries;
   private final int skippedFiles;
-  private final CsvDialect dialect;
+  private final ReadOptions options;
+  private final Consumer<String> notes;
+  private final Set<String> noted = new HashSet<>();
 
-  private Input(Path root, List<Entry> entries, int skippedFiles, CsvDialect dialect) {
-    this.dialect = dialect;
+  private Input(
+      Path root,
+      List<Entry> entries,
+      int skippedFiles,
+      ReadOptions options,
+      Consumer<String> notes) {
+    this.options = options;
+    this.notes = notes;
     this.root = root;
     this.entries = entries;
     this.skippedFiles = skippedFiles;
   }
 
   /// Finds the files at `path`. In a directory, hidden files and symbolic links are ignored.
-  public static Input of(Path path, CsvDialect dialect) {
+  ///
+  /// @param notes receives each guess about the files once, however often they are read
+  public static Input of(Path path, ReadOptions options, Consumer<String> notes) {
     try {
       List<Path> files =
           Files.readAttributes(path, BasicFileAttributes.class).isDirectory()
@@ -55,11 +71,14 @@ public final class Input {
       List<Entry> tables = known.stream().filter(entry -> entry.format != Format.TEXT).toList();
       List<Entry> chosen =
           tables.isEmpty() || totalBytes(documents) > totalBytes(tables) ? documents : tables;
-      if (!dialect.equals(CsvDialect.DETECTED)
-          && chosen.stream().noneMatch(entry -> entry.format == Format.CSV)) {
-        throw new CommandException("--delimiter and --quotes apply only to CSV files");
+      boolean hasCsv = chosen.stream().anyMatch(entry -> entry.format == Format.CSV);
+      if (options.needsCsv() && !hasCsv) {
+        throw new CommandException("--delimiter, --quotes and --header apply only to CSV files");
       }
-      return new Input(path, chosen, files.size() - chosen.size(), dialect);
+      if (options.encoding() != null && !hasCsv && chosen.getFirst().format != Format.TEXT) {
+        throw new CommandException("--encoding applies only to CSV and text files");
+      }
+      return new Input(path, chosen, files.size() - chosen.size(), options, notes);
     } catch (IOException e) {
       throw CommandException.of(path, e);
     }
@@ -132,6 +151,16 @@ public final class Input {
     }
   }
 
+  private void note(String guess) {
+    if (noted.size() <= MAX_NOTES && noted.add(guess)) {
+      notes.accept(noted.size() > MAX_NOTES ? "further notes on the files are omitted" : guess);
+    }
+  }
+
+  private Charset encodingOf(Path file) throws IOException {
+    return options.encoding() == null ? Encodings.detect(file, this::note) : options.encoding();
+  }
+
   /// Starts reading at the first row.
   public Cursor open() {
     return new Cursor();
@@ -168,11 +197,15 @@ public final class Input {
     private FileReader open(Entry entry) throws IOException {
       Path name = entry.file.equals(root) ? root.getFileName() : root.relativize(entry.file);
       return switch (entry.format) {
-        case CSV -> new CsvFileReader(entry.file, dialect);
+        case CSV ->
+            new CsvFileReader(entry.file, options, encodingOf(entry.file), Input.this::note);
         case JSON -> new JsonFileReader(entry.file);
         case PARQUET -> new ParquetFileReader(entry.file);
         case TEXT ->
-            new PassageReader(entry.file, String.valueOf(name).replace(File.separatorChar, '/'));
+            new PassageReader(
+                entry.file,
+                String.valueOf(name).replace(File.separatorChar, '/'),
+                encodingOf(entry.file));
       };
     }
 

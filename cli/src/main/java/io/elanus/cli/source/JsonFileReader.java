@@ -30,7 +30,12 @@ final class JsonFileReader implements FileReader {
   JsonFileReader(Path file) throws IOException {
     this.file = file;
     this.input = new CountingInput(file);
-    this.parser = JSON.createParser(input);
+    try {
+      this.parser = JSON.createParser(input);
+    } catch (JacksonException e) {
+      input.close();
+      throw new IOException(e.getOriginalMessage(), e);
+    }
   }
 
   @Override

@@ -21,10 +21,26 @@ public final class KeySet {
 
   /// Adds the key of `row`, and returns false if it was added before.
   public boolean add(Column keys, int row) {
-    long key =
-        keys.type() == DataType.INT64
-            ? keys.longAt(row)
-            : Hashing.komihash5_0().hashBytesToLong(keys.bytesAt(row));
+    return add(valueOf(keys, row));
+  }
+
+  private static long valueOf(Column keys, int row) {
+    return keys.type() == DataType.INT64
+        ? keys.longAt(row)
+        : Hashing.komihash5_0().hashBytesToLong(keys.bytesAt(row));
+  }
+
+  public boolean contains(Column keys, int row) {
+    long key = valueOf(keys, row);
+    return key == 0 ? hasZero : slots[find(key)] == key;
+  }
+
+  /// Returns whether further keys are not remembered.
+  public boolean isExhausted() {
+    return isFull() && slots.length == MAX_SLOTS;
+  }
+
+  boolean add(long key) {
     if (key == 0) {
       boolean isNew = !hasZero;
       hasZero = true;

@@ -1,123 +1,66 @@
 package io.elanus.cli.source;
 
+import io.elanus.cli.source.Passages.Passage;
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
-import java.util.Queue;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
-/// Splits a text or Markdown file into passages that fit the input of a small embedding model. A
-/// passage ends at a Markdown heading, and otherwise at a paragraph, line or word where possible.
-/// Its row has the columns `path`, `line`, `heading` and `text`.
+/// Reads the [Passages] of a text or Markdown file, as rows with the columns `path`, `line`,
+/// `heading` and `text`.
 ///
 /// Not thread-safe.
 final class PassageReader implements FileReader {
+  static final String PATH = "path";
   static final String TEXT = "text";
-
-  /// About 250 tokens of English.
-  private static final int MAX_CHARS = 1000;
-
-  /// A passage of this length ends with its paragraph.
-  private static final int MIN_CHARS = 300;
-
-  private static final Pattern HEADING = Pattern.compile("#{1,6} +(.*)");
 
   private final Path file;
   private final String name;
-  private final boolean isMarkdown;
+  private final Charset encoding;
   private final CountingInput input;
   private final BufferedReader lines;
-  private final StringBuilder passage = new StringBuilder();
-  private final Queue<Row> ready = new ArrayDeque<>();
-  private long lineNumber;
-  private long firstLine;
-  private String heading = "";
-  private boolean hasBody;
-  private boolean inCodeBlock;
+  private final Passages passages;
+  private boolean hasEnded;
 
   /// Creates a reader whose rows have the `path` `name`.
-  PassageReader(Path file, String name) throws IOException {
+  PassageReader(Path file, String name, Charset encoding) throws IOException {
     this.file = file;
     this.name = name;
-    this.isMarkdown = !Format.extension(file).equals("txt");
+    this.encoding = encoding;
+    this.passages = new Passages(/* isMarkdown= */ !Format.extension(file).equals("txt"));
     this.input = new CountingInput(file);
-    this.lines = new BufferedReader(input.reader());
+    this.lines = new BufferedReader(input.reader(encoding));
   }
 
   @Override
   public @Nullable Row next() throws IOException {
-    while (ready.isEmpty()) {
+    Passage next = passages.poll();
+    for (; next == null && !hasEnded; next = passages.poll()) {
       input.beginRow();
       String line = lines.readLine();
       if (line == null) {
-        endPassage();
-        break;
+        hasEnded = true;
+        passages.endPassage();
+      } else {
+        passages.add(line);
       }
-      lineNumber++;
-      if (line.contains(CountingInput.MALFORMED)) {
-        throw Row.invalid(file, lineNumber, "the line is not valid UTF-8");
-      }
-      add(line.stripTrailing());
     }
-    return ready.poll();
-  }
-
-  private void add(String line) {
-    inCodeBlock ^= line.startsWith("```") || line.startsWith("~~~");
-    Matcher title = HEADING.matcher(line);
-    boolean isHeading = isMarkdown && !inCodeBlock && title.matches() && line.length() <= MAX_CHARS;
-    // A heading stays with the text that follows it.
-    if (hasBody
-        && (isHeading
-            || (line.isEmpty() && passage.length() >= MIN_CHARS)
-            || passage.length() + line.length() > MAX_CHARS)) {
-      endPassage();
+    if (next == null) {
+      return null;
     }
-    heading = isHeading ? title.group(1) : heading;
-    int from = 0;
-    while (passage.length() + line.length() - from > MAX_CHARS) {
-      int limit = from + Math.max(0, MAX_CHARS - passage.length());
-      int space = line.substring(from, limit).lastIndexOf(' ');
-      int end =
-          space > 0
-              ? from + space + 1
-              : limit > from && Character.isLowSurrogate(line.charAt(limit)) ? limit - 1 : limit;
-      append(line.substring(from, end));
-      endPassage();
-      from = end;
-    }
-    append(line.substring(from));
-    hasBody |= !isHeading && !line.isEmpty();
-  }
-
-  private void append(String text) {
-    if (passage.isEmpty()) {
-      firstLine = lineNumber;
-    }
-    if (!passage.isEmpty() || !text.isBlank()) {
-      passage.append(text).append('\n');
-    }
-  }
-
-  private void endPassage() {
-    String text = passage.toString().strip();
-    if (!text.isEmpty()) {
-      ObjectNode row =
-          JsonNodeFactory.instance
-              .objectNode()
-              .put("path", name)
-              .put("line", firstLine)
-              .put("heading", heading)
-              .put(TEXT, text);
-      ready.add(new Row(row, file, firstLine, text.length()));
-    }
-    passage.setLength(0);
-    hasBody = false;
+    ObjectNode row =
+        JsonNodeFactory.instance
+            .objectNode()
+            .put(PATH, name)
+            .put("line", next.line())
+            .put("heading", next.heading())
+            .put(TEXT, next.text());
+    boolean isMalformed = next.text().indexOf(CountingInput.MALFORMED) >= 0;
+    return new Row(
+        row, file, next.line(), next.text().length(), isMalformed ? Row.malformed(encoding) : null);
   }
 
   @Override

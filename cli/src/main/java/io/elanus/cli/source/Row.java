@@ -1,7 +1,9 @@
 package io.elanus.cli.source;
 
 import io.elanus.cli.client.CommandException;
+import java.nio.charset.Charset;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.ObjectNode;
 
 /// A row of an input file.
@@ -11,7 +13,18 @@ import tools.jackson.databind.node.ObjectNode;
 /// @param values the columns by name; those of a CSV file are strings
 /// @param position the 1-based number of its first line, or of the row in a Parquet file
 /// @param sizeBytes its approximate size in the input
-public record Row(ObjectNode values, Path file, long position, long sizeBytes) {
+/// @param defect why the row is invalid in any collection, or null
+public record Row(
+    ObjectNode values, Path file, long position, long sizeBytes, @Nullable String defect) {
+  Row(ObjectNode values, Path file, long position, long sizeBytes) {
+    this(values, file, position, sizeBytes, /* defect= */ null);
+  }
+
+  /// Returns the defect of a row with bytes that are invalid in `encoding`.
+  static String malformed(Charset encoding) {
+    return "the text is not valid " + encoding + "; --encoding names another encoding";
+  }
+
   /// Returns whether the values are untyped text.
   public boolean isText() {
     return Format.of(file) == Format.CSV;

@@ -22,6 +22,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
@@ -41,6 +42,9 @@ public final class RowConverter {
   private static final Pattern ACCENT = Pattern.compile("(?<=[A-Za-z])\\p{M}+");
   private static final Pattern NOT_IN_NAME = Pattern.compile("\\W");
   private static final Pattern DATE = Pattern.compile("\\d{4}-\\d{2}-\\d{2}");
+
+  /// Leaves room for the suffixes of function outputs within the server's limit of 255.
+  private static final int MAX_NAME_LENGTH = 240;
 
   /// Ends the message of a row that lacks a value.
   public static final String SKIP_HINT = "; --skip-invalid omits such rows";
@@ -87,7 +91,7 @@ public final class RowConverter {
 
   /// Returns a valid field name for a column. Accents are dropped, and letters without an ASCII
   /// form are written as code points, so that different names stay different.
-  static String fieldName(String column) {
+  public static String fieldName(String column) {
     String plain =
         ACCENT.matcher(Normalizer.normalize(column.strip(), Normalizer.Form.NFKD)).replaceAll("");
     String name =
@@ -97,6 +101,9 @@ public final class RowConverter {
               int character = match.group().codePointAt(0);
               return Character.isLetterOrDigit(character) ? "u%04x".formatted(character) : "_";
             });
+    if (name.length() > MAX_NAME_LENGTH) {
+      name = name.substring(0, MAX_NAME_LENGTH - 9) + "_%08x".formatted(name.hashCode());
+    }
     return name.isEmpty()
             || Character.isDigit(name.charAt(0))
             || KEYWORDS.contains(name.toLowerCase(Locale.ROOT))
@@ -113,6 +120,23 @@ public final class RowConverter {
       validate(rows);
       throw e;
     }
+  }
+
+  /// Returns the columns of a partial update of valid rows, which replaces all but the `kept`
+  /// fields and the function outputs.
+  public List<NamedColumn> convertForUpdate(List<Row> rows, List<String> kept) {
+    List<JsonNode> updates = new ArrayList<>();
+    for (Row row : rows) {
+      ObjectNode values = valuesOf(row);
+      schema.fields().stream()
+          .filter(field -> !field.flags().functionOutput() && !field.isDynamic())
+          .forEach(field -> values.putIfAbsent(field.name(), values.nullNode()));
+      updates.add(values);
+    }
+    return JsonRows.read(schema, updates, JsonRows.Mode.IMPORT).columns().stream()
+        .filter(column ->
+            column.name().equals(schema.primaryKey().name()) || !kept.contains(column.name()))
+        .toList();
   }
 
   /// Throws the `CommandException` of the first row that a server would reject.
@@ -154,7 +178,9 @@ public final class RowConverter {
   private void requireTexts(Row row) {
     for (FunctionSchema function : schema.functions()) {
       String input = function.inputs().getFirst();
+      FieldSchema output = Objects.requireNonNull(schema.field(function.outputs().getFirst()));
       if (function.type() == FunctionType.TEXT_EMBEDDING
+          && !output.isNullable()
           && valuesOf(row).path(input).asString("").isEmpty()) {
         throw row.invalid("field " + input + " is empty, so it cannot be embedded" + SKIP_HINT);
       }
@@ -170,6 +196,9 @@ public final class RowConverter {
   }
 
   private ObjectNode valuesOf(Row row) {
+    if (row.defect() != null) {
+      throw row.invalid(row.defect() + SKIP_HINT);
+    }
     ObjectNode values = JsonNodeFactory.instance.objectNode();
     boolean isText = row.isText();
     for (Map.Entry<String, JsonNode> cell : row.values().properties()) {
@@ -195,6 +224,17 @@ public final class RowConverter {
       }
     }
 
+    for (FunctionSchema function : schema.functions()) {
+      FieldSchema input = Objects.requireNonNull(schema.field(function.inputs().getFirst()));
+      // A row without this text can still be found by its other columns.
+      if (!input.isNullable()
+          && !input.isPrimaryKey()
+          && input.defaultValue() == null
+          && !values.hasNonNull(input.name())
+          && (values.has(input.name()) || inferredFields.contains(input.name()))) {
+        values.put(input.name(), "");
+      }
+    }
     for (FieldSchema field : schema.fields()) {
       boolean isOptional =
           field.isNullable()
@@ -213,7 +253,7 @@ public final class RowConverter {
   }
 
   /// A column without a field keeps its name as a dynamic key.
-  private String fieldOf(String column) {
+  String fieldOf(String column) {
     if (schema.hasFieldOrStruct(column)) {
       return column;
     }

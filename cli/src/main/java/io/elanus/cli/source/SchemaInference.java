@@ -8,10 +8,13 @@ import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
 import io.elanus.base.schema.TypeParamKeys;
 import io.elanus.cli.client.CommandException;
+import java.lang.Character.UnicodeScript;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -30,10 +33,13 @@ public final class SchemaInference {
   private static final int MAX_SAMPLE_ROWS = 20_000;
   private static final long MAX_SAMPLE_BYTES = 32 << 20;
 
-  /// Leaves room for the generated fields below the server's default limit of 64.
+  /// Leaves room for the generated fields of one embedded column below the server's default limit
+  /// of 64.
   private static final int MAX_COLUMNS = 58;
 
-  private static final String MAX_LENGTH = "65535";
+  private static final int MAX_PROFILED_COLUMNS = 1000;
+
+  static final int MAX_LENGTH = 65_535;
   private static final String MAX_CAPACITY = "4096";
   private static final String DEFAULT_KEY = "id";
 
@@ -44,15 +50,28 @@ public final class SchemaInference {
   /// Shorter lists under another name, such as coordinates, are vectors only if nothing else is.
   private static final int MIN_UNNAMED_DIMENSION = 16;
 
+  private static final String SEGMENTER =
+      "{\"tokenizer\":%s,\"filter\":[\"removepunct\",\"lowercase\"]}";
+  private static final String LINDERA = "{\"type\":\"lindera\",\"dict_kind\":\"%s\"}";
+
   /// The schema options from the command line.
   ///
   /// @param key the column of the primary key; null for `id` if it is unique, and empty to generate
   ///   keys
-  /// @param embed the column to search by meaning and by keywords, or null
-  /// @param analyzer the JSON parameters of the analyzer of that column
+  /// @param embed the columns to search by meaning and by keywords; if there are none and no
+  ///   vectors either, the one with the most text
+  /// @param analyzer the JSON parameters of the analyzer of those columns, or null to choose it by
+  ///   their script
   /// @param types overrides the types of columns
+  /// @param splits whether the first embedded column is split into passages
+  /// @param syncs whether the collection is to be synchronized, which generated keys do not allow
   public record Choices(
-      @Nullable String key, @Nullable String embed, String analyzer, Map<String, DataType> types) {}
+      @Nullable String key,
+      List<String> embed,
+      @Nullable String analyzer,
+      Map<String, DataType> types,
+      boolean splits,
+      boolean syncs) {}
 
   /// The local model `name`, whose vectors have the length `dimension`.
   public record Model(String name, int dimension) {}
@@ -60,6 +79,8 @@ public final class SchemaInference {
   private final Map<String, ColumnProfile> columns = new LinkedHashMap<>();
   private final Choices choices;
   private final Consumer<String> notes;
+  private final List<String> embedded;
+  private final boolean hasDocuments;
   private int rows;
 
   /// Whether rows may have columns that get no field. Without a dynamic field, a misspelled name in
@@ -74,6 +95,7 @@ public final class SchemaInference {
     this.notes = notes;
     String key = Objects.requireNonNullElse(choices.key(), DEFAULT_KEY);
     needsDynamicField = !input.hasFixedColumns();
+    hasDocuments = input.passageColumn() != null;
     long bytes = 0;
     try (Input.Cursor cursor = input.open()) {
       for (Row row = cursor.next(); row != null; row = cursor.next()) {
@@ -81,7 +103,9 @@ public final class SchemaInference {
           String name = cell.getKey();
           if (name.equals(CollectionSchema.DYNAMIC_FIELD)) {
             needsDynamicField = true;
-          } else if (columns.size() < MAX_COLUMNS || columns.containsKey(name) || isChosen(name)) {
+          } else if (columns.size() < MAX_PROFILED_COLUMNS
+              || columns.containsKey(name)
+              || isChosen(name)) {
             columns
                 .computeIfAbsent(name, _ -> new ColumnProfile())
                 .add(cell.getValue(), row, name.equalsIgnoreCase(key));
@@ -98,20 +122,102 @@ public final class SchemaInference {
     if (rows == 0) {
       throw new CommandException("the input has no rows");
     }
-    Stream.concat(Stream.of(choices.key(), choices.embed()), choices.types().keySet().stream())
-        .filter(name -> name != null && !name.isEmpty() && !columns.containsKey(name))
+    Stream.of(
+            Stream.ofNullable(choices.key()),
+            choices.embed().stream(),
+            choices.types().keySet().stream())
+        .flatMap(names -> names)
+        .filter(name -> !name.isEmpty() && !columns.containsKey(name))
         .findFirst()
         .ifPresent(name -> {
           throw new CommandException(
               "the input has no column '" + name + "'; its columns are " + columns.keySet());
         });
+    embedded = chooseEmbedded();
+    dropSurplusColumns();
   }
 
   private boolean isChosen(String column) {
     return column.equals(choices.key())
-        || column.equals(choices.embed())
-        || choices.types().containsKey(column)
-        || (VECTOR_NAME.matcher(column).matches() && columns.size() < MAX_COLUMNS + 2);
+        || choices.embed().contains(column)
+        || choices.types().containsKey(column);
+  }
+
+  /// Leaves the last ordinary columns of a wide table to the dynamic field.
+  private void dropSurplusColumns() {
+    // Each further embedded column has two outputs.
+    int limit = MAX_COLUMNS - 2 * Math.max(0, embedded.size() - 1);
+    Set<String> vectors = vectorColumns();
+    int count = columns.size();
+    for (String name : List.copyOf(columns.keySet()).reversed()) {
+      if (columns.size() > limit
+          && !isChosen(name)
+          && !embedded.contains(name)
+          && !vectors.contains(name)
+          && !name.equalsIgnoreCase(DEFAULT_KEY)) {
+        columns.remove(name);
+        needsDynamicField = true;
+      }
+    }
+    if (columns.size() < count) {
+      notes.accept("only " + limit + " columns become fields; the others go to the dynamic field");
+    }
+  }
+
+  /// Returns the columns that are searched as text.
+  public List<String> embeddedColumns() {
+    return embedded;
+  }
+
+  private List<String> chooseEmbedded() {
+    if (!choices.embed().isEmpty()
+        || !vectorColumns().isEmpty()
+        || choices.types().values().stream().anyMatch(DataType::isVector)) {
+      return choices.embed();
+    }
+    String column =
+        columns.keySet().stream()
+            .filter(name -> choices.types().getOrDefault(name, DataType.VARCHAR).isString())
+            .filter(name -> profile(name).proseLength() > 0)
+            .max(Comparator.comparingLong(name -> profile(name).proseLength()))
+            .orElseThrow(() ->
+                new CommandException(
+                    "the input has neither text nor vectors; add --embed COLUMN to search one of "
+                        + columns.keySet()
+                        + " as text, or name the vectors with --type COLUMN=FloatVector"));
+    notes.accept(
+        "the column '%s' is searchable, because it has the most text; --embed chooses others"
+            .formatted(column));
+    return List.of(column);
+  }
+
+  private ColumnProfile profile(String column) {
+    return Objects.requireNonNull(columns.get(column));
+  }
+
+  private String analyzerOf(String column) {
+    if (choices.analyzer() != null) {
+      return choices.analyzer();
+    }
+    UnicodeScript script = profile(column).script();
+    String analyzer =
+        switch (script) {
+          case LATIN -> "{\"type\":\"english\"}";
+          case HAN -> "{\"type\":\"chinese\"}";
+          case HIRAGANA, KATAKANA -> SEGMENTER.formatted(LINDERA.formatted("ipadic"));
+          case HANGUL -> SEGMENTER.formatted(LINDERA.formatted("ko-dic"));
+          case THAI, LAO, KHMER, MYANMAR -> SEGMENTER.formatted("\"icu\"");
+          default -> "{\"type\":\"standard\"}";
+        };
+    notes.accept(
+        "the column '%s' has %s script and gets the analyzer %s; --analyzer overrides that"
+            .formatted(column, script.name().toLowerCase(Locale.ROOT), analyzer));
+    return analyzer;
+  }
+
+  /// Returns whether an embedded column has a script that an English model cannot read.
+  public boolean needsMultilingualModel() {
+    return embedded.stream().anyMatch(column -> profile(column).script() != UnicodeScript.LATIN);
   }
 
   /// Returns the schema of the collection `name`.
@@ -129,43 +235,60 @@ public final class SchemaInference {
       }
     });
     List<FieldSchema> all = new ArrayList<>(fields.values());
+    boolean derivesKeys = hasDocuments || choices.splits() || choices.syncs();
     if (key == null) {
+      FieldSchema id = FieldSchema.of(0, unusedName(DEFAULT_KEY, fields), DataType.INT64);
       all.addFirst(
-          FieldSchema.of(0, unusedName(DEFAULT_KEY, fields), DataType.INT64)
-              .withFlags(FieldSchema.Flags.AUTO_ID_PRIMARY_KEY));
+          derivesKeys && choices.key() == null
+              ? id.withFlags(FieldSchema.Flags.PRIMARY_KEY).withDescription(DerivedFields.KEY)
+              : id.withFlags(FieldSchema.Flags.AUTO_ID_PRIMARY_KEY));
+    }
+    if (choices.splits()) {
+      all.add(
+          DerivedFields.passageField(
+              unusedName("passage", fields), RowConverter.fieldName(embedded.getFirst())));
     }
     List<FunctionSchema> functions = new ArrayList<>();
-    if (choices.embed() != null) {
-      String text = RowConverter.fieldName(choices.embed());
+    for (String column : embedded) {
+      String text = RowConverter.fieldName(column);
       FieldSchema.Flags output = FieldSchema.Flags.NONE.withFunctionOutput(true);
       if (model != null) {
+        // An empty text has no vector.
         all.add(
             FieldSchema.of(0, unusedName(text + "_dense", fields), DataType.FLOAT_VECTOR)
                 .withTypeParams(Map.of(TypeParamKeys.DIM, Integer.toString(model.dimension())))
-                .withFlags(output));
+                .withFlags(output.nullable(true)));
         functions.add(
             function(
                 FunctionType.TEXT_EMBEDDING,
                 text,
                 all.getLast(),
                 Map.of("provider", "onnx", "model_name", model.name())));
+        noteLongTexts(column);
       }
       all.add(
           FieldSchema.of(0, unusedName(text + "_bm25", fields), DataType.SPARSE_FLOAT_VECTOR)
               .withFlags(output));
       functions.add(function(FunctionType.BM25, text, all.getLast(), Map.of()));
     }
-    if (all.stream().noneMatch(field -> field.type().isVector())) {
-      throw new CommandException(
-          "the input has no column of vectors; to search one of the text columns "
-              + columns.keySet().stream()
-                  .filter(column ->
-                      Objects.requireNonNull(columns.get(column)).type() == DataType.VARCHAR)
-                  .toList()
-              + ", add --embed COLUMN, or name the vectors with --type COLUMN=FloatVector");
+    if ((hasDocuments || choices.syncs()) && !all.getFirst().isAutoId()) {
+      all.add(DerivedFields.checksumField(unusedName(DerivedFields.CHECKSUM_NAME, fields)));
     }
     return new CollectionSchema(
         name, "", needsDynamicField, /* version= */ 0, all, List.of(), functions);
+  }
+
+  private void noteLongTexts(String column) {
+    int count = profile(column).longTexts();
+    if (count > 0 && !isSplit(column)) {
+      notes.accept(
+          "the model reads only the beginning of the long texts in '%s' (%d of %d sampled); --split makes a row of each passage"
+              .formatted(column, count, rows));
+    }
+  }
+
+  private boolean isSplit(String column) {
+    return choices.splits() && column.equals(embedded.getFirst());
   }
 
   private static FunctionSchema function(
@@ -183,7 +306,8 @@ public final class SchemaInference {
       return choices.key().isEmpty() ? null : choices.key();
     }
     for (Map.Entry<String, ColumnProfile> column : columns.entrySet()) {
-      if (column.getKey().equalsIgnoreCase(DEFAULT_KEY)) {
+      // The passages of a row share its id.
+      if (!choices.splits() && column.getKey().equalsIgnoreCase(DEFAULT_KEY)) {
         if (column.getValue().isUnique(rows)) {
           return column.getKey();
         }
@@ -206,10 +330,10 @@ public final class SchemaInference {
       }
     });
     if (found.isEmpty()
-        && choices.embed() == null
+        && choices.embed().isEmpty()
         && !choices.types().containsValue(DataType.FLOAT_VECTOR)) {
       columns.keySet().stream()
-          .filter(name -> Objects.requireNonNull(columns.get(name)).looksLikeVectors())
+          .filter(name -> profile(name).looksLikeVectors())
           .findFirst()
           .ifPresent(found::add);
     }
@@ -217,9 +341,10 @@ public final class SchemaInference {
   }
 
   private FieldSchema field(String column, ColumnProfile profile, boolean isKey, boolean isVector) {
-    boolean isEmbedded = column.equals(choices.embed());
+    boolean isEmbedded = embedded.contains(column);
     DataType inferred = isVector ? DataType.FLOAT_VECTOR : profile.type();
-    DataType type = choices.types().getOrDefault(column, isEmbedded ? DataType.VARCHAR : inferred);
+    DataType text = isSplit(column) ? DataType.VARCHAR : profile.stringType();
+    DataType type = choices.types().getOrDefault(column, isEmbedded ? text : inferred);
     if (isKey
         && type != DataType.INT64
         && type != DataType.VARCHAR
@@ -247,7 +372,7 @@ public final class SchemaInference {
     DataType element = type == DataType.ARRAY ? profile.elementType() : null;
     Map<String, String> params = new TreeMap<>();
     if (type == DataType.VARCHAR || element == DataType.VARCHAR) {
-      params.put(TypeParamKeys.MAX_LENGTH, MAX_LENGTH);
+      params.put(TypeParamKeys.MAX_LENGTH, Integer.toString(MAX_LENGTH));
     }
     if (type == DataType.ARRAY) {
       params.put(TypeParamKeys.MAX_CAPACITY, MAX_CAPACITY);
@@ -257,7 +382,7 @@ public final class SchemaInference {
     }
     if (isEmbedded) {
       params.put("enable_analyzer", "true");
-      params.put("analyzer_params", choices.analyzer());
+      params.put("analyzer_params", analyzerOf(column));
     }
     FieldSchema.Flags flags =
         isKey

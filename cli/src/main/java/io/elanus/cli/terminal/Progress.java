@@ -23,7 +23,8 @@ public final class Progress implements AutoCloseable {
   private final long startNanos;
   private long nextReportNanos;
 
-  /// Starts a step that counts in `unit`, such as `rows`.
+  /// Starts a step that counts in `unit`, such as `rows`. With an empty one, only the share is
+  /// shown.
   public Progress(Terminal terminal, String label, String unit) {
     this(terminal, label, unit, /* startCount= */ 0, /* startFraction= */ 0);
   }
@@ -54,14 +55,13 @@ public final class Progress implements AutoCloseable {
     nextReportNanos = now + (terminal.isInteractive() ? REDRAW_NANOS : LOG_NANOS);
     double done = Math.clamp(fraction, 0, 1);
     double seconds = (now - startNanos) / 1e9;
+    String rate = Terminal.number(Math.round((count - startCount) / seconds));
+    String amounts = "%1$s %2$s  %3$s %2$s/s  ".formatted(Terminal.number(count), unit, rate);
     String figures =
-        "%3d%%  %s %s  %s %s/s  ETA %s"
+        "%3d%%  %sETA %s"
             .formatted(
                 (int) (100 * done),
-                Terminal.number(count),
-                unit,
-                Terminal.number(Math.round((count - startCount) / seconds)),
-                unit,
+                unit.isEmpty() ? "" : amounts,
                 done > startFraction
                     ? time(Math.round(seconds * (1 - done) / (done - startFraction)))
                     : "?");

@@ -57,10 +57,15 @@ public record Terminal(
 
   /// Returns a value as one printable line of limited length.
   public static String cell(String value) {
+    return cell(value, MAX_CELL_LENGTH);
+  }
+
+  /// Returns a value as one printable line of at most `maxLength` characters.
+  public static String cell(String value, int maxLength) {
     String line = printable(value.replaceAll("\\s+", " "));
-    return line.codePointCount(0, line.length()) <= MAX_CELL_LENGTH
+    return line.codePointCount(0, line.length()) <= maxLength
         ? line
-        : line.substring(0, line.offsetByCodePoints(0, MAX_CELL_LENGTH - 3)) + "...";
+        : line.substring(0, line.offsetByCodePoints(0, maxLength - 3)) + "...";
   }
 
   /// Replaces control characters, with which data could send commands to the terminal.

@@ -1,25 +1,33 @@
 package io.elanus.cli.source;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.github.luben.zstd.Zstd;
 import io.elanus.base.column.Column;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.FunctionSchema;
 import io.elanus.cli.client.CommandException;
 import io.elanus.cli.source.SchemaInference.Choices;
 import io.elanus.common.ingest.NamedColumn;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -32,6 +40,8 @@ class ImportedValuesTest {
       "vec\tx\n[1,2]\t\"Hello\n[1,2]\tmiddle\n[1,2]\tsize 5\"\n";
 
   @TempDir Path directory;
+
+  private final List<String> notes = new ArrayList<>();
 
   private record Imported(CollectionSchema schema, List<NamedColumn> columns) {
     DataType type(String name) {
@@ -48,12 +58,28 @@ class ImportedValuesTest {
   }
 
   private Imported read(
-      String name, String content, CsvDialect dialect, Map<String, DataType> types)
+      String name, String content, ReadOptions options, Map<String, DataType> types)
       throws IOException {
-    Input input = Input.of(Files.writeString(directory.resolve(name), content), dialect);
+    return read(Files.writeString(directory.resolve(name), content), options, types);
+  }
+
+  private Imported read(String name, byte[] content) throws IOException {
+    return read(Files.write(directory.resolve(name), content), ReadOptions.DETECTED, Map.of());
+  }
+
+  private Imported read(Path file, ReadOptions options, Map<String, DataType> types) {
+    Input input = Input.of(file, options, notes::add);
     CollectionSchema schema =
         new SchemaInference(
-                input, new Choices(/* key= */ null, /* embed= */ null, "{}", types), _ -> {})
+                input,
+                new Choices(
+                    /* key= */ null,
+                    /* embed= */ List.of(),
+                    /* analyzer= */ null,
+                    types,
+                    /* splits= */ false,
+                    /* syncs= */ false),
+                notes::add)
             .schema("c", /* model= */ null);
     List<Row> rows = new ArrayList<>();
     try (Input.Cursor cursor = input.open()) {
@@ -65,7 +91,7 @@ class ImportedValuesTest {
   }
 
   private Imported read(String name, String content) throws IOException {
-    return read(name, content, CsvDialect.DETECTED, Map.of());
+    return read(name, content, ReadOptions.DETECTED, Map.of());
   }
 
   private static String csv(Stream<String> values) {
@@ -134,7 +160,7 @@ class ImportedValuesTest {
   @Test
   void convertsToADeclaredType() throws IOException {
     Imported imported =
-        read("a.csv", csv(Stream.of("007")), CsvDialect.DETECTED, Map.of("x", DataType.INT64));
+        read("a.csv", csv(Stream.of("007")), ReadOptions.DETECTED, Map.of("x", DataType.INT64));
 
     assertThat(imported.column("x").longAt(0)).isEqualTo(7);
   }
@@ -145,7 +171,7 @@ class ImportedValuesTest {
         read(
             "a.jsonl",
             "{\"vec\": [1, 2], \"x\": 18446744073709551615}",
-            CsvDialect.DETECTED,
+            ReadOptions.DETECTED,
             Map.of("x", DataType.VARCHAR));
 
     assertThat(imported.column("x").stringAt(0)).isEqualTo("18446744073709551615");
@@ -174,7 +200,12 @@ class ImportedValuesTest {
   @ValueSource(booleans = {true, false})
   void followsTheChosenQuoting(boolean quoted) throws IOException {
     Imported imported =
-        read("a.tsv", STRAY_QUOTES, new CsvDialect(/* delimiter= */ null, quoted), Map.of());
+        read(
+            "a.tsv",
+            STRAY_QUOTES,
+            new ReadOptions(
+                /* delimiter= */ null, quoted, /* hasHeader= */ null, /* encoding= */ null),
+            Map.of());
 
     assertThat(imported.column("x").rows()).isEqualTo(quoted ? 1 : 3);
   }
@@ -182,7 +213,11 @@ class ImportedValuesTest {
   @Test
   void followsTheChosenDelimiter() throws IOException {
     Imported imported =
-        read("a.csv", "vec|x\n[1,2]|a,b;c\n", new CsvDialect('|', /* quoted= */ null), Map.of());
+        read(
+            "a.csv",
+            "vec!x\n[1,2]!a,b;c\n",
+            new ReadOptions('!', /* quoted= */ null, /* hasHeader= */ null, /* encoding= */ null),
+            Map.of());
 
     assertThat(imported.column("x").stringAt(0)).isEqualTo("a,b;c");
   }
@@ -197,5 +232,124 @@ class ImportedValuesTest {
         .containsExactly(
             "id", "vec", "a_b_c_d_e_f_g_h", "u540du524d", "u4f4fu6240", "cafe", "_Timestamp");
     assertThat(imported.column("u4f4fu6240").longAt(0)).isEqualTo(3);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "windows-1252, A café by the river — it’s cheap",
+    "windows-1252, Peña",
+    "UTF-16, A café by the river",
+    "x-UTF-16LE-BOM, A café by the river",
+    "UTF-16LE, A café by the river",
+    "GB18030, 西红柿炒鸡蛋是一道非常常见的家常菜，我们可以在十分钟之内把它做好，而且不需要很多的材料",
+    "Shift_JIS, これは日本語の文章です。トマトと卵を使った簡単な料理の作り方を紹介します",
+    "windows-1251, Это простой рецепт яичницы с помидорами который можно приготовить на завтрак"
+  })
+  void detectsTheEncoding(String encoding, String text) throws IOException {
+    Imported imported =
+        read("a.csv", ("n,text\n1," + text + "\n").getBytes(Charset.forName(encoding)));
+
+    assertThat(imported.column("text").stringAt(0)).isEqualTo(text);
+    assertThat(imported.column("n").longAt(0)).isEqualTo(1);
+    assertThat(notes).anyMatch(note -> note.contains("--encoding"));
+  }
+
+  @Test
+  void rejectsOnlyTheRowWithAStrayByteInUtf8() throws IOException {
+    byte[] content = "n,text\n1,café crème\n2,a?b\n".getBytes(UTF_8);
+    content[content.length - 3] = (byte) 0xe9;
+
+    assertThatThrownBy(() -> read("a.csv", content))
+        .hasMessageContainingAll("line 3", "--encoding", "--skip-invalid");
+  }
+
+  @Test
+  void readsCompressedFilesAndRejectsTruncatedOnes() throws IOException {
+    byte[] json = "{\"text\": \"kite\"}\n".repeat(1000).getBytes(UTF_8);
+    ByteArrayOutputStream gzip = new ByteArrayOutputStream();
+    try (GZIPOutputStream out = new GZIPOutputStream(gzip)) {
+      out.write(json);
+    }
+    Map<String, byte[]> files =
+        Map.of("a.jsonl.gz", gzip.toByteArray(), "a.JSONL.zst", Zstd.compress(json));
+
+    for (Map.Entry<String, byte[]> file : files.entrySet()) {
+      assertThat(read(file.getKey(), file.getValue()).column("text").rows()).isEqualTo(1000);
+      byte[] truncated = Arrays.copyOf(file.getValue(), file.getValue().length - 4);
+      assertThatThrownBy(() -> read(file.getKey(), truncated)).isInstanceOf(CommandException.class);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          name,age/Ann,3/Bob,4                  | name age                | 2
+          Ann,3/Bob,4/Cy,5                      | column1 column2         | 3
+          Ann,2020-01-31/Bob,2021-02-01         | column1 column2         | 2
+          ham,Hi/spam,Win/ham,Bye/ham,Ok        | column1 column2         | 4
+          label,text/spam,Win/ham,Bye           | label text              | 2
+          country,1990,1991/Peru,3,4            | country _1990 _1991     | 1
+          country,2008/Peru,5068/Chad,47        | country _2008           | 2
+          Peru,2008/Chad,2009/Cuba,2010         | column1 column2         | 3
+          ,,/,,/a,b,c                           | column1 column2 column3 | 2
+          ,0,name/0,7,Ann/1,8,Bob               | column1 _0 name         | 2
+          name,age/1,Ann,3/2,Bob,4              | column1 name age        | 2
+          a,a,,,a_2/x,y,,,z                     | a a_3 column3 column4 a_2 | 1
+          a b,a-b/x,y                           | a_b a_b_2               | 1
+          name,age/Ann,3/name,age/Bob,4         | name age                | 2
+          name,age/Ann/Bob,4,,/,5               | name age                | 3
+          """)
+  void findsTheHeaderAndKeepsEveryRow(String lines, String fields, int rows) throws IOException {
+    Imported imported = read("a.csv", lines.replace('/', '\n'));
+
+    assertThat(imported.columns()).map(NamedColumn::name).isSubsetOf(fields.split(" "));
+    assertThat(imported.schema().fields()).map(FieldSchema::name).contains(fields.split(" "));
+    assertThat(imported.columns().getFirst().column().rows()).isEqualTo(rows);
+  }
+
+  @Test
+  void findsTheTextAtTheEndOfAWideTable() throws IOException {
+    String header =
+        IntStream.range(0, 100)
+            .mapToObj(i -> "n" + i)
+            .collect(Collectors.joining(",", "", ",text"));
+    Imported imported = read("a.csv", header + "\n" + "7,".repeat(100) + "A kite");
+
+    assertThat(imported.schema().fields()).hasSizeLessThan(64);
+    assertThat(imported.column("text").stringAt(0)).isEqualTo("A kite");
+    assertThat(imported.column("$meta").stringAt(0)).contains("\"n99\":7");
+  }
+
+  @Test
+  void rejectsARowWithMoreValuesThanColumns() {
+    assertThatThrownBy(() -> read("a.csv", "name,age\nAnn,3\nBob,4,tall\n"))
+        .hasMessageContainingAll("line 3", "3 values", "--skip-invalid");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "How to cook eggs, english",
+    "Elanus 西红柿炒鸡蛋怎么做, chinese",
+    "東京都内の料理教室を探す, ipadic",
+    "토마토 달걀 볶음, ko-dic",
+    "วิธีทำไข่เจียว, icu",
+    "Как приготовить яичницу, standard"
+  })
+  void embedsTheLongestTextWithAnAnalyzerForItsScript(String text, String analyzer)
+      throws IOException {
+    CollectionSchema schema =
+        read(
+                "a.csv",
+                "n,link,text\n1,https://example.com/a/very/long/path/to/a/recipe,"
+                    + text
+                    + " "
+                    + text)
+            .schema();
+
+    assertThat(schema.functions()).flatMap(FunctionSchema::inputs).containsExactly("text");
+    assertThat(Objects.requireNonNull(schema.field("text")).typeParams().get("analyzer_params"))
+        .contains(analyzer);
   }
 }

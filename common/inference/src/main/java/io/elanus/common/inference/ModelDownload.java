@@ -10,6 +10,7 @@ import io.elanus.wire.http.OriginList;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.net.ConnectException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -32,6 +33,8 @@ import java.util.stream.Stream;
 ///
 /// Thread-safe: [#run] blocks one thread, while others read the progress or cancel it.
 final class ModelDownload {
+  private static final String NO_CONNECTION =
+      "the server cannot connect to it; check its network and proxy, or copy the model into elanus.model.folder";
   private static final List<String> OPTIONAL_FILES =
       List.of(
           "modules.json",
@@ -88,7 +91,12 @@ final class ModelDownload {
     } catch (IOException | IllegalArgumentException e) {
       throw DbException.withMessageSuffix(
               ErrorCode.SERVICE_UNAVAILABLE,
-              "cannot download model [" + name + "] from " + config.hub() + ": " + e)
+              "cannot download model ["
+                  + name
+                  + "] from "
+                  + config.hub()
+                  + ": "
+                  + (e instanceof ConnectException ? NO_CONNECTION : e))
           .causedBy(e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -1,0 +1,99 @@
+package io.elanus.cli.source;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+
+/// Tells the header of a CSV file from data, and derives distinct column names.
+final class CsvHeader {
+  private static final Pattern DATE = Pattern.compile("\\d{1,4}[-/]\\d{1,2}[-/]\\d{1,4}([ T].*)?");
+  private static final Predicate<String> YEAR =
+      Pattern.compile("(1[5-9]|20)\\d\\d").asMatchPredicate();
+
+  private CsvHeader() {}
+
+  /// Guesses whether `first` names the columns of `rows`. It does if it has a word above a column
+  /// of numbers or dates, as in DuckDB. A guess without such evidence is passed to `notes`.
+  static boolean isHeader(List<String> first, List<List<String>> rows, Consumer<String> notes) {
+    List<String> typed = new ArrayList<>();
+    boolean recurs = false;
+    boolean hasYearAboveValues = false;
+    for (int i = 0; i < first.size(); i++) {
+      String cell = first.get(i);
+      List<String> column = column(rows, i, first);
+      if (cell.isEmpty() || column.isEmpty()) {
+        continue;
+      }
+      if (column.stream().allMatch(CsvHeader::isTyped)) {
+        if (!isTyped(cell)) {
+          return true;
+        }
+        typed.add(cell);
+        hasYearAboveValues |=
+            YEAR.test(cell) && 2 * column.stream().filter(YEAR).count() < column.size();
+      }
+      recurs |= column.stream().filter(cell::equals).count() >= 2;
+    }
+    // pandas and R leave the name of their index column empty.
+    boolean isHeader =
+        !recurs
+            && (typed.isEmpty()
+                || first.getFirst().isEmpty()
+                || areLabels(typed, hasYearAboveValues));
+    notes.accept(
+        isHeader
+            ? "the first row is taken for the header; if it is data, add --header=no"
+            : "the first row is taken for data, and the columns are numbered; if it is a header, add --header=yes");
+    return isHeader;
+  }
+
+  private static List<String> column(List<List<String>> rows, int index, List<String> first) {
+    return rows.stream()
+        .filter(row -> index < row.size() && !row.get(index).isEmpty() && !row.equals(first))
+        .map(row -> row.get(index))
+        .toList();
+  }
+
+  private static boolean isTyped(String cell) {
+    return !ColumnProfile.parse(cell.strip()).isString() || DATE.matcher(cell).matches();
+  }
+
+  /// Returns whether the cells are the distinct years or dates that head a wide table.
+  private static boolean areLabels(List<String> cells, boolean hasYearAboveValues) {
+    return Set.copyOf(cells).size() == cells.size()
+        && ((hasYearAboveValues && cells.stream().allMatch(YEAR))
+            || (cells.size() > 2 && cells.stream().allMatch(DATE.asMatchPredicate())));
+  }
+
+  /// Returns `count` names that become distinct fields. Those that `header` lacks are numbered.
+  static List<String> names(List<String> header, int count, Consumer<String> notes) {
+    Set<String> given = new HashSet<>();
+    header.forEach(name -> given.add(RowConverter.fieldName(name)));
+    Set<String> taken = new HashSet<>();
+    List<String> names = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      String original = i < header.size() ? header.get(i) : "";
+      String stem = original.isBlank() ? "column" + (i + 1) : original;
+      String name =
+          IntStream.iterate(1, n -> n + 1)
+              .mapToObj(n -> n == 1 ? stem : stem + "_" + n)
+              .filter(
+                  each -> each.equals(original) || !given.contains(RowConverter.fieldName(each)))
+              .filter(each -> taken.add(RowConverter.fieldName(each)))
+              .findFirst()
+              .orElseThrow();
+      if (!header.isEmpty() && !name.equals(original)) {
+        notes.accept(
+            "column %d is named '%s', because its header is %s"
+                .formatted(i + 1, name, original.isBlank() ? "empty" : "repeated"));
+      }
+      names.add(name);
+    }
+    return names;
+  }
+}

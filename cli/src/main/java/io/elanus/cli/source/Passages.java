@@ -1,0 +1,91 @@
+package io.elanus.cli.source;
+
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// Splits lines of text into passages that fit the input of a small embedding model. A passage ends
+/// at a Markdown heading, and otherwise at a paragraph, line or word where possible.
+///
+/// Not thread-safe.
+final class Passages {
+  /// About 250 tokens of English.
+  static final int MAX_CHARS = 1000;
+
+  /// A passage of this length ends with its paragraph.
+  private static final int MIN_CHARS = 300;
+
+  private static final Pattern HEADING = Pattern.compile("#{1,6} +(.*)");
+
+  /// A passage with the 1-based number of its first `line`, and the last `heading` before it.
+  record Passage(long line, String heading, String text) {}
+
+  private final boolean isMarkdown;
+  private final StringBuilder passage = new StringBuilder();
+  private final Queue<Passage> ready = new ArrayDeque<>();
+  private long lineNumber;
+  private long firstLine;
+  private String heading = "";
+  private boolean hasBody;
+  private boolean inCodeBlock;
+
+  Passages(boolean isMarkdown) {
+    this.isMarkdown = isMarkdown;
+  }
+
+  /// Removes and returns the next complete passage, or returns null if there is none yet.
+  @Nullable Passage poll() {
+    return ready.poll();
+  }
+
+  void add(String rawLine) {
+    lineNumber++;
+    String line = rawLine.stripTrailing();
+    inCodeBlock ^= line.startsWith("```") || line.startsWith("~~~");
+    Matcher title = HEADING.matcher(line);
+    boolean isHeading = isMarkdown && !inCodeBlock && title.matches() && line.length() <= MAX_CHARS;
+    // A heading stays with the text that follows it.
+    if (hasBody
+        && (isHeading
+            || (line.isEmpty() && passage.length() >= MIN_CHARS)
+            || passage.length() + line.length() > MAX_CHARS)) {
+      endPassage();
+    }
+    heading = isHeading ? title.group(1) : heading;
+    int from = 0;
+    while (passage.length() + line.length() - from > MAX_CHARS) {
+      int limit = from + Math.max(0, MAX_CHARS - passage.length());
+      int space = line.substring(from, limit).lastIndexOf(' ');
+      int end =
+          space > 0
+              ? from + space + 1
+              : limit > from && Character.isLowSurrogate(line.charAt(limit)) ? limit - 1 : limit;
+      append(line.substring(from, end));
+      endPassage();
+      from = end;
+    }
+    append(line.substring(from));
+    hasBody |= !isHeading && !line.isEmpty();
+  }
+
+  private void append(String text) {
+    if (passage.isEmpty()) {
+      firstLine = lineNumber;
+    }
+    if (!passage.isEmpty() || !text.isBlank()) {
+      passage.append(text).append('\n');
+    }
+  }
+
+  /// Completes the current passage, as at the end of the text.
+  void endPassage() {
+    String text = passage.toString().strip();
+    if (!text.isEmpty()) {
+      ready.add(new Passage(firstLine, heading, text));
+    }
+    passage.setLength(0);
+    hasBody = false;
+  }
+}

@@ -1,0 +1,24 @@
+package io.elanus.cli.source;
+
+import java.nio.charset.Charset;
+import org.jspecify.annotations.Nullable;
+
+/// The user's choices for CSV and text files. What is null is detected.
+///
+/// @param delimiter the separator of values
+/// @param quoted whether values can be enclosed in double quotes; null assumes so, but rejects
+///   tab-separated values that look as if a stray quote had joined several rows
+/// @param hasHeader whether the first row names the columns
+public record ReadOptions(
+    @Nullable Character delimiter,
+    @Nullable Boolean quoted,
+    @Nullable Boolean hasHeader,
+    @Nullable Charset encoding) {
+  public static final ReadOptions DETECTED =
+      new ReadOptions(
+          /* delimiter= */ null, /* quoted= */ null, /* hasHeader= */ null, /* encoding= */ null);
+
+  boolean needsCsv() {
+    return delimiter != null || quoted != null || hasHeader != null;
+  }
+}

@@ -1,0 +1,124 @@
+"""Tests `elanus import --sync`. Requires pymilvus."""
+import http.server
+import json
+import signal
+import threading
+
+import pytest
+from pymilvus import DataType, Function, FunctionType, MilvusClient
+
+from harness.process import Process, wait_for
+from harness.server import standalone
+
+
+@pytest.fixture(scope="module")
+def server(tmp_path_factory):
+    with standalone(tmp_path_factory.mktemp("server"), "elanus.model.allowedEndpoints=http://127.0.0.1:*") as running:
+        yield running
+
+
+@pytest.fixture
+def provider():
+    """Yields an embedding service. It records its `texts`, and stalls once it has `limit` of them."""
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):
+            texts = json.loads(self.rfile.read(int(self.headers["Content-Length"])))["inputs"]
+            wait_for("the end of the stall", lambda: len(service.texts) < service.limit)
+            service.texts += texts
+            self.send_response(200)
+            self.end_headers()
+            self.wfile.write(json.dumps([[len(text), 1] for text in texts]).encode())
+
+        def log_message(self, *_):
+            pass
+
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler) as service:
+        service.texts, service.limit = [], 1 << 30
+        threading.Thread(target=service.serve_forever, daemon=True).start()
+        yield service
+        service.shutdown()
+
+
+def sync(server, path, name, *options):
+    result = server.json("import", path, "--collection", name, "--sync", *options)
+    return result["rows"], result["written"], result["embedded"], result["removed"]
+
+
+def test_a_folder_equals_a_fresh_import_and_other_rows_stay(server, tmp_path):
+    def write(name, *sections):
+        (tmp_path / name).write_text("".join(f"# Part\n\n{text}\n\n" for text in sections))
+
+    for i in range(4):
+        write(f"{i}.markdown", f"Kite {i}", "The same", "The same", f"Owl {i}")
+    server.run("import", tmp_path, "--collection", "notes", "--model", "none")
+    assert sync(server, tmp_path, "notes", "--model", "none") == (16, 0, 0, 0)
+    server.rest("entities/insert", collectionName="notes", data=[{"id": 1, "text": "Mine"}])
+
+    write("0.markdown", "New", "Kite 0", "The same", "The same", "Owl 0")
+    write("1.markdown", "Kite 1", "The same", "The same", "Swift")
+    (tmp_path / "2.markdown").rename(tmp_path / "5.markdown")
+    before = server.rows("notes")
+    expected = sync(server, tmp_path, "notes", "--dry-run")
+    assert server.rows("notes") == before
+    assert sync(server, tmp_path, "notes") == expected == (17, 10, 0, 6)
+    sync(server, tmp_path, "fresh", "--model", "none")
+    assert server.rows("notes")[1:] == server.rows("fresh") and server.rows("notes")[0]["text"] == "Mine"
+    server.run("import", tmp_path, "--collection", "fresh", "--append")
+    assert server.rows("fresh", ["count(*)"]) == [{"count(*)": 17}]
+
+    assert "--analyzer differs" in server.run("import", tmp_path, "--collection", "notes", "--sync", "--analyzer=chinese", status=1).stderr
+    assert "add --yes" in server.run("import", tmp_path / "3.markdown", "--collection", "notes", "--sync", status=1).stderr
+    assert len(server.rows("notes")) == 18
+    assert sync(server, tmp_path / "3.markdown", "notes", "--yes") == (4, 0, 0, 13)
+    assert len(server.rows("notes")) == 5
+
+
+def test_a_table_without_keys_is_matched_by_content(server, tmp_path):
+    file = tmp_path / "birds.csv"
+    file.write_text("name,count\nKite,1\nOwl,2\nOwl,2\nSwift,3\n")
+    server.run("import", file, "--collection", "birds", "--model", "none")
+    assert "add --replace once" in server.run("import", file, "--collection", "birds", "--sync", status=1).stderr
+    server.run("import", file, "--collection", "birds", "--sync", "--replace", "--model", "none")
+    file.write_text("name,count\nKite,1\nOwl,2\nOwl,2\nSwift,4\n")
+    assert sync(server, file, "birds") == (4, 1, 0, 1)
+    assert sorted(row["count"] for row in server.rows("birds")) == [1, 2, 2, 4]
+
+
+@pytest.mark.parametrize("is_dynamic", [False, True])
+def test_only_changed_texts_are_embedded_also_after_a_kill(server, provider, tmp_path, is_dynamic):
+    def write():
+        file.write_text("".join(json.dumps(row) + "\n" for row in rows))
+        provider.texts.clear()
+
+    name, client, file = f"shop{is_dynamic}", MilvusClient(server.uri), tmp_path / "shop.jsonl"
+    schema = client.create_schema(enable_dynamic_field=is_dynamic)
+    schema.add_field("sku", DataType.VARCHAR, is_primary=True, max_length=20)
+    schema.add_field("text", DataType.VARCHAR, max_length=100)
+    schema.add_field("price", DataType.INT64, nullable=True)
+    schema.add_field("v", DataType.FLOAT_VECTOR, dim=2)
+    schema.add_function(Function("embed", FunctionType.TEXTEMBEDDING, ["text"], ["v"],
+                                 params={"provider": "TEI", "endpoint": f"http://127.0.0.1:{provider.server_port}"}))
+    client.create_collection(name, schema=schema, index_params=client.prepare_index_params("v", metric_type="L2"))
+    rows = [{"sku": f'"{i:03}', "text": f"Item {i}", "price": i} for i in range(500)]
+    rows[3] |= {"color": "red"} if is_dynamic else {}
+
+    rows[-1]["price"] = "free"
+    write()
+    assert "line 500" in server.run("import", file, "--collection", name, "--sync", status=1).stderr and not provider.texts
+    rows[-1]["price"], provider.limit = 0, 256
+    write()
+    with Process(server.client_command("import", file, "--collection", name, "--sync"), tmp_path / "log") as process:
+        wait_for("two batches", lambda: len(server.rows(name, ["sku"])) == 100 and len(provider.texts) >= 256)
+        process.stop(signal.SIGKILL)
+    provider.limit = 1 << 30
+    assert sync(server, file, name)[2] <= 500 - 128
+
+    rows[0]["text"], rows[1]["price"] = "A longer text", 7
+    del rows[2]["price"], rows[4]
+    rows[3].pop("color", None)
+    write()
+    assert sync(server, file, name) == (499, 3 + is_dynamic, 1 + is_dynamic, 1)
+    assert provider.texts == ["A longer text"] + ["Item 3"] * is_dynamic
+    stored = client.query(name, "", ["*"], limit=1000, consistency_level="Strong")
+    assert [{key: value for key, value in row.items() if key != "_checksum"} for row in stored] == [
+        {"price": None, "v": [len(row["text"]), 1]} | row for row in rows]
