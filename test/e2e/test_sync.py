@@ -52,7 +52,8 @@ def test_a_folder_equals_a_fresh_import_and_other_rows_stay(server, tmp_path):
         write(f"{i}.markdown", f"Kite {i}", "The same", "The same", f"Owl {i}")
     server.run("import", tmp_path, "--collection", "notes", "--model", "none")
     assert sync(server, tmp_path, "notes", "--model", "none") == (16, 0, 0, 0)
-    server.rest("entities/insert", collectionName="notes", data=[{"id": 1, "text": "Mine"}])
+    copy = {"id": 1, "text": "Mine", "_checksum": server.rows("notes")[0]["_checksum"]}
+    server.rest("entities/insert", collectionName="notes", data=[copy])
 
     write("0.markdown", "New", "Kite 0", "The same", "The same", "Owl 0")
     write("1.markdown", "Kite 1", "The same", "The same", "Swift")
@@ -60,7 +61,7 @@ def test_a_folder_equals_a_fresh_import_and_other_rows_stay(server, tmp_path):
     before = server.rows("notes")
     expected = sync(server, tmp_path, "notes", "--dry-run")
     assert server.rows("notes") == before
-    assert sync(server, tmp_path, "notes") == expected == (17, 10, 0, 6)
+    assert sync(server, tmp_path, "notes") == expected == (17, 10, 0, 5)
     sync(server, tmp_path, "fresh", "--model", "none")
     assert server.rows("notes")[1:] == server.rows("fresh") and server.rows("notes")[0]["text"] == "Mine"
     server.run("import", tmp_path, "--collection", "fresh", "--append")
@@ -79,7 +80,9 @@ def test_a_table_without_keys_is_matched_by_content(server, tmp_path):
     server.run("import", file, "--collection", "birds", "--model", "none")
     assert "add --replace once" in server.run("import", file, "--collection", "birds", "--sync", status=1).stderr
     server.run("import", file, "--collection", "birds", "--sync", "--replace", "--model", "none")
-    file.write_text("name,count\nKite,1\nOwl,2\nOwl,2\nSwift,4\n")
+    file.write_text("count\n1\n2\n2\n3\n")
+    assert "no column for the searchable field" in server.run("import", file, "--collection", "birds", "--sync", status=1).stderr
+    file.write_text("count,name\n4,Swift\n1,Kite\n2,Owl\n2,Owl\n")
     assert sync(server, file, "birds") == (4, 1, 0, 1)
     assert sorted(row["count"] for row in server.rows("birds")) == [1, 2, 2, 4]
 

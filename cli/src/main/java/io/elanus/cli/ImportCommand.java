@@ -131,7 +131,9 @@ final class ImportCommand implements Command {
     RowConverter converter =
         appends || exported != null
             ? RowConverter.forDeclared(schema, /* isExport= */ exported != null)
-            : RowConverter.forInferred(schema, options.typedColumns());
+            : exists
+                ? RowConverter.forSynchronized(schema, options.typedColumns())
+                : RowConverter.forInferred(schema, options.typedColumns());
     RowWriter writer =
         new RowWriter(
             input,
@@ -144,10 +146,10 @@ final class ImportCommand implements Command {
     ObjectNode json = JsonNodeFactory.instance.objectNode().put("collection", target.name());
     String summary;
     if (syncs && (exists || !isDryRun)) {
-      if (exists) {
-        target.load(terminal);
-      } else {
+      if (!exists) {
         create(invocation, target, definition, /* writer= */ null);
+      } else if (!isDryRun) {
+        target.load(terminal);
       }
       summary =
           report(
@@ -190,7 +192,7 @@ final class ImportCommand implements Command {
     }
     if (invocation.has("sync")) {
       options.checkMatches(given);
-      return withChecksums(invocation, target, given);
+      return withChecksums(invocation, target, given, input);
     }
     if (!options.isEmpty()) {
       throw new UsageException(
@@ -205,7 +207,10 @@ final class ImportCommand implements Command {
 
   /// Adds the field for checksums to a collection that is synchronized for the first time.
   private static CollectionDefinition withChecksums(
-      Invocation invocation, RemoteCollection target, CollectionDefinition definition) {
+      Invocation invocation,
+      RemoteCollection target,
+      CollectionDefinition definition,
+      Input input) {
     if (definition.schema().primaryKey().isAutoId()) {
       throw new CommandException(
           "collection %s generates its keys, so its rows cannot be matched; add --replace once to create it again"
@@ -219,6 +224,16 @@ final class ImportCommand implements Command {
           "collection %s has not been synchronized yet, so no row would be removed; to check the rows, use --append --dry-run"
               .formatted(target));
     }
+    // The wrong input must not change the schema.
+    RowConverter converter = RowConverter.forDeclared(definition.schema(), /* isExport= */ false);
+    new RowWriter(
+            input,
+            definition,
+            converter,
+            invocation.has("skip-invalid"),
+            /* marksRows= */ true,
+            invocation.terminal())
+        .check(/* isExisting= */ true);
     FieldSchema field = DerivedFields.checksumField(DerivedFields.CHECKSUM_NAME);
     invocation
         .terminal()

@@ -105,22 +105,27 @@ final class RowWriter {
   ///   some fields
   long check(boolean isExisting) {
     appends = isExisting;
-    return pass(
-        "checking",
-        BATCH_ROWS,
-        (rows, columns) -> {
-          converter.validate(rows);
-          if (isExisting) {
-            columns.forEach(column -> rejectGenerated(rows.getFirst(), column.name()));
-          }
-          if (isExisting && finishedRows == 0) {
-            describeAppend(columns);
-          }
-          String partition = partitionOf(rows.getFirst());
-          if (!partition.isEmpty() && !definition.partitions().contains(partition)) {
-            throw rows.getFirst().invalid("the collection has no partition " + partition);
-          }
-        });
+    long count =
+        pass(
+            "checking",
+            BATCH_ROWS,
+            (rows, columns) -> {
+              converter.validate(rows);
+              if (isExisting) {
+                columns.forEach(column -> rejectGenerated(rows.getFirst(), column.name()));
+              }
+              if (isExisting && finishedRows == 0) {
+                describeAppend(columns);
+              }
+              String partition = partitionOf(rows.getFirst());
+              if (!partition.isEmpty() && !definition.partitions().contains(partition)) {
+                throw rows.getFirst().invalid("the collection has no partition " + partition);
+              }
+            });
+    if (count > 0) {
+      converter.checkInputsSupplied();
+    }
+    return count;
   }
 
   /// Reports what a user may not expect of appending rows with these columns.
@@ -140,6 +145,10 @@ final class RowWriter {
     }
     if (!isExport && columns.stream().anyMatch(NamedColumn::dynamic)) {
       terminal.note("columns that match no field go to the dynamic field");
+    }
+    if (!marksRows && !isExport && DerivedFields.checksumOf(definition.schema()) != null) {
+      terminal.note(
+          "--sync does not remove appended rows, unless it has found them in its input since");
     }
     if (key.isAutoId() && !names.contains(key.name())) {
       terminal.note(
@@ -300,7 +309,9 @@ final class RowWriter {
                 .invalid(
                     "an earlier row has the same primary key "
                         + page.key(i)
-                        + (isExport ? "" : "; --auto-id generates keys instead")));
+                        + (isExport
+                            ? ""
+                            : "; --skip-invalid keeps only the first, and another --primary-key or --auto-id keeps all")));
       }
     }
     return distinct;

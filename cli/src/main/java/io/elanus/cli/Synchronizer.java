@@ -51,6 +51,10 @@ final class Synchronizer {
   private final KeySet storedChecksums = new KeySet();
   private long stored;
   private long gone;
+
+  /// The rows of other clients that have a checksum.
+  private long copies;
+
   private long written;
   private long embedded;
 
@@ -88,10 +92,16 @@ final class Synchronizer {
         List.of(checksum),
         checksum + " is not null",
         page -> {
-          IntStream.range(0, page.rows())
-              .forEach(row -> storedChecksums.add(page.column(checksum), row));
-          stored += page.rows();
-          gone += missingFrom(keys, page).size();
+          for (int row = 0; row < page.rows(); row++) {
+            boolean isInInput = keys.contains(page.keys(), row);
+            if (DerivedFields.isMarked(page.keys(), page.column(checksum), row)) {
+              storedChecksums.add(page.column(checksum), row);
+              stored++;
+              gone += isInInput ? 0 : 1;
+            } else if (!isInInput) {
+              copies++;
+            }
+          }
         });
     if (keys.isExhausted() || storedChecksums.isExhausted()) {
       throw new CommandException("--sync is limited to six million rows; use --replace instead");
@@ -104,9 +114,9 @@ final class Synchronizer {
     long rows =
         writer.write("synchronizing", (batch, columns) -> writeChanged(batch, columns, isDryRun));
     if (gone > 0 && !isDryRun) {
-      scan(List.of(), checksum + " is not null", page -> remove(missingFrom(keys, page)));
+      scan(List.of(checksum), checksum + " is not null", page -> remove(missingFrom(keys, page)));
     }
-    long count = isDryRun ? rows : target.count(checksum + " is not null");
+    long count = isDryRun ? rows : target.count(checksum + " is not null") - copies;
     if (count != rows && !definition.hasTimeToLive()) {
       throw new CommandException(
           "the server has %d imported rows instead of %d; if another client wrote to %s meanwhile, repeat the command"
@@ -129,8 +139,9 @@ final class Synchronizer {
     }
   }
 
-  private static List<String> missingFrom(KeySet keys, Page page) {
+  private List<String> missingFrom(KeySet keys, Page page) {
     return IntStream.range(0, page.rows())
+        .filter(row -> DerivedFields.isMarked(page.keys(), page.column(checksum), row))
         .filter(row -> !keys.contains(page.keys(), row))
         .mapToObj(page::key)
         .toList();

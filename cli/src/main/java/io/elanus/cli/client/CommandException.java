@@ -1,6 +1,7 @@
 package io.elanus.cli.client;
 
 import io.elanus.base.error.ErrorCode;
+import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
@@ -42,6 +43,7 @@ public final class CommandException extends RuntimeException {
         switch (cause) {
           case NoSuchFileException _ -> "no such file or directory";
           case AccessDeniedException _ -> "permission denied";
+          case EOFException _ -> "the file is truncated";
           default -> String.valueOf(cause.getMessage());
         };
     return new CommandException(file + ": " + reason, cause);

@@ -8,6 +8,7 @@ import java.nio.CharBuffer;
 import java.nio.charset.Charset;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.Iterator;
@@ -19,6 +20,7 @@ import org.apache.commons.csv.CSVException;
 import org.apache.commons.csv.CSVFormat;
 import org.apache.commons.csv.CSVParser;
 import org.apache.commons.csv.CSVRecord;
+import org.apache.commons.csv.QuoteMode;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
@@ -71,7 +73,13 @@ final class CsvFileReader implements FileReader {
     PushbackReader text = new PushbackReader(input.reader(encoding), SEPARATOR_PROBE_CHARS);
     char separator = options.delimiter() == null ? separator(text) : options.delimiter();
     this.suspectsQuotes = separator == '\t' && options.quoted() == null;
-    CSVFormat.Builder format = CSVFormat.RFC4180.builder().setDelimiter(separator);
+    CSVFormat.Builder format =
+        CSVFormat.RFC4180
+            .builder()
+            .setDelimiter(separator)
+            // Tells a quoted empty value, which is a row, from an empty line.
+            .setNullString("")
+            .setQuoteMode(QuoteMode.ALL_NON_NULL);
     if (Boolean.FALSE.equals(options.quoted())) {
       format.setQuote((Character) null);
     }
@@ -195,6 +203,10 @@ final class CsvFileReader implements FileReader {
       return CsvHeader.names(List.of(), widest, notes);
     }
     probed.remove();
+    if (lacksFirstName) {
+      notes.accept(
+          "each row has one more value than the header, so the first is taken for a row name; if values contain the delimiter, quote them");
+    }
     // A row could equal a header with fewer names by chance.
     header = first.stream().filter(name -> !name.isEmpty()).count() > 1 ? first : List.of();
     return CsvHeader.names(aligned, aligned.size(), notes);
@@ -219,8 +231,14 @@ final class CsvFileReader implements FileReader {
                     ? "; if quotes are ordinary characters in this file, add --quotes=no"
                     : ""));
       }
-      List<String> values = records.next().toList();
-      if (!values.equals(List.of(""))) {
+      CSVRecord record = records.next();
+      if (record.size() > 1 || record.get(0) != null) {
+        List<String> values = new ArrayList<>();
+        record.forEach(value -> values.add(Objects.requireNonNullElse(value, "")));
+        // Concatenated files keep their byte order marks.
+        if (values.getFirst().startsWith("\uFEFF")) {
+          values.set(0, values.getFirst().substring(1));
+        }
         return new Line(number, values);
       }
     }

@@ -14,24 +14,27 @@ final class CsvHeader {
   private static final Pattern DATE = Pattern.compile("\\d{1,4}[-/]\\d{1,2}[-/]\\d{1,4}([ T].*)?");
   private static final Predicate<String> YEAR =
       Pattern.compile("(1[5-9]|20)\\d\\d").asMatchPredicate();
+  private static final Set<String> MISSING = Set.of("", "NA", "N/A", "NaN", "null", "NULL", "?");
 
   private CsvHeader() {}
 
   /// Guesses whether `first` names the columns of `rows`. It does if it has a word above a column
-  /// of numbers or dates, as in DuckDB. A guess without such evidence is passed to `notes`.
+  /// of numbers or dates, as in DuckDB. A guess with less clear evidence is passed to `notes`.
   static boolean isHeader(List<String> first, List<List<String>> rows, Consumer<String> notes) {
     List<String> typed = new ArrayList<>();
     boolean recurs = false;
+    boolean hasWordAboveValues = false;
     boolean hasYearAboveValues = false;
     for (int i = 0; i < first.size(); i++) {
       String cell = first.get(i);
       List<String> column = column(rows, i, first);
-      if (cell.isEmpty() || column.isEmpty()) {
+      if (MISSING.contains(cell) || column.isEmpty()) {
         continue;
       }
       if (column.stream().allMatch(CsvHeader::isTyped)) {
         if (!isTyped(cell)) {
-          return true;
+          hasWordAboveValues = true;
+          continue;
         }
         typed.add(cell);
         hasYearAboveValues |=
@@ -39,12 +42,16 @@ final class CsvHeader {
       }
       recurs |= column.stream().filter(cell::equals).count() >= 2;
     }
+    if (hasWordAboveValues && typed.isEmpty()) {
+      return true;
+    }
     // pandas and R leave the name of their index column empty.
     boolean isHeader =
-        !recurs
-            && (typed.isEmpty()
-                || first.getFirst().isEmpty()
-                || areLabels(typed, hasYearAboveValues));
+        hasWordAboveValues
+            || (!recurs
+                && (typed.isEmpty()
+                    || first.getFirst().isEmpty()
+                    || areLabels(typed, hasYearAboveValues)));
     notes.accept(
         isHeader
             ? "the first row is taken for the header; if it is data, add --header=no"
@@ -54,7 +61,8 @@ final class CsvHeader {
 
   private static List<String> column(List<List<String>> rows, int index, List<String> first) {
     return rows.stream()
-        .filter(row -> index < row.size() && !row.get(index).isEmpty() && !row.equals(first))
+        .filter(
+            row -> index < row.size() && !MISSING.contains(row.get(index)) && !row.equals(first))
         .map(row -> row.get(index))
         .toList();
   }

@@ -2,11 +2,15 @@ package io.elanus.cli.source;
 
 import com.dynatrace.hash4j.hashing.HashStream64;
 import com.dynatrace.hash4j.hashing.Hashing;
+import io.elanus.base.column.Column;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.cli.source.Passages.Passage;
+import java.math.BigDecimal;
 import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Queue;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -31,16 +35,23 @@ public final class DerivedFields implements AutoCloseable {
   private static final String CHECKSUM = "checksum of a row that elanus import --sync maintains";
   private static final String PASSAGE = "number of the passage of ";
 
+  private static final int MAX_PROBES = 64;
+
+  /// The bits of a checksum that depend only on the key.
+  private static final long TAG_MASK = 0xffff;
+
   private final Input.Cursor cursor;
+  private final FieldSchema primaryKey;
   private final RowConverter converter;
   private final boolean hasDocuments;
-  private final @Nullable FieldSchema key;
+  private final boolean derivesKeys;
   private final @Nullable FieldSchema passage;
   private final @Nullable FieldSchema checksum;
   private final KeySet keys = new KeySet();
   private final Queue<Row> ready = new ArrayDeque<>();
-  private String lastLocation = "";
-  private int indexInLine;
+
+  /// The last key of each row that is repeated more than [#MAX_PROBES] times, by its first key.
+  private final Map<Long, Long> lastRepeats = new HashMap<>();
 
   /// Starts at the first row of `input`.
   ///
@@ -52,7 +63,8 @@ public final class DerivedFields implements AutoCloseable {
     this.hasDocuments = input.passageColumn() != null;
     // The rows of an export have these fields already.
     boolean derives = !converter.isExport();
-    this.key = derives && hasDerivedKeys(schema) ? schema.primaryKey() : null;
+    this.primaryKey = schema.primaryKey();
+    this.derivesKeys = derives && primaryKey.description().equals(KEY);
     this.passage = derives ? passageOf(schema) : null;
     this.checksum = marksRows ? checksumOf(schema) : null;
   }
@@ -69,10 +81,6 @@ public final class DerivedFields implements AutoCloseable {
     return FieldSchema.of(0, name, DataType.INT64)
         .withFlags(FieldSchema.Flags.NONE.nullable(true))
         .withDescription(PASSAGE + text);
-  }
-
-  public static boolean hasDerivedKeys(CollectionSchema schema) {
-    return schema.primaryKey().description().equals(KEY);
   }
 
   /// Returns whether the field with this description is a [#checksumField].
@@ -104,23 +112,49 @@ public final class DerivedFields implements AutoCloseable {
       ready.add(read);
     }
     Row row = ready.poll();
-    if (row != null && key != null && !row.values().has(key.name())) {
-      row.values().put(key.name(), keyOf(row));
+    if (row != null && derivesKeys && !row.values().has(primaryKey.name())) {
+      row.values().put(primaryKey.name(), keyOf(row));
     }
     if (row != null && checksum != null) {
       row.values().remove(checksum.name());
-      row.values().put(checksum.name(), hash(row.values()).getAsLong());
+      long tag =
+          tagOf(
+              row.values().path(columnOf(row, primaryKey.name())).asString(""), primaryKey.type());
+      row.values().put(checksum.name(), (hash(row.values()) & ~TAG_MASK) | tag);
     }
     return row;
   }
 
+  /// Returns whether a stored row has a checksum that belongs to its key. A client that copies a
+  /// row to another key also copies the checksum.
+  public static boolean isMarked(Column keys, Column checksums, int row) {
+    String key =
+        keys.type() == DataType.INT64 ? Long.toString(keys.longAt(row)) : keys.stringAt(row);
+    return (checksums.longAt(row) & TAG_MASK) == tagOf(key, keys.type());
+  }
+
+  private static long tagOf(String key, DataType type) {
+    String canonical = key;
+    try {
+      canonical =
+          type == DataType.INT64
+              ? Long.toString(new BigDecimal(key.strip()).longValueExact())
+              : key;
+    } catch (NumberFormatException | ArithmeticException _) {
+      // The conversion rejects this row.
+    }
+    return Hashing.komihash5_0().hashCharsToLong(canonical) & TAG_MASK;
+  }
+
+  private String columnOf(Row row, String field) {
+    return row.values().propertyNames().stream()
+        .filter(name -> converter.fieldOf(name).equals(field))
+        .findFirst()
+        .orElse(field);
+  }
+
   private void split(Row row, FieldSchema number) {
-    String field = number.description().substring(PASSAGE.length());
-    String column =
-        row.values().propertyNames().stream()
-            .filter(name -> converter.fieldOf(name).equals(field))
-            .findFirst()
-            .orElse(field);
+    String column = columnOf(row, number.description().substring(PASSAGE.length()));
     JsonNode text = row.values().path(column);
     Passages passages = new Passages(/* isMarkdown= */ false);
     if (text.isString() && text.stringValue().length() > Passages.MAX_CHARS) {
@@ -149,20 +183,25 @@ public final class DerivedFields implements AutoCloseable {
     } else if (passage != null) {
       identity.remove(passage.name());
     }
-    HashStream64 hash = hash(identity);
-    indexInLine = row.location().equals(lastLocation) ? indexInLine + 1 : 0;
-    lastLocation = row.location();
-    // Repeats are told apart by their position, which needs no count for each of them.
-    while (!keys.add(hash.getAsLong() >>> 1)) {
-      hash.putString(String.valueOf(row.file().getFileName()))
-          .putLong(row.position())
-          .putInt(indexInLine);
+    long first = hash(identity) >>> 1;
+    // Equal rows get consecutive keys.
+    long next = lastRepeats.getOrDefault(first, first);
+    while (!keys.add(next)) {
+      next = (next + 1) & Long.MAX_VALUE;
     }
-    return hash.getAsLong() >>> 1;
+    if (next - first > MAX_PROBES) {
+      lastRepeats.put(first, next);
+    }
+    return next;
   }
 
-  private static HashStream64 hash(ObjectNode values) {
-    return Hashing.komihash5_0().hashStream().putString(values.toString());
+  /// The order of the columns does not matter.
+  private static long hash(ObjectNode values) {
+    HashStream64 hash = Hashing.komihash5_0().hashStream();
+    values.properties().stream()
+        .sorted(Map.Entry.comparingByKey())
+        .forEach(cell -> hash.putString(cell.getKey()).putString(cell.getValue().toString()));
+    return hash.getAsLong();
   }
 
   /// Returns the share of the input that has been read, from 0 to 1.

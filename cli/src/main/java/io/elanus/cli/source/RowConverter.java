@@ -61,6 +61,7 @@ public final class RowConverter {
   private final Set<String> inferredFields;
 
   private final Map<String, String> fieldNames = new HashMap<>();
+  private final Set<String> suppliedInputs = new HashSet<>();
 
   private RowConverter(CollectionSchema schema, boolean isExport, Set<String> inferredFields) {
     this.schema = schema;
@@ -76,6 +77,16 @@ public final class RowConverter {
     schema.fields().forEach(field -> inferred.add(field.name()));
     typedColumns.forEach(column -> inferred.remove(fieldName(column)));
     return new RowConverter(schema, /* isExport= */ false, inferred);
+  }
+
+  /// Returns a converter to a schema that an earlier run has inferred. Strings may have been
+  /// declared then, and so take numbers too.
+  public static RowConverter forSynchronized(CollectionSchema schema, Set<String> typedColumns) {
+    RowConverter converter = forInferred(schema, typedColumns);
+    schema.fields().stream()
+        .filter(field -> field.type().isString())
+        .forEach(field -> converter.inferredFields.remove(field.name()));
+    return converter;
   }
 
   /// Returns a converter to the schema of an existing or exported collection.
@@ -226,12 +237,11 @@ public final class RowConverter {
 
     for (FunctionSchema function : schema.functions()) {
       FieldSchema input = Objects.requireNonNull(schema.field(function.inputs().getFirst()));
+      if (values.has(input.name())) {
+        suppliedInputs.add(input.name());
+      }
       // A row without this text can still be found by its other columns.
-      if (!input.isNullable()
-          && !input.isPrimaryKey()
-          && input.defaultValue() == null
-          && !values.hasNonNull(input.name())
-          && (values.has(input.name()) || inferredFields.contains(input.name()))) {
+      if (isRequired(input) && !values.hasNonNull(input.name())) {
         values.put(input.name(), "");
       }
     }
@@ -250,6 +260,21 @@ public final class RowConverter {
       }
     }
     return values;
+  }
+
+  private static boolean isRequired(FieldSchema input) {
+    return !input.isNullable() && !input.isPrimaryKey() && input.defaultValue() == null;
+  }
+
+  /// Throws [CommandException] if none of the rows so far had the column that a function reads.
+  public void checkInputsSupplied() {
+    for (FunctionSchema function : schema.functions()) {
+      FieldSchema input = Objects.requireNonNull(schema.field(function.inputs().getFirst()));
+      if (isRequired(input) && !suppliedInputs.contains(input.name())) {
+        throw new CommandException(
+            "the input has no column for the searchable field " + input.name());
+      }
+    }
   }
 
   /// A column without a field keeps its name as a dynamic key.

@@ -294,6 +294,9 @@ class ImportedValuesTest {
           country,2008/Peru,5068/Chad,47        | country _2008           | 2
           Peru,2008/Chad,2009/Cuba,2010         | column1 column2         | 3
           ,,/,,/a,b,c                           | column1 column2 column3 | 2
+          1,NA,one/2,5,two/3,6,six              | column1 column2 column3 | 3
+          text/one/""//two                      | text                    | 3
+          n,text/1,one/\uFEFFn,text/2,two       | n text                  | 2
           ,0,name/0,7,Ann/1,8,Bob               | column1 _0 name         | 2
           name,age/1,Ann,3/2,Bob,4              | column1 name age        | 2
           a,a,,,a_2/x,y,,,z                     | a a_3 column3 column4 a_2 | 1
