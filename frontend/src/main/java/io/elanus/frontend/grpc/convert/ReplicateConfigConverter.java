@@ -15,6 +15,8 @@ public final class ReplicateConfigConverter {
   private ReplicateConfigConverter() {}
 
   public static ReplicateConfig fromProto(ReplicateConfiguration message) {
+    // No memory is reserved for the converted clusters.
+    ReplicateConfig.checkSize(message.getClustersCount());
     return new ReplicateConfig(
         message.getClustersList().stream()
             .map(cluster ->

@@ -11,12 +11,14 @@ import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.server.node.StandaloneNode;
 import io.elanus.testkit.Scale;
+import io.elanus.wire.proto.common.MilvusCluster;
 import io.elanus.wire.proto.common.PlaceholderGroup;
 import io.elanus.wire.proto.common.PlaceholderType;
 import io.elanus.wire.proto.common.PlaceholderValue;
 import io.elanus.wire.proto.milvus.QueryRequest;
 import io.elanus.wire.proto.milvus.SearchRequest;
 import io.elanus.wire.proto.milvus.SubSearchRequest;
+import io.elanus.wire.proto.milvus.UpdateReplicateConfigurationRequest;
 import io.elanus.wire.proto.newer.MetricAggSpec;
 import io.elanus.wire.proto.newer.SearchAggregationSpec;
 import io.elanus.wire.proto.newer.SearchRequestPart;
@@ -229,6 +231,17 @@ class AllocationFuzzIT {
     search.addAllSubReqs(Collections.nCopies(600_000, SubSearchRequest.getDefaultInstance()));
 
     assertThat(succeeds(search.build())).isFalse();
+  }
+
+  @Test
+  void countsClustersBeforeConvertingThem() {
+    UpdateReplicateConfigurationRequest.Builder update =
+        UpdateReplicateConfigurationRequest.newBuilder();
+    update
+        .getReplicateConfigurationBuilder()
+        .addAllClusters(Collections.nCopies(1 << 20, MilvusCluster.getDefaultInstance()));
+
+    assertThat(succeeds(update.build())).isFalse();
   }
 
   @Test

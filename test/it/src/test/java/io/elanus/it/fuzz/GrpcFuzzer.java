@@ -141,14 +141,14 @@ final class GrpcFuzzer {
     return call(new ReadGenerator(values, partBytes).request(), values.oneIn(8));
   }
 
-  /// Returns the call of the method that takes `read`.
-  FuzzRequest call(Message read, boolean isCompressed) {
-    return new Call(methodOf(read), read.toByteArray(), isCompressed);
+  /// Returns the call of the method that takes `request`.
+  FuzzRequest call(Message request, boolean isCompressed) {
+    return new Call(methodOf(request), request.toByteArray(), isCompressed);
   }
 
-  private MethodDescriptor<?, ?> methodOf(Message read) {
-    return dataMethods.stream()
-        .filter(candidate -> requestOf(candidate).getClass().isInstance(read))
+  private MethodDescriptor<?, ?> methodOf(Message request) {
+    return methods.stream()
+        .filter(candidate -> requestOf(candidate).getClass().isInstance(request))
         .findFirst()
         .orElseThrow();
   }

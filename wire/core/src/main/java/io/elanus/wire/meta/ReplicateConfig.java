@@ -1,5 +1,6 @@
 package io.elanus.wire.meta;
 
+import io.elanus.base.error.DbException;
 import io.elanus.base.id.PChannel;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,6 +15,15 @@ import org.jspecify.annotations.Nullable;
 public record ReplicateConfig(List<Cluster> clusters, List<Link> links) {
   /// The topology of a cluster without replication.
   public static final ReplicateConfig NONE = new ReplicateConfig(List.of(), List.of());
+
+  private static final int MAX_CLUSTERS = 32;
+
+  /// Throws PARAMETER_INVALID if a topology cannot have that many clusters.
+  public static void checkSize(int clusters) {
+    if (clusters > MAX_CLUSTERS) {
+      throw DbException.invalid("a topology has at most " + MAX_CLUSTERS + " clusters");
+    }
+  }
 
   public ReplicateConfig {
     clusters = List.copyOf(clusters);

@@ -17,16 +17,12 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param pchannels the PChannels of the local cluster
 record ReplicationRules(String localClusterId, List<PChannel> pchannels) {
-  private static final int MAX_CLUSTERS = 32;
-
   void check(ReplicateConfig before, ReplicateConfig after) {
     if (after.clusters().isEmpty()) {
       throw DbException.withMessagePrefix(
           ErrorCode.PARAMETER_MISSING, "replicate configuration has no clusters");
     }
-    require(
-        after.clusters().size() <= MAX_CLUSTERS,
-        "a topology has at most " + MAX_CLUSTERS + " clusters");
+    ReplicateConfig.checkSize(after.clusters().size());
     Set<String> ids = new HashSet<>();
     Set<String> uris = new HashSet<>();
     Set<PChannel> channels = new HashSet<>();
