@@ -351,6 +351,11 @@ final class ReplicationSimulation {
         return;
       }
       lastFailure = attempt.isDone() ? attempt.exceptionNow() : lastFailure;
+      if (until - scheduler.nowNanos() < RECOVERY_TIMEOUT.toNanos() / 2) {
+        // Stalls of the stores outlast the other faults. They can depose a busy coordinator more
+        // often than an initial copy, which then starts over, takes to complete.
+        sites.forEach(site -> site.network().makeStoresReliable());
+      }
       pass(200);
     }
     if (violations.isEmpty()) {
