@@ -35,6 +35,7 @@ import io.elanus.wire.service.WalRetention.FindRetained;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.Test;
@@ -120,6 +121,35 @@ class CoordinatorTest {
 
     checked.complete(null);
     instance.threads.await(retained);
+  }
+
+  @Test
+  void deletesNothingIfItIsDeposedWhileTheGuardChecksTheStores() {
+    CompletableFuture<Void> asked = new CompletableFuture<>();
+    CompletableFuture<Void> checked = new CompletableFuture<>();
+    fixture.guard =
+        new MetadataGuard() {
+          @Override
+          public CompletableFuture<Void> beforeDelete() {
+            asked.complete(null);
+            return checked;
+          }
+        };
+    CoordinatorFixture.Instance instance = fixture.start();
+    instance.ddl(newCollection("c"));
+    String key = "segments/" + Objects.requireNonNull(instance.find(DB, "c")).id() + "/1/2/file";
+    instance.ddl(CoordinatorFixture.drop("c"));
+    instance.threads.advance(Duration.ofHours(2));
+    assertThat(asked).isDone();
+
+    instance.coordinator.close();
+    instance.threads.pump();
+    // A successor copies the collection from a primary.
+    fixture.objects.put(key, new byte[1]);
+    checked.complete(null);
+    instance.threads.advance(Duration.ofSeconds(1));
+
+    assertThat(fixture.objects.size(key)).isPresent();
   }
 
   @Test

@@ -1,5 +1,7 @@
 package io.elanus.role.coord.gc;
 
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.Timers;
@@ -116,7 +118,7 @@ public final class GarbageCollector {
   private final TreeSet<String> removedOrphans = new TreeSet<>();
   private Timers.@Nullable Cancellable scanTimer;
   private boolean started;
-  private boolean closed;
+  private volatile boolean closed;
 
   /// Creates a collector. Until [#start] it removes only dropped collections and discarded paths.
   public GarbageCollector(
@@ -195,11 +197,16 @@ public final class GarbageCollector {
   private void delete(List<String> prefixes, List<String> keys, Runnable onDeleted) {
     Supplier<Integer> deletion =
         () -> {
-          int count = 0;
-          for (String prefix : prefixes) {
-            count += objects.deleteAll(prefix);
+          List<String> listed = new ArrayList<>();
+          prefixes.forEach(prefix -> objects.list(prefix).forEach(stat -> listed.add(stat.key())));
+          listed.addAll(keys);
+          // The guard can take seconds. If this coordinator was deposed meanwhile, its successor
+          // may have copied a collection into the same directories.
+          if (closed) {
+            throw DbException.of(ErrorCode.CANCELED);
           }
-          for (String key : keys) {
+          int count = 0;
+          for (String key : listed) {
             count += objects.delete(key) ? 1 : 0;
           }
           return count;
