@@ -2,8 +2,8 @@ package io.elanus.base.column;
 
 import io.elanus.base.time.HybridTs;
 
-/// What both a segment or delta log and its metadata say about its contents. They differ if an
-/// intact file is in the place of another one, which checksums cannot show.
+/// A summary that both a segment or delta log and its metadata record. The two differ if an intact
+/// file is in the place of another one, which checksums cannot show.
 ///
 /// @param entries the number of rows or deletes
 public record ContentSummary(int entries, HybridTs minTs, HybridTs maxTs) {}
