@@ -200,13 +200,13 @@ public final class GarbageCollector {
           List<String> listed = new ArrayList<>();
           prefixes.forEach(prefix -> objects.list(prefix).forEach(stat -> listed.add(stat.key())));
           listed.addAll(keys);
-          // The guard can take seconds. If this coordinator was deposed meanwhile, its successor
-          // may have copied a collection into the same directories.
-          if (closed) {
-            throw DbException.of(ErrorCode.CANCELED);
-          }
           int count = 0;
           for (String key : listed) {
+            // The guard and each deletion can take seconds. If this coordinator was deposed
+            // meanwhile, its successor may have copied a collection to the same keys.
+            if (closed) {
+              throw DbException.of(ErrorCode.CANCELED);
+            }
             count += objects.delete(key) ? 1 : 0;
           }
           return count;
