@@ -316,6 +316,21 @@ def test_reads_of_the_past_equal_a_model(server, client):
         server.rest("jobs/snapshot/create", collectionName=name, snapshotName="late", asOf=timestamp)
 
 
+def test_a_history_rejects_invented_iterator_pages_but_not_open_iterators(client):
+    name = create(client, {HISTORY: 0})
+    before = client._get_connection().insert_rows(name, rows(*((key, 1) for key in range(9)))).timestamp
+    client.delete(name, ids=[0])
+    invented = {"limit": 9, "iterator": "True", "guarantee_timestamp": before}
+    with pytest.raises(MilvusException, match="oldest readable time is"):
+        client.query(name, "n >= 0", **invented)
+    iterators = client.query_iterator(name, batch_size=2), client.search_iterator(name, [[0, 0]], batch_size=8)
+    client.delete(name, filter="n >= 0")
+    with pytest.raises(MilvusException, match="oldest readable time is"):
+        client.search(name, [[0, 0]], **invented)
+    for pages in iterators:
+        assert sorted(row["id"] for page in itertools.takewhile(len, iter(pages.next, None)) for row in page) == list(range(1, 9))
+
+
 def test_an_iterator_page_from_before_the_collection_does_not_hold_back_compactions(server, client):
     name = create(client, shards=1)
     client.insert(name, rows((1, 1), (2, 2)))

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -128,6 +129,24 @@ class LogStreamIT {
                 .getAsJsonObject()
                 .get("reason")
                 .getAsString());
+  }
+
+  @Test
+  void writeDuringARestoreKeepsKeysUnique() {
+    east.rest()
+        .postOk(
+            "collections/alter_properties",
+            "{'collectionName':'a','properties':{'elanus.insert.onConflict':'replace'}}");
+    // Many segments make the restore outlast the next request.
+    for (int key = 0; key < 10; key++) {
+      east.insert("a", LongStream.range(key * 2000L, (key + 1) * 2000L).toArray());
+      east.flush("a");
+    }
+    east.snapshot("a", "all");
+
+    east.restore("a", "all", "restored", () -> east.insert("restored", 1, 2, 3));
+
+    assertThat(east.assertAgreesWith(west).rows()).isEqualTo(40_000);
   }
 
   @Test

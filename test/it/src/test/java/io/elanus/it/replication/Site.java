@@ -428,6 +428,10 @@ final class Site implements AutoCloseable {
   /// Restores a snapshot into the new collection `target`, waits for the job, and loads the
   /// collection.
   void restore(String collection, String name, String target) {
+    restore(collection, name, target, () -> {});
+  }
+
+  void restore(String collection, String name, String target, Runnable meanwhile) {
     RestoreSnapshotResponse response =
         unary(
             "RestoreSnapshot",
@@ -438,6 +442,7 @@ final class Site implements AutoCloseable {
                 .build(),
             RestoreSnapshotResponse.getDefaultInstance());
     assertThat(response.getStatus().getReason()).isEmpty();
+    meanwhile.run();
     await(() ->
         rest.postOk("jobs/snapshot/describe", "{'jobId':'%d'}".formatted(response.getJobId()))
             .toString()

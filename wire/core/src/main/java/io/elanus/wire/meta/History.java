@@ -66,6 +66,25 @@ public final class History {
     return HybridTs.min(requested, now);
   }
 
+  /// Checks the timestamp that a client sends with a later page of an iterator. A collection
+  /// without the property accepts any, as in Milvus, whose SDKs resume iterators from a file.
+  ///
+  /// @param oldestPin the snapshot of the oldest open iterator
+  /// @throws DbException PARAMETER_INVALID if it precedes both that snapshot and the history
+  public static void checkPage(
+      CollectionMeta collection, HybridTs requested, HybridTs oldestPin, long nowMs) {
+    HybridTs oldest =
+        HybridTs.min(oldestPin, HybridTs.min(start(collection, nowMs), HybridTs.of(nowMs + 1, 0)));
+    if (collection.options().properties().containsKey(PropertyKeys.HISTORY_SECONDS)
+        && oldest.isAfter(requested)) {
+      throw DbException.invalid(
+          tooOld(requested, oldest)
+              + " by "
+              + PropertyKeys.HISTORY_SECONDS
+              + "; start a new iterator");
+    }
+  }
+
   /// Returns the message for a read before `oldest`.
   public static String tooOld(HybridTs requested, HybridTs oldest) {
     return "cannot read as of "

@@ -212,13 +212,16 @@ public interface CatalogService {
   /// @param fence why the whole cluster rejects writes, or null; cached like `writeDenial`
   /// @param clusterVersion the [io.elanus.wire.meta.ClusterVersion], whose raise invalidates no
   ///   cache
+  /// @param awaitsRestore whether writes must wait for a restore, because they would neither see
+  ///   nor replace its rows; its end invalidates no cache
   record CollectionView(
       CollectionMeta meta,
       List<String> aliases,
       Map<String, String> databaseQuotas,
       @Nullable String writeDenial,
       @Nullable String fence,
-      int clusterVersion) {
+      int clusterVersion,
+      boolean awaitsRestore) {
     public CollectionView {
       aliases = List.copyOf(aliases);
     }

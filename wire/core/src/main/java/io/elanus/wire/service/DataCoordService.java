@@ -82,7 +82,8 @@ public interface DataCoordService {
 
   /// Prevents compactions planned from now on from removing rows that are visible at or after a
   /// timestamp. The pin expires unless it is renewed within `elanus.iterator.idleTimeout`. A
-  /// timestamp that precedes the collection is ignored.
+  /// timestamp that precedes the collection is ignored. Fails with PARAMETER_INVALID for a client's
+  /// timestamp that [io.elanus.wire.meta.History#checkPage] rejects.
   CompletableFuture<Done> pinReads(CallContext context, PinReads request);
 
   // The remaining methods are called by the consumers of the WAL.
@@ -105,7 +106,9 @@ public interface DataCoordService {
       CallContext context, FindChannelRecovery request);
 
   /// Requests that the collection `collectionId` stay readable at `readTs`.
-  record PinReads(CollectionId collectionId, HybridTs readTs) {}
+  ///
+  /// @param fromClient whether the timestamp is that of a later page, which a client can invent
+  record PinReads(CollectionId collectionId, HybridTs readTs, boolean fromClient) {}
 
   /// Requests the state of the scrub, after beginning a new pass if `start` is set.
   record PollScrub(boolean start) {}

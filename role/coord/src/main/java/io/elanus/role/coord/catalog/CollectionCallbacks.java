@@ -101,6 +101,9 @@ final class CollectionCallbacks {
           if (catalog.collection(meta.id()) == null) {
             placer.add(meta);
           }
+          if (restore != null) {
+            restores.announce(meta.id(), restore.jobId());
+          }
           catalog.putStartPositions(starts);
           catalog.putCollection(meta);
           indexes.forEach(catalog::putIndex);

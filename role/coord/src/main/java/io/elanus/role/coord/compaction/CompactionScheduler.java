@@ -186,8 +186,13 @@ public final class CompactionScheduler {
   }
 
   /// Keeps the rows that are visible at `readTs` in all later plans, until the pin expires.
-  public void pinReads(CollectionId collection, HybridTs readTs) {
-    pins.pin(collection, readTs);
+  public void pinReads(CollectionMeta collection, HybridTs readTs, boolean fromClient) {
+    if (fromClient) {
+      History.checkPage(collection, readTs, pins.oldest(collection.id()), loop.wallMs());
+    }
+    if (readTs.isAtLeast(collection.createdTs())) { // No row is visible before the creation.
+      pins.pin(collection.id(), readTs);
+    }
   }
 
   /// Returns why the compaction of a segment is reported as failed, or null if it is not.

@@ -1,5 +1,6 @@
 package io.elanus.role.coord.context;
 
+import io.elanus.base.id.CollectionId;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.wire.message.Message.CreateCollection.Restore;
 import io.elanus.wire.meta.CollectionMeta;
@@ -15,6 +16,9 @@ public interface RestoreJobs {
   /// @return the action that starts the job, to be run after `txn` is committed
   Supplier<CompletableFuture<Void>> begin(
       CollectionMeta collection, Restore restore, Txn.Builder txn);
+
+  /// Announces a committed job before its collection becomes visible. Idempotent.
+  void announce(CollectionId collection, long jobId);
 
   /// Returns whether an unfinished job reads the snapshot.
   boolean isRestoring(long snapshotId);

@@ -481,10 +481,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   public CompletableFuture<Done> pinReads(CallContext context, PinReads request) {
     return serveValue(() -> {
       CollectionMeta collection = queries.requireCollection(request.collectionId());
-      // Clients choose the timestamp of a later page. No row is visible before the creation.
-      if (request.readTs().isAtLeast(collection.createdTs())) {
-        compaction.pinReads(collection.id(), request.readTs());
-      }
+      compaction.pinReads(collection, request.readTs(), request.fromClient());
       return Done.INSTANCE;
     });
   }

@@ -17,6 +17,7 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.ReplicateConfig;
+import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
@@ -216,7 +217,8 @@ final class CatalogServiceImpl implements CatalogService {
         database == null ? Map.of() : PropertyKeys.databaseQuotas(database.properties()),
         runner.budget().segmentDenial(meta.id()),
         fence.get(),
-        versions.guard().version());
+        versions.guard().version(),
+        importCoord.lacksRestoredRows(meta.id()) && WritePolicy.of(meta).spansPartitions());
   }
 
   @Override

@@ -48,6 +48,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -98,6 +99,9 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
       return new Published(/* finished= */ true, decided, /* restoring= */ null);
     }
   }
+
+  /// The phases of the unfinished restores, by target.
+  private final Map<CollectionId, Supplier<ImportPhase>> restorePhases = new ConcurrentHashMap<>();
 
   private volatile @Nullable ImportLog outcomes;
   private boolean started;
@@ -195,6 +199,9 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     runs.put(job.id(), run);
     admission().add(job.id(), run.collection());
     ImportJob.SnapshotSource source = job.source();
+    if (source != null) {
+      restorePhases.put(run.collection(), () -> run.job().phase());
+    }
     Long restoring = source != null && source.exported() == null ? source.snapshotId() : null;
     published.put(job.id(), new Published(/* finished= */ false, /* decided= */ false, restoring));
     return run;
@@ -294,6 +301,19 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   }
 
   @Override
+  public void announce(CollectionId collection, long jobId) {
+    if (!published.containsKey(jobId)) {
+      restorePhases.putIfAbsent(collection, () -> ImportPhase.PENDING);
+    }
+  }
+
+  /// Returns whether a restore has yet to add rows to a collection.
+  public boolean lacksRestoredRows(CollectionId collection) {
+    Supplier<ImportPhase> phase = restorePhases.get(collection);
+    return phase != null && phase.get().compareTo(ImportPhase.INDEX_BUILDING) < 0;
+  }
+
+  @Override
   public boolean isRestoring(long snapshotId) {
     return published.values().stream().anyMatch(job -> Objects.equals(job.restoring(), snapshotId));
   }
@@ -387,8 +407,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     if (run.job().phase() == ImportPhase.FAILED) {
       stopWriting(run.job().ts());
     }
-    run.close();
-    runs.remove(run.job().id());
+    removeRun(run.job().id());
     deps.store().unload(run.job().id());
     FinishedJob finished = new FinishedJob(run.job(), WireJson.write(run.job()).length);
     run.files().forEach(finished::add);
@@ -408,11 +427,18 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     }
   }
 
-  private CompletableFuture<Void> forget(long id) {
+  private void removeRun(long id) {
     ImportRun run = runs.remove(id);
     if (run != null) {
       run.close();
+      if (run.job().source() != null) {
+        restorePhases.remove(run.collection());
+      }
     }
+  }
+
+  private CompletableFuture<Void> forget(long id) {
+    removeRun(id);
     history.remove(id);
     published.remove(id);
     admission().remove(id);

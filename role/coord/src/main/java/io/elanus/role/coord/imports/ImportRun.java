@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
 /// Each step is durable before the next begins, so a restart resumes after the last one. Output of
 /// an interrupted step is left unreferenced. [ImportFileScheduler] does the per-file work.
 ///
-/// Confined to the coordinator's data loop.
+/// Confined to the coordinator's data loop, except for [#job()].
 final class ImportRun {
   private static final Logger log = LoggerFactory.getLogger(ImportRun.class);
   private static final Duration SERVED_POLL_INTERVAL = Duration.ofMillis(100);
@@ -54,7 +54,7 @@ final class ImportRun {
   private final Consumer<ImportRun> onFinished;
   private final ImportProgress progress = new ImportProgress();
   private final ImportFileScheduler files;
-  private ImportJob job;
+  private volatile ImportJob job;
   private @Nullable CompletableFuture<Void> timestampAssigned;
 
   /// The write of the job's record that is in flight, if any. No step runs until it completes.

@@ -156,7 +156,9 @@ class CompactionModelTest {
     run(
         /* minutes= */ 90,
         _ -> {
-          fixture.await(fixture.dataCoord.pinReads(CONTEXT, new PinReads(COLLECTION_ID, pin)));
+          fixture.await(
+              fixture.dataCoord.pinReads(
+                  CONTEXT, new PinReads(COLLECTION_ID, pin, /* fromClient= */ false)));
           repeat(50, () -> upsert(rng.nextInt(2000)));
           flush();
         });

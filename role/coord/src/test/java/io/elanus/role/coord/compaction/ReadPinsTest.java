@@ -25,7 +25,9 @@ final class ReadPinsTest {
   private final DataCoordFixture fixture = new DataCoordFixture(/* shards= */ 1);
 
   private void fetchPage() {
-    fixture.await(fixture.dataCoord.pinReads(CONTEXT, new PinReads(COLLECTION_ID, SNAPSHOT)));
+    fixture.await(
+        fixture.dataCoord.pinReads(
+            CONTEXT, new PinReads(COLLECTION_ID, SNAPSHOT, /* fromClient= */ true)));
   }
 
   private void compact() {

@@ -76,6 +76,8 @@ class RestoreTest {
         fixture.importCoord.begin(
             copy, new Restore(JOB, COLLECTION_ID, SNAPSHOT, "s", List.of(), null), txn);
     fixture.await(fixture.store.commit(txn));
+    fixture.importCoord.announce(TARGET_ID, JOB);
+    assertThat(fixture.importCoord.lacksRestoredRows(TARGET_ID)).isTrue();
     fixture.catalog.collections.put(TARGET_ID, copy);
     fixture.await(startJob.get());
     fixture.threads.pump();
@@ -113,6 +115,8 @@ class RestoreTest {
             new SegmentMeta.Location(TARGET_ID, TARGET_PARTITION, TARGET_SHARD_1));
     assertThat(restored()).extracting(segment -> segment.stats().rows()).containsExactly(10, 20);
     assertThat(fixture.importCoord.isRestoring(SNAPSHOT)).isFalse();
+    fixture.importCoord.announce(TARGET_ID, JOB); // A repeated ack callback.
+    assertThat(fixture.importCoord.lacksRestoredRows(TARGET_ID)).isFalse();
     assertThat(
             fixture
                 .await(

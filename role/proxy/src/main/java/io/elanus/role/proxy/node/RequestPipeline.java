@@ -152,11 +152,15 @@ final class RequestPipeline {
         .thenCompose(cached -> {
           if (cached.writeDenial() == null
               && cached.fence() == null
+              && !cached.awaitsRestore()
               && cached.clusterVersion() >= version) {
             return CompletableFuture.completedFuture(cached);
           }
-          deps.caches().collections().invalidate(quota.database(), List.of(), cached.meta().id());
-          return findCollection(context, quota)
+          Supplier<CompletableFuture<CatalogService.CollectionView>> lookup =
+              () -> reload(context, quota, cached);
+          return (cached.awaitsRestore()
+                  ? deps.retry().onRoutingErrorOrLoading(context, _ -> {}, lookup)
+                  : lookup.get())
               .thenApply(current -> {
                 if (current.fence() != null) {
                   throw DbException.withExactMessage(ErrorCode.UNEXPECTED, current.fence());
@@ -169,6 +173,21 @@ final class RequestPipeline {
                 }
                 return current;
               });
+        });
+  }
+
+  /// Fails like a collection that is still loading while writes must wait for a restore.
+  private CompletableFuture<CatalogService.CollectionView> reload(
+      CallContext context, QuotaRequest quota, CatalogService.CollectionView cached) {
+    deps.caches().collections().invalidate(quota.database(), List.of(), cached.meta().id());
+    return findCollection(context, quota)
+        .thenApply(current -> {
+          if (current.awaitsRestore()) {
+            throw DbException.withMessageSuffix(
+                ErrorCode.COLLECTION_NOT_FULLY_LOADED,
+                "it is being restored, and has unique keys or a version field; write after the restore");
+          }
+          return current;
         });
   }
 

@@ -80,24 +80,15 @@ public final class ShardReader {
       Consistency consistency,
       @Nullable HybridTs asOf,
       boolean iterating) {
+    boolean isLaterPage = iterating && !GuaranteeTs.isFirstPage(consistency);
     // The pin of an iterator keeps its snapshot after that has left the history.
-    if (asOf != null && (!iterating || GuaranteeTs.isFirstPage(consistency))) {
-      return deps.timestamps()
-          .next(context)
-          .thenApply(now -> History.resolve(collection.meta(), asOf, now))
-          .thenCompose(ts ->
-              iterating
-                  ? guarantee(
-                      context,
-                      collection,
-                      new Consistency(/* useDefault= */ true, consistency.level(), ts.value()),
-                      /* asOf= */ null,
-                      /* iterating= */ true)
-                  : CompletableFuture.completedFuture(
-                      GuaranteeTs.at(ts, collection.meta().updateTs())));
-    }
     CompletableFuture<ReadRequest.Guarantee> resolved =
-        resolve(context, collection, consistency, iterating);
+        asOf == null || isLaterPage
+            ? resolve(context, collection, consistency, iterating)
+            : deps.timestamps()
+                .next(context)
+                .thenApply(now -> History.resolve(collection.meta(), asOf, now))
+                .thenApply(ts -> GuaranteeTs.at(ts, collection.meta().updateTs()));
     if (!iterating) {
       return resolved;
     }
@@ -110,8 +101,11 @@ public final class ShardReader {
                 .pinReads(
                     context,
                     new DataCoordService.PinReads(
-                        collection.id(), Objects.requireNonNull(snapshot.readTs()))))
-        .thenCompose(_ -> resolve(context, collection, consistency, /* iterating= */ true))
+                        collection.id(), Objects.requireNonNull(snapshot.readTs()), isLaterPage)))
+        .thenCompose(_ ->
+            asOf == null
+                ? resolve(context, collection, consistency, /* iterating= */ true)
+                : resolved)
         .thenApply(snapshot ->
             new ReadRequest.Guarantee(
                 snapshot.guaranteeTs(), snapshot.readTs(), /* iterating= */ true));

@@ -46,7 +46,8 @@ class CollectionCacheTest {
         Map.of(),
         /* writeDenial= */ null,
         /* fence= */ null,
-        ClusterVersion.LATEST);
+        ClusterVersion.LATEST,
+        /* awaitsRestore= */ false);
   }
 
   @Test

@@ -156,7 +156,8 @@ final class AuthorizationTest {
                   Map.of(),
                   /* writeDenial= */ null,
                   /* fence= */ null,
-                  ClusterVersion.LATEST));
+                  ClusterVersion.LATEST,
+                  /* awaitsRestore= */ false));
     }
 
     @Override

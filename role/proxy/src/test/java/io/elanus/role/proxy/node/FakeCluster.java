@@ -484,7 +484,13 @@ public final class FakeCluster {
       }
       return CompletableFuture.completedFuture(
           new CollectionView(
-              meta, List.of(), Map.of(), writeDenial, /* fence= */ null, ClusterVersion.LATEST));
+              meta,
+              List.of(),
+              Map.of(),
+              writeDenial,
+              /* fence= */ null,
+              ClusterVersion.LATEST,
+              /* awaitsRestore= */ false));
     }
 
     @Override

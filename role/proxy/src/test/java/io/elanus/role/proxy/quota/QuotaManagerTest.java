@@ -107,7 +107,8 @@ class QuotaManagerTest {
                             PropertyKeys.databaseQuotas(databaseProperties),
                             /* writeDenial= */ null,
                             /* fence= */ null,
-                            ClusterVersion.LATEST)),
+                            ClusterVersion.LATEST,
+                            /* awaitsRestore= */ false)),
             () -> CompletableFuture.completedFuture("done"))
         .join();
   }
