@@ -49,6 +49,7 @@
     <module>embedded/core</module>
     <module>embedded/languages</module>
     <module>embedded/spring-boot</module>
+    <module>embedded/process</module>
     <module>test/sim</module>
     <module>test/it</module>
     <module>test/bench</module>

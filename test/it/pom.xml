@@ -21,6 +21,7 @@
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-testkit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-expr</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-dist</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.elanus</groupId><artifactId>elanus-process</artifactId><version>${project.version}</version><scope>test</scope></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-adapter-etcd</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-adapter-kafka</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><scope>test</scope></dependency>

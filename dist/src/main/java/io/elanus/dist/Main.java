@@ -40,6 +40,13 @@ public final class Main {
     } catch (UsageException e) {
       printMessage(String.valueOf(e.getMessage()));
       return 2;
+    } catch (NoClassDefFoundError e) {
+      if (!String.valueOf(e.getMessage())
+          .matches("(io/etcd|io/vertx|org/apache/kafka|software/amazon)/.*")) {
+        throw e;
+      }
+      printMessage("etcd, Kafka and S3 require the cluster extra of the wheel (" + e + ")");
+      return 1;
     } catch (Exception fault) {
       printMessage(String.valueOf(fault.getMessage()));
       return 1;

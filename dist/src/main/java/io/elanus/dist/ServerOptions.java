@@ -24,12 +24,14 @@ import org.jspecify.annotations.Nullable;
 /// @param processes the number of processes by the command of each role; used only by a local
 ///   cluster
 /// @param environment the environment variables
+/// @param stopsOnEof whether a standalone server stops at the end of its standard input
 record ServerOptions(
     Path data,
     @Nullable Path config,
     Map<String, String> overrides,
     Map<String, Integer> processes,
-    Map<String, String> environment) {
+    Map<String, String> environment,
+    boolean stopsOnEof) {
   private static final int MAX_PROCESSES_PER_ROLE = 16;
 
   /// Maps each shorthand option to its setting.
@@ -52,7 +54,7 @@ record ServerOptions(
 
   /// Returns these options with other environment variables than those of this process.
   ServerOptions withEnvironment(Map<String, String> other) {
-    return new ServerOptions(data, config, overrides, processes, other);
+    return new ServerOptions(data, config, overrides, processes, other, stopsOnEof);
   }
 
   /// Omits the settings and the environment, which may contain secrets.
@@ -84,6 +86,13 @@ record ServerOptions(
                 "N",
                 "Number of " + role.command() + " processes (default: 1)."));
       }
+    }
+    if (kind == ServerKind.STANDALONE) {
+      options.addOption(
+          Option.builder()
+              .longOpt("stop-on-eof")
+              .desc("Stops when standard input is closed, as by the exit of a parent process.")
+              .get());
     }
     if (kind.hasClients()) {
       options.addOption(
@@ -155,7 +164,8 @@ record ServerOptions(
             config == null ? null : Path.of(config),
             overrides,
             kind == ServerKind.CLUSTER ? processes(line) : Map.of(),
-            System.getenv()));
+            System.getenv(),
+            line.hasOption("stop-on-eof")));
   }
 
   private static Map<String, Integer> processes(CommandLine line) {

@@ -1,5 +1,8 @@
 package io.elanus.dist;
 
+import java.io.IOException;
+import java.io.OutputStream;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -10,6 +13,7 @@ import org.slf4j.LoggerFactory;
 /// Thread-safe.
 final class ShutdownSignal {
   private static final Logger log = LoggerFactory.getLogger(ShutdownSignal.class);
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
   private ShutdownSignal() {}
@@ -31,6 +35,23 @@ final class ShutdownSignal {
                   signal.closed.complete(null);
                 }));
     return signal;
+  }
+
+  /// Exits at the end of standard input. The system closes a parent's pipe even if the parent is
+  /// killed. Nobody is left then to kill a server that does not close, so it halts by itself.
+  static void exitOnEof() {
+    Thread.ofPlatform()
+        .name("stdin")
+        .daemon()
+        .start(() -> {
+          try {
+            System.in.transferTo(OutputStream.nullOutputStream());
+            Thread.ofPlatform().name("exit").start(() -> System.exit(0)).join(CLOSE_TIMEOUT);
+          } catch (IOException | InterruptedException e) {
+            log.atWarn().setCause(e).log("cannot wait for the end of standard input");
+          }
+          Runtime.getRuntime().halt(1);
+        });
   }
 
   /// Ends the process without closing the server, which would wait for the failed store.

@@ -19,6 +19,9 @@ final class StandaloneCommand {
       ServerOptions.printHelp(ServerKind.STANDALONE);
       return 0;
     }
+    if (options.get().stopsOnEof()) {
+      ShutdownSignal.exitOnEof();
+    }
     StandaloneNode node;
     try {
       node = start(options.get());

@@ -159,6 +159,9 @@ public final class AotCache {
         Files.copy(file, jar.getPath(module.relativize(file).toString()));
       }
     }
+    // The JVM compares the modification times of all jars. Installers that drop them restore just
+    // one.
+    Files.setLastModifiedTime(vectorApi, Files.getLastModifiedTime(installation.jars().getFirst()));
     Files.write(
         exports,
         Object.class.getModule().getDescriptor().exports().stream()

@@ -44,6 +44,10 @@ record Installation(Path jdk, Path directory) {
   /// Returns the class path, optionally followed by the clients of etcd, Kafka and S3.
   String classPath(boolean withCluster) {
     List<Path> jars = jars();
+    // A release records its cache without the optional libraries, so that it is valid with any of
+    // them.
+    jars.addAll(jarsIn(directory.resolve("lib/languages")));
+    jars.addAll(jarsIn(directory.resolve("lib/models")));
     if (withCluster) {
       jars.addAll(jarsIn(directory.resolve("lib/cluster")));
     }

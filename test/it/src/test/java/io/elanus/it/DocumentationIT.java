@@ -74,6 +74,7 @@ class DocumentationIT {
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
+                "-Delanus.launcher=" + ROOT.resolve("bin/elanus").toAbsolutePath(),
                 "-cp",
                 System.getProperty("java.class.path"),
                 "Main.java")

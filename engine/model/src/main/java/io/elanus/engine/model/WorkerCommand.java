@@ -141,7 +141,8 @@ final class WorkerCommand {
   static DbException missingLibraries(Throwable cause) {
     return DbException.invalid(
             "local models require com.microsoft.onnxruntime:onnxruntime and"
-                + " ai.djl.huggingface:tokenizers with native code for this platform ("
+                + " ai.djl.huggingface:tokenizers with native code for this platform, which are"
+                + " in the models extra of the wheel and of elanus-runtime ("
                 + cause
                 + ")")
         .causedBy(cause);

@@ -14,7 +14,9 @@ final class LanguageData {
   /// Throws PARAMETER_INVALID, naming `feature` and the artifact to add, if the data is missing.
   static void require(String feature) {
     if (!IS_PRESENT) {
-      throw DbException.invalid(feature + " requires the dependency io.elanus:elanus-languages");
+      throw DbException.invalid(
+          feature
+              + " requires the dependency io.elanus:elanus-languages, or the languages extra of the wheel or of elanus-runtime");
     }
   }
 

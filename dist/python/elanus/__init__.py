@@ -1,0 +1,138 @@
+"""Runs Elanus, a vector database for Milvus clients, as a child process.
+
+    with elanus.Server("data") as server:
+        client = pymilvus.MilvusClient(server.uri)
+"""
+from __future__ import annotations
+
+import atexit
+import collections
+import contextlib
+import os
+import shutil
+import subprocess
+import tempfile
+import threading
+from collections.abc import Mapping
+from pathlib import Path
+
+__all__ = ["Server", "ServerError"]
+
+_IMAGE = Path(__file__).parent / "image"
+_RECORDED = 1767225600  # The modification time of the jars when the AOT cache was recorded.
+_READY = "elanus ready: "
+_DEFAULTS = {"proxy.bind": "127.0.0.1", "proxy.port": 0, "common.http.managementPort": -1}
+_STOP_TIMEOUT_SECONDS = 15
+
+_running: set[Server] = set()
+# Keeps a fork from inheriting the pipe of a server that is not in _running yet.
+_spawning = threading.RLock()
+
+
+class ServerError(RuntimeError):
+    """The server did not start. The message ends with its last output."""
+
+
+class Server:
+    """A standalone server on a free loopback port. The constructor returns once it accepts requests.
+
+    It stops at `close`, at the end of a `with` block, or when this process ends, even by `kill -9`.
+
+    Args:
+        directory: The data directory, created if necessary. By default, a temporary one that `close` deletes.
+        settings: Values by the keys that `elanus settings` lists.
+        timeout: The seconds to wait for the server to recover its data.
+
+    Attributes:
+        uri: The address for gRPC and REST clients, such as `http://127.0.0.1:40123`.
+        directory: The absolute path of the data directory.
+        pid: The id of the server's process.
+
+    Raises:
+        ServerError: A setting is invalid, another server has locked the directory, or startup fails otherwise.
+    """
+
+    def __init__(self, directory: str | os.PathLike | None = None, settings: Mapping[str, object] | None = None, timeout: float = 600):
+        command = [_launcher(), "standalone", "--stop-on-eof"]
+        for key, value in {**_DEFAULTS, **(settings or {})}.items():
+            command += ["--set", f"{key}={str(value).lower() if isinstance(value, bool) else value}"]
+        self._is_temporary = directory is None
+        self.directory = Path(tempfile.mkdtemp(prefix="elanus") if directory is None else directory).expanduser().absolute()
+        self.uri = ""
+        self._output: collections.deque[str] = collections.deque(maxlen=20)
+        self._settled = threading.Event()
+        with _spawning:
+            # In a session of its own, the server survives a Ctrl-C that only interrupts a notebook's cell.
+            self._child = subprocess.Popen([*command, "--data", self.directory], env=_environment(), start_new_session=True, bufsize=0,
+                                           stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+            _running.add(self)
+        self.pid = self._child.pid
+        try:
+            threading.Thread(target=self._read_output, name="elanus-output", daemon=True).start()
+            if not self._settled.wait(timeout) or not self.uri:
+                problem = "did not start" if self._settled.is_set() else f"was not ready within {timeout} s"
+                raise ServerError("\n".join([f"the server {problem}", *self._output]))
+        except BaseException:
+            self._child.kill()
+            self.close()
+            raise
+
+    def _read_output(self):
+        """Reads to the end, because a full pipe would block the server."""
+        with self._child.stdout as pipe, open(pipe.fileno(), encoding="utf-8", errors="replace", closefd=False) as lines:
+            for line in lines:
+                self._output.append(line.rstrip())
+                if line.startswith(_READY) and not self.uri:
+                    self.uri = line[len(_READY):].split()[0]
+                    self._settled.set()
+        self._settled.set()
+
+    def close(self) -> None:
+        """Stops the server and waits until it has released its directory. Has no effect a second time, or in a forked process."""
+        if self not in _running:
+            return
+        self._child.stdin.close()
+        try:
+            self._child.wait(_STOP_TIMEOUT_SECONDS)
+        except subprocess.TimeoutExpired:
+            self._child.kill()
+            self._child.wait()
+        if self._is_temporary:
+            shutil.rmtree(self.directory, ignore_errors=True)
+        _running.discard(self)
+
+    def __enter__(self) -> Server:
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        self.close()
+
+
+def _launcher() -> str:
+    """Returns the `elanus` script, after restoring the modification times that installers drop and the JVM compares."""
+    with contextlib.suppress(OSError):  # A read-only installation only starts more slowly.
+        for jar in [*_IMAGE.glob("lib/*.jar"), *_IMAGE.glob("aot/*")]:
+            if jar.stat().st_mtime != _RECORDED:
+                os.utime(jar, (_RECORDED, _RECORDED))
+    return os.environ.get("ELANUS_LAUNCHER") or str(_IMAGE / "bin/elanus")
+
+
+def _environment() -> dict[str, str]:
+    """Adds the directories of Bash and the standard utilities, which the script needs."""
+    return {**os.environ, "PATH": os.pathsep.join(filter(None, [os.environ.get("PATH"), os.defpath]))}
+
+
+@atexit.register
+def _close_all():
+    for server in list(_running):
+        server.close()
+
+
+def _disown_all():
+    """A forked process must neither keep its parent's servers alive nor stop them."""
+    while _running:
+        _running.pop()._child.stdin.close()
+    _spawning.release()
+
+
+os.register_at_fork(before=_spawning.acquire, after_in_parent=_spawning.release, after_in_child=_disown_all)

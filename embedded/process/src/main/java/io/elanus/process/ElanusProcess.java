@@ -1,0 +1,154 @@
+package io.elanus.process;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/// A standalone server in a child process, listening on a free loopback port. It stops when it is
+/// closed or when this JVM ends, even by `kill -9`.
+///
+/// ```java
+/// try (var db = ElanusProcess.start(Path.of("data"))) {
+///   var client = new MilvusClientV2(ConnectConfig.builder().uri(db.uri()).build());
+/// }
+/// ```
+///
+/// Thread-safe.
+public final class ElanusProcess implements AutoCloseable {
+  private static final String READY = "elanus ready: ";
+  private static final int REPORTED_LINES = 20;
+  private static final Duration START_TIMEOUT = Duration.ofMinutes(10);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(15);
+  private static final Map<String, String> DEFAULTS =
+      Map.of("proxy.bind", "127.0.0.1", "proxy.port", "0", "common.http.managementPort", "-1");
+
+  /// These are meant for the application's JVM, and may name its agents and debug port.
+  private static final List<String> JVM_VARIABLES =
+      List.of("JAVA_OPTS", "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS");
+
+  private final Process child;
+  private final @Nullable Path temporary;
+  private final CompletableFuture<String> uri = new CompletableFuture<>();
+
+  private ElanusProcess(Process child, @Nullable Path temporary) {
+    this.child = child;
+    this.temporary = temporary;
+  }
+
+  /// Starts a server with default settings, as [#start(Path, Map)] does.
+  public static ElanusProcess start(Path directory) throws IOException {
+    return start(directory, Map.of());
+  }
+
+  /// Starts a server and blocks until it has recovered its data and accepts requests.
+  ///
+  /// @param directory the data directory, created if it does not exist
+  /// @param settings values by the keys of docs/reference/settings.md
+  /// @throws IOException with the server's last output, if a setting is invalid, another server has
+  ///   locked the directory, or startup fails otherwise
+  public static ElanusProcess start(Path directory, Map<String, String> settings)
+      throws IOException {
+    return launch(directory, settings, /* isTemporary= */ false);
+  }
+
+  /// Starts a server on a new directory that [#close] deletes.
+  public static ElanusProcess temporary(Map<String, String> settings) throws IOException {
+    Path directory = Files.createTempDirectory("elanus");
+    try {
+      return launch(directory, settings, /* isTemporary= */ true);
+    } catch (IOException e) {
+      RuntimeImage.deleteTree(directory);
+      throw e;
+    }
+  }
+
+  private static ElanusProcess launch(
+      Path directory, Map<String, String> settings, boolean isTemporary) throws IOException {
+    ProcessBuilder builder =
+        new ProcessBuilder(
+            RuntimeImage.launcher().toString(),
+            "standalone",
+            "--stop-on-eof",
+            "--data",
+            directory.toAbsolutePath().toString());
+    Map<String, String> all = new TreeMap<>(DEFAULTS);
+    all.putAll(settings);
+    all.forEach((key, value) -> builder.command().addAll(List.of("--set", key + "=" + value)));
+    JVM_VARIABLES.forEach(builder.environment()::remove);
+    builder.environment().merge("PATH", "/usr/bin:/bin", (path, system) -> path + ":" + system);
+    ElanusProcess server =
+        new ElanusProcess(
+            builder.redirectErrorStream(true).start(), isTemporary ? directory : null);
+    Thread reader = new Thread(server::readOutput, "elanus-output");
+    reader.setDaemon(true);
+    reader.start();
+    try {
+      server.uri.get(START_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+      return server;
+    } catch (ExecutionException | TimeoutException e) {
+      server.close();
+      Throwable cause = e.getCause();
+      throw new IOException(
+          "the server did not start: " + (cause == null ? "timed out" : cause.getMessage()), e);
+    } catch (InterruptedException e) {
+      server.close();
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted while the server was starting");
+    }
+  }
+
+  /// Reads to the end, because a full pipe would block the server.
+  private void readOutput() {
+    Deque<String> last = new ArrayDeque<>();
+    try (BufferedReader output = child.inputReader(UTF_8)) {
+      for (String line = output.readLine(); line != null; line = output.readLine()) {
+        if (line.startsWith(READY)) {
+          uri.complete(line.substring(READY.length()).split(" ", 2)[0]);
+        }
+        last.add(line);
+        if (last.size() > REPORTED_LINES) {
+          last.remove();
+        }
+      }
+    } catch (IOException e) {
+      last.add(e.toString());
+    }
+    uri.completeExceptionally(new IOException(String.join("\n", last)));
+  }
+
+  /// Returns the URI for gRPC and REST clients, such as `http://127.0.0.1:40123`.
+  public String uri() {
+    return uri.join();
+  }
+
+  /// Stops the server, and returns once its ports and its directory are released. Idempotent.
+  @Override
+  public synchronized void close() {
+    child.destroy();
+    child.onExit().completeOnTimeout(child, STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
+    child.destroyForcibly().onExit().join();
+    try {
+      if (temporary != null) {
+        RuntimeImage.deleteTree(temporary);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

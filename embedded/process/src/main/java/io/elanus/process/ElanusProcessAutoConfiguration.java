@@ -1,0 +1,33 @@
+package io.elanus.process;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
+
+/// Provides an [ElanusProcess] bean from the properties `elanus.directory` and `elanus.settings`.
+/// It starts only when it is injected, because a project may have this artifact just for JUnit.
+@AutoConfiguration
+@ConditionalOnProperty(name = "elanus.enabled", havingValue = "true", matchIfMissing = true)
+public final class ElanusProcessAutoConfiguration {
+  @Bean
+  @Lazy
+  @ConditionalOnMissingBean
+  ElanusProcess elanusProcess(Environment environment) throws IOException {
+    String directory = environment.getProperty("elanus.directory", "");
+    Map<String, String> settings =
+        Binder.get(environment)
+            .bind("elanus.settings", Bindable.mapOf(String.class, String.class))
+            .orElse(Map.of());
+    return directory.isBlank()
+        ? ElanusProcess.temporary(settings)
+        : ElanusProcess.start(Path.of(directory), settings);
+  }
+}
