@@ -149,6 +149,24 @@ def test_several_columns_are_searched_and_long_texts_are_split(server, tmp_path)
     assert len(passages) > 80 and max(len(row["plot"]) for row in passages) <= 1000
 
 
+def test_chinese_passages_fit_a_model_that_reads_512_characters(server, tmp_path):
+    text = "西红柿炒鸡蛋是家常菜" * 90
+    (tmp_path / "a.csv").write_text(f"n,text\n1,{text}\n", encoding="utf-8")
+    server.run("import", tmp_path / "a.csv", "--collection", "dishes", "--split", "--model", "none")
+    assert {row["passage"]: row["text"] for row in server.rows("dishes")} == {1: text[:500], 2: text[500:]}
+
+
+def test_a_table_without_text_is_searched_by_its_values(server, tmp_path):
+    file = tmp_path / "counts.csv"
+    file.write_text("year,row text,kites\n2024,1,17\n2025,,2.5\n")
+    command = ["import", file, "--collection", "counts", "--sync", "--model", "none"]
+    assert "neither text nor vectors, so the field _row_text" in server.run(*command).stderr
+    file.write_text("kites,year,row text\n17,2024,1\n3.5,2025,\n")
+    assert server.json(*command)["written"] == 1
+    [hit] = server.json("search", "counts", "2025", "--output", "kites,_row_text")
+    assert (hit["fields"]["kites"], hit["fields"]["_row_text"]) == (3.5, "kites: 3.5, year: 2025")
+
+
 GOOD_ROWS = 25_000  # More than the sample and than a batch, so rows have been written before the bad one.
 
 

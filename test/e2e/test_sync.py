@@ -39,6 +39,13 @@ def provider():
         service.shutdown()
 
 
+def create_with_model(client, name, schema, provider):
+    schema.add_field("v", DataType.FLOAT_VECTOR, dim=2)
+    schema.add_function(Function("embed", FunctionType.TEXTEMBEDDING, ["text"], ["v"],
+                                 params={"provider": "TEI", "endpoint": f"http://127.0.0.1:{provider.server_port}"}))
+    client.create_collection(name, schema=schema, index_params=client.prepare_index_params("v", metric_type="L2"))
+
+
 def sync(server, path, name, *options):
     result = server.json("import", path, "--collection", name, "--sync", *options)
     return result["rows"], result["written"], result["embedded"], result["removed"]
@@ -87,6 +94,18 @@ def test_a_table_without_keys_is_matched_by_content(server, tmp_path):
     assert sorted(row["count"] for row in server.rows("birds")) == [1, 2, 2, 4]
 
 
+def test_long_texts_are_reported_wherever_they_are(server, provider, tmp_path):
+    client, file = MilvusClient(server.uri), tmp_path / "long.csv"
+    schema = client.create_schema()
+    schema.add_field("id", DataType.INT64, is_primary=True)
+    schema.add_field("text", DataType.VARCHAR, max_length=9000)
+    create_with_model(client, "long_texts", schema, provider)
+    texts = ["A kite"] * 20_000 + ["word " * 200, "word " * 600, "鸢" * 600]
+    file.write_text("id,text\n" + "".join(f"{i},{text}\n" for i, text in enumerate(texts)), encoding="utf-8")
+    notes = server.run("import", file, "--collection", "long_texts", "--append", "--dry-run").stderr
+    assert "only the beginning of 2 long texts in the field text" in notes
+
+
 @pytest.mark.parametrize("is_dynamic", [False, True])
 def test_only_changed_texts_are_embedded_also_after_a_kill(server, provider, tmp_path, is_dynamic):
     def write():
@@ -98,10 +117,7 @@ def test_only_changed_texts_are_embedded_also_after_a_kill(server, provider, tmp
     schema.add_field("sku", DataType.VARCHAR, is_primary=True, max_length=20)
     schema.add_field("text", DataType.VARCHAR, max_length=100)
     schema.add_field("price", DataType.INT64, nullable=True)
-    schema.add_field("v", DataType.FLOAT_VECTOR, dim=2)
-    schema.add_function(Function("embed", FunctionType.TEXTEMBEDDING, ["text"], ["v"],
-                                 params={"provider": "TEI", "endpoint": f"http://127.0.0.1:{provider.server_port}"}))
-    client.create_collection(name, schema=schema, index_params=client.prepare_index_params("v", metric_type="L2"))
+    create_with_model(client, name, schema, provider)
     rows = [{"sku": f'"{i:03}', "text": f"Item {i}", "price": i} for i in range(500)]
     rows[3] |= {"color": "red"} if is_dynamic else {}
 

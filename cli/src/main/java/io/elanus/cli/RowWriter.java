@@ -1,5 +1,6 @@
 package io.elanus.cli;
 
+import io.elanus.base.column.Column;
 import io.elanus.base.config.Booleans;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
@@ -11,6 +12,7 @@ import io.elanus.cli.client.RemoteCollection;
 import io.elanus.cli.source.DerivedFields;
 import io.elanus.cli.source.Input;
 import io.elanus.cli.source.KeySet;
+import io.elanus.cli.source.Passages;
 import io.elanus.cli.source.Row;
 import io.elanus.cli.source.RowConverter;
 import io.elanus.cli.terminal.Progress;
@@ -18,6 +20,8 @@ import io.elanus.cli.terminal.Terminal;
 import io.elanus.common.ingest.NamedColumn;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -45,7 +49,7 @@ final class RowWriter {
   private final RowConverter converter;
   private final Terminal terminal;
   private final int batchRows;
-  private final boolean embeds;
+  private final List<String> embeddedFields;
   private final boolean skipsInvalid;
   private final boolean marksRows;
   private KeySet keys = new KeySet();
@@ -73,11 +77,12 @@ final class RowWriter {
     this.skipsInvalid = skipsInvalid;
     this.terminal = terminal;
     this.marksRows = marksRows;
-    this.embeds =
-        !isExport
-            && schema.functions().stream()
-                .anyMatch(function -> function.type() == FunctionType.TEXT_EMBEDDING);
-    this.batchRows = embeds ? EMBEDDED_BATCH_ROWS : BATCH_ROWS;
+    this.embeddedFields =
+        schema.functions().stream()
+            .filter(function -> !isExport && function.type() == FunctionType.TEXT_EMBEDDING)
+            .map(function -> function.inputs().getFirst())
+            .toList();
+    this.batchRows = embeds() ? EMBEDDED_BATCH_ROWS : BATCH_ROWS;
   }
 
   /// Returns the number of invalid rows that the last pass omitted.
@@ -92,7 +97,11 @@ final class RowWriter {
 
   /// Returns whether the server runs a model on the rows, which takes far longer than a [#check].
   boolean embeds() {
-    return embeds;
+    return !embeddedFields.isEmpty();
+  }
+
+  List<String> embeddedFields() {
+    return embeddedFields;
   }
 
   boolean isExport() {
@@ -105,12 +114,14 @@ final class RowWriter {
   ///   some fields
   long check(boolean isExisting) {
     appends = isExisting;
+    Map<String, Long> longTexts = new TreeMap<>();
     long count =
         pass(
             "checking",
             BATCH_ROWS,
             (rows, columns) -> {
               converter.validate(rows);
+              columns.forEach(column -> countLongTexts(column, longTexts));
               if (isExisting) {
                 columns.forEach(column -> rejectGenerated(rows.getFirst(), column.name()));
               }
@@ -125,7 +136,20 @@ final class RowWriter {
     if (count > 0) {
       converter.checkInputsSupplied();
     }
+    longTexts.forEach((field, texts) ->
+        terminal.note(
+            "the model may read only the beginning of %s in the field %s; in a new collection, --split makes a row of each passage of the first --embed column"
+                .formatted(Terminal.count(texts, "long text"), field)));
     return count;
+  }
+
+  private void countLongTexts(NamedColumn named, Map<String, Long> counts) {
+    if (embeddedFields.contains(named.name())) {
+      Column texts = named.column();
+      IntStream.range(0, texts.rows())
+          .filter(row -> !texts.isNull(row) && Passages.isLong(texts.stringAt(row)))
+          .forEach(_ -> counts.merge(named.name(), 1L, Long::sum));
+    }
   }
 
   /// Reports what a user may not expect of appending rows with these columns.

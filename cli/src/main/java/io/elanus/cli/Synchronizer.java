@@ -3,7 +3,6 @@ package io.elanus.cli;
 import io.elanus.base.column.Column;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
-import io.elanus.base.schema.FunctionType;
 import io.elanus.cli.client.CollectionDefinition;
 import io.elanus.cli.client.CommandException;
 import io.elanus.cli.client.Page;
@@ -70,11 +69,7 @@ final class Synchronizer {
     this.converter = converter;
     this.key = schema.primaryKey().name();
     this.checksum = Objects.requireNonNull(DerivedFields.checksumOf(schema)).name();
-    List<String> texts =
-        schema.functions().stream()
-            .filter(function -> function.type() == FunctionType.TEXT_EMBEDDING)
-            .map(function -> function.inputs().getFirst())
-            .toList();
+    List<String> texts = writer.embeddedFields();
     Stream<String> dynamic =
         schema.fields().stream().filter(FieldSchema::isDynamic).map(FieldSchema::name);
     this.keptFields =

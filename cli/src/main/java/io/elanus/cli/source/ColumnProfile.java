@@ -58,7 +58,6 @@ final class ColumnProfile {
   private int values;
   private long characters;
   private int maxBytes;
-  private int longTexts;
   private final Map<UnicodeScript, Integer> scripts = new EnumMap<>(UnicodeScript.class);
 
   void add(JsonNode raw, Row row, boolean mayBeKey) {
@@ -93,7 +92,6 @@ final class ColumnProfile {
 
   private void addText(String text, boolean isWords) {
     maxBytes = Math.max(maxBytes, text.getBytes(StandardCharsets.UTF_8).length);
-    longTexts += text.length() > 2 * Passages.MAX_CHARS ? 1 : 0;
     if (isWords) {
       // Links and identifiers are long, but nobody searches them by meaning.
       boolean isToken = text.chars().allMatch(each -> each > ' ' && each < 0x80);
@@ -108,11 +106,6 @@ final class ColumnProfile {
   /// Returns a measure of how much prose the column has.
   long proseLength() {
     return type().isString() ? (scripts.isEmpty() ? Math.min(characters, 1) : characters) : 0;
-  }
-
-  /// Returns the number of texts that are longer than a small model reads.
-  int longTexts() {
-    return longTexts;
   }
 
   /// Returns the type of a field that holds the values as strings.

@@ -12,6 +12,8 @@ import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Queue;
+import java.util.StringJoiner;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
@@ -19,8 +21,9 @@ import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /// Reads the rows of an input with the fields that the import itself computes: a key from their
-/// content, the number of a passage of a split text, and a checksum. A schema marks these fields by
-/// their descriptions, so that a later import into the collection computes them in the same way.
+/// content, a text from their columns, the number of a passage of a split text, and a checksum. A
+/// schema marks these fields by their descriptions, so that a later import into the collection
+/// computes them in the same way.
 ///
 /// The hashes are stored, so changing them makes the next synchronization write every row.
 ///
@@ -28,6 +31,9 @@ import tools.jackson.databind.node.ObjectNode;
 public final class DerivedFields implements AutoCloseable {
   /// The description of a primary key that is derived from the row.
   static final String KEY = "hash of the row's content, from elanus import";
+
+  /// The description of a field that holds the [#textOf] the row.
+  static final String ROW_TEXT = "the row's columns as text, from elanus import";
 
   /// The preferred name of the [#checksumField].
   public static final String CHECKSUM_NAME = "_checksum";
@@ -45,6 +51,7 @@ public final class DerivedFields implements AutoCloseable {
   private final RowConverter converter;
   private final boolean hasDocuments;
   private final boolean derivesKeys;
+  private final @Nullable FieldSchema rowText;
   private final @Nullable FieldSchema passage;
   private final @Nullable FieldSchema checksum;
   private final KeySet keys = new KeySet();
@@ -65,6 +72,7 @@ public final class DerivedFields implements AutoCloseable {
     boolean derives = !converter.isExport();
     this.primaryKey = schema.primaryKey();
     this.derivesKeys = derives && primaryKey.description().equals(KEY);
+    this.rowText = derives ? find(schema, ROW_TEXT::equals) : null;
     this.passage = derives ? passageOf(schema) : null;
     this.checksum = marksRows ? checksumOf(schema) : null;
   }
@@ -106,6 +114,12 @@ public final class DerivedFields implements AutoCloseable {
   /// Returns the next row, or null after the last one.
   public @Nullable Row next() {
     Row read = ready.isEmpty() ? cursor.next() : null;
+    if (read != null && rowText != null) {
+      JsonNode text = textOf(read);
+      read.values().putIfAbsent(rowText.name(), text);
+      long sizeBytes = read.sizeBytes() + text.stringValue().length();
+      read = new Row(read.values(), read.file(), read.position(), sizeBytes, read.defect());
+    }
     if (read != null && passage != null) {
       split(read, passage);
     } else if (read != null) {
@@ -123,6 +137,18 @@ public final class DerivedFields implements AutoCloseable {
       row.values().put(checksum.name(), (hash(row.values()) & ~TAG_MASK) | tag);
     }
     return row;
+  }
+
+  /// Returns a string such as `count: 3, year: 2025`, whatever the order of the columns.
+  static JsonNode textOf(Row row) {
+    StringJoiner text = new StringJoiner(", ");
+    for (String column : new TreeSet<>(row.values().propertyNames())) {
+      JsonNode value = row.values().path(column);
+      if (!value.isNull()) {
+        text.add(column + ": " + (value.isContainer() ? value.toString() : value.asString("")));
+      }
+    }
+    return JsonNodeFactory.instance.stringNode(text.toString());
   }
 
   /// Returns whether a stored row has a checksum that belongs to its key. A client that copies a
@@ -157,7 +183,7 @@ public final class DerivedFields implements AutoCloseable {
     String column = columnOf(row, number.description().substring(PASSAGE.length()));
     JsonNode text = row.values().path(column);
     Passages passages = new Passages(/* isMarkdown= */ false);
-    if (text.isString() && text.stringValue().length() > Passages.MAX_CHARS) {
+    if (text.isString() && Passages.isLong(text.stringValue())) {
       text.stringValue().lines().forEach(passages::add);
       passages.endPassage();
     }

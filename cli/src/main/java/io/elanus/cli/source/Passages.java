@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
 /// at a Markdown heading, and otherwise at a paragraph, line or word where possible.
 ///
 /// Not thread-safe.
-final class Passages {
+public final class Passages {
   /// About 250 tokens of English.
-  static final int MAX_CHARS = 1000;
+  private static final int MAX_CHARS = 1000;
 
   /// A passage of this length ends with its paragraph.
   private static final int MIN_CHARS = 300;
@@ -25,6 +25,7 @@ final class Passages {
   private final boolean isMarkdown;
   private final StringBuilder passage = new StringBuilder();
   private final Queue<Passage> ready = new ArrayDeque<>();
+  private int maxChars = MAX_CHARS;
   private long lineNumber;
   private long firstLine;
   private String heading = "";
@@ -35,6 +36,16 @@ final class Passages {
     this.isMarkdown = isMarkdown;
   }
 
+  /// Returns whether `text` is longer than a passage.
+  public static boolean isLong(String text) {
+    return text.length() > maxCharsOf(text);
+  }
+
+  /// An ideograph is a token of its own, and a model reads at most 512.
+  private static int maxCharsOf(String text) {
+    return text.codePoints().anyMatch(Character::isIdeographic) ? MAX_CHARS / 2 : MAX_CHARS;
+  }
+
   /// Removes and returns the next complete passage, or returns null if there is none yet.
   @Nullable Passage poll() {
     return ready.poll();
@@ -43,6 +54,7 @@ final class Passages {
   void add(String rawLine) {
     lineNumber++;
     String line = rawLine.stripTrailing();
+    maxChars = Math.min(maxChars, maxCharsOf(line));
     inCodeBlock ^= line.startsWith("```") || line.startsWith("~~~");
     Matcher title = HEADING.matcher(line);
     boolean isHeading = isMarkdown && !inCodeBlock && title.matches() && line.length() <= MAX_CHARS;
@@ -50,13 +62,13 @@ final class Passages {
     if (hasBody
         && (isHeading
             || (line.isEmpty() && passage.length() >= MIN_CHARS)
-            || passage.length() + line.length() > MAX_CHARS)) {
+            || passage.length() + line.length() > maxChars)) {
       endPassage();
     }
     heading = isHeading ? title.group(1) : heading;
     int from = 0;
-    while (passage.length() + line.length() - from > MAX_CHARS) {
-      int limit = from + Math.max(0, MAX_CHARS - passage.length());
+    while (passage.length() + line.length() - from > maxChars) {
+      int limit = from + Math.max(0, maxChars - passage.length());
       int space = line.substring(from, limit).lastIndexOf(' ');
       int end =
           space > 0

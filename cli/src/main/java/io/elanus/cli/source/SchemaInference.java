@@ -10,6 +10,7 @@ import io.elanus.base.schema.TypeParamKeys;
 import io.elanus.cli.client.CommandException;
 import java.lang.Character.UnicodeScript;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -59,7 +60,7 @@ public final class SchemaInference {
   /// @param key the column of the primary key; null for `id` if it is unique, and empty to generate
   ///   keys
   /// @param embed the columns to search by meaning and by keywords; if there are none and no
-  ///   vectors either, the one with the most text
+  ///   vectors either, the one with the most text, or else a text made of all columns
   /// @param analyzer the JSON parameters of the analyzer of those columns, or null to choose it by
   ///   their script
   /// @param types overrides the types of columns
@@ -81,7 +82,10 @@ public final class SchemaInference {
   private final Consumer<String> notes;
   private final List<String> embedded;
   private final boolean hasDocuments;
-  private int rows;
+  private final int rows;
+
+  /// Whether the embedded column is no part of the input, but made of all others.
+  private boolean joinsColumns;
 
   /// Whether rows may have columns that get no field. Without a dynamic field, a misspelled name in
   /// a later request is an error.
@@ -93,32 +97,9 @@ public final class SchemaInference {
   public SchemaInference(Input input, Choices choices, Consumer<String> notes) {
     this.choices = choices;
     this.notes = notes;
-    String key = Objects.requireNonNullElse(choices.key(), DEFAULT_KEY);
     needsDynamicField = !input.hasFixedColumns();
     hasDocuments = input.passageColumn() != null;
-    long bytes = 0;
-    try (Input.Cursor cursor = input.open()) {
-      for (Row row = cursor.next(); row != null; row = cursor.next()) {
-        for (Map.Entry<String, JsonNode> cell : row.values().properties()) {
-          String name = cell.getKey();
-          if (name.equals(CollectionSchema.DYNAMIC_FIELD)) {
-            needsDynamicField = true;
-          } else if (columns.size() < MAX_PROFILED_COLUMNS
-              || columns.containsKey(name)
-              || isChosen(name)) {
-            columns
-                .computeIfAbsent(name, _ -> new ColumnProfile())
-                .add(cell.getValue(), row, name.equalsIgnoreCase(key));
-          } else {
-            needsDynamicField = true;
-          }
-        }
-        bytes += row.sizeBytes();
-        if (++rows == MAX_SAMPLE_ROWS || bytes > MAX_SAMPLE_BYTES) {
-          break;
-        }
-      }
-    }
+    rows = sample(input, this::addToProfiles);
     if (rows == 0) {
       throw new CommandException("the input has no rows");
     }
@@ -133,8 +114,41 @@ public final class SchemaInference {
           throw new CommandException(
               "the input has no column '" + name + "'; its columns are " + columns.keySet());
         });
-    embedded = chooseEmbedded();
+    embedded = chooseEmbedded(input);
     dropSurplusColumns();
+  }
+
+  /// Passes the first rows to `action`, and returns their number.
+  private static int sample(Input input, Consumer<Row> action) {
+    int count = 0;
+    long bytes = 0;
+    try (Input.Cursor cursor = input.open()) {
+      for (Row row = cursor.next(); row != null; row = cursor.next()) {
+        action.accept(row);
+        bytes += row.sizeBytes();
+        if (++count == MAX_SAMPLE_ROWS || bytes > MAX_SAMPLE_BYTES) {
+          break;
+        }
+      }
+    }
+    return count;
+  }
+
+  private void addToProfiles(Row row) {
+    String key = Objects.requireNonNullElse(choices.key(), DEFAULT_KEY);
+    for (Map.Entry<String, JsonNode> cell : row.values().properties()) {
+      String name = cell.getKey();
+      if (!name.equals(CollectionSchema.DYNAMIC_FIELD)
+          && (columns.size() < MAX_PROFILED_COLUMNS
+              || columns.containsKey(name)
+              || isChosen(name))) {
+        columns
+            .computeIfAbsent(name, _ -> new ColumnProfile())
+            .add(cell.getValue(), row, name.equalsIgnoreCase(key));
+      } else {
+        needsDynamicField = true;
+      }
+    }
   }
 
   private boolean isChosen(String column) {
@@ -169,7 +183,7 @@ public final class SchemaInference {
     return embedded;
   }
 
-  private List<String> chooseEmbedded() {
+  private List<String> chooseEmbedded(Input input) {
     if (!choices.embed().isEmpty()
         || !vectorColumns().isEmpty()
         || choices.types().values().stream().anyMatch(DataType::isVector)) {
@@ -180,15 +194,28 @@ public final class SchemaInference {
             .filter(name -> choices.types().getOrDefault(name, DataType.VARCHAR).isString())
             .filter(name -> profile(name).proseLength() > 0)
             .max(Comparator.comparingLong(name -> profile(name).proseLength()))
-            .orElseThrow(() ->
-                new CommandException(
-                    "the input has neither text nor vectors; add --embed COLUMN to search one of "
-                        + columns.keySet()
-                        + " as text, or name the vectors with --type COLUMN=FloatVector"));
+            .orElse(null);
+    if (column == null) {
+      return List.of(addRowText(input));
+    }
     notes.accept(
         "the column '%s' is searchable, because it has the most text; --embed chooses others"
             .formatted(column));
     return List.of(column);
+  }
+
+  /// Adds a column to search, because a collection needs a vector field, and returns its name.
+  private String addRowText(Input input) {
+    String name =
+        unusedName("row_text", columns.keySet().stream().map(RowConverter::fieldName).toList());
+    ColumnProfile profile = new ColumnProfile();
+    sample(input, row -> profile.add(DerivedFields.textOf(row), row, /* mayBeKey= */ false));
+    columns.put(name, profile);
+    joinsColumns = true;
+    notes.accept(
+        "the input has neither text nor vectors, so the field %s joins its columns and is searchable; --embed COLUMN or --type COLUMN=FloatVector overrides that"
+            .formatted(name));
+    return name;
   }
 
   private ColumnProfile profile(String column) {
@@ -235,9 +262,10 @@ public final class SchemaInference {
       }
     });
     List<FieldSchema> all = new ArrayList<>(fields.values());
+    Set<String> taken = fields.keySet();
     boolean derivesKeys = hasDocuments || choices.splits() || choices.syncs();
     if (key == null) {
-      FieldSchema id = FieldSchema.of(0, unusedName(DEFAULT_KEY, fields), DataType.INT64);
+      FieldSchema id = FieldSchema.of(0, unusedName(DEFAULT_KEY, taken), DataType.INT64);
       all.addFirst(
           derivesKeys && choices.key() == null
               ? id.withFlags(FieldSchema.Flags.PRIMARY_KEY).withDescription(DerivedFields.KEY)
@@ -246,7 +274,7 @@ public final class SchemaInference {
     if (choices.splits()) {
       all.add(
           DerivedFields.passageField(
-              unusedName("passage", fields), RowConverter.fieldName(embedded.getFirst())));
+              unusedName("passage", taken), RowConverter.fieldName(embedded.getFirst())));
     }
     List<FunctionSchema> functions = new ArrayList<>();
     for (String column : embedded) {
@@ -255,7 +283,7 @@ public final class SchemaInference {
       if (model != null) {
         // An empty text has no vector.
         all.add(
-            FieldSchema.of(0, unusedName(text + "_dense", fields), DataType.FLOAT_VECTOR)
+            FieldSchema.of(0, unusedName(text + "_dense", taken), DataType.FLOAT_VECTOR)
                 .withTypeParams(Map.of(TypeParamKeys.DIM, Integer.toString(model.dimension())))
                 .withFlags(output.nullable(true)));
         functions.add(
@@ -264,27 +292,17 @@ public final class SchemaInference {
                 text,
                 all.getLast(),
                 Map.of("provider", "onnx", "model_name", model.name())));
-        noteLongTexts(column);
       }
       all.add(
-          FieldSchema.of(0, unusedName(text + "_bm25", fields), DataType.SPARSE_FLOAT_VECTOR)
+          FieldSchema.of(0, unusedName(text + "_bm25", taken), DataType.SPARSE_FLOAT_VECTOR)
               .withFlags(output));
       functions.add(function(FunctionType.BM25, text, all.getLast(), Map.of()));
     }
     if ((hasDocuments || choices.syncs()) && !all.getFirst().isAutoId()) {
-      all.add(DerivedFields.checksumField(unusedName(DerivedFields.CHECKSUM_NAME, fields)));
+      all.add(DerivedFields.checksumField(unusedName(DerivedFields.CHECKSUM_NAME, taken)));
     }
     return new CollectionSchema(
         name, "", needsDynamicField, /* version= */ 0, all, List.of(), functions);
-  }
-
-  private void noteLongTexts(String column) {
-    int count = profile(column).longTexts();
-    if (count > 0 && !isSplit(column)) {
-      notes.accept(
-          "the model reads only the beginning of the long texts in '%s' (%d of %d sampled); --split makes a row of each passage"
-              .formatted(column, count, rows));
-    }
   }
 
   private boolean isSplit(String column) {
@@ -297,8 +315,8 @@ public final class SchemaInference {
         /* id= */ 0, output.name(), "", type, List.of(input), List.of(output.name()), params);
   }
 
-  private static String unusedName(String name, Map<String, FieldSchema> fields) {
-    return fields.containsKey(name) ? unusedName("_" + name, fields) : name;
+  private static String unusedName(String name, Collection<String> taken) {
+    return taken.contains(name) ? unusedName("_" + name, taken) : name;
   }
 
   private @Nullable String keyColumn() {
@@ -388,7 +406,8 @@ public final class SchemaInference {
         isKey
             ? FieldSchema.Flags.PRIMARY_KEY
             : FieldSchema.Flags.NONE.nullable(!isEmbedded && !type.isVector());
+    String description = isEmbedded && joinsColumns ? DerivedFields.ROW_TEXT : "";
     return new FieldSchema(
-        new FieldId(0), name, "", type, element, flags, params, /* defaultValue= */ null);
+        new FieldId(0), name, description, type, element, flags, params, /* defaultValue= */ null);
   }
 }
