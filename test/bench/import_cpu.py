@@ -3,7 +3,7 @@
     python test/bench/import_cpu.py MODEL_DIRECTORY FOLDER
 
 MODEL_DIRECTORY has the files of Xenova/all-MiniLM-L6-v2, and FOLDER has Markdown files, which are copied. The peer is onnxruntime
-on one thread, which embeds the same passages one by one. Needs Linux, onnxruntime, tokenizers and pymilvus.
+on one thread, which embeds the same passages one by one. Needs Linux, onnxruntime, tokenizers 0.x and pymilvus.
 """
 import os
 import random

@@ -1,26 +1,33 @@
 #!/usr/bin/env python3
-"""Imports every CSV file below the given directories without options, and compares the row counts with those of pandas.
+"""Imports every CSV file below the given directories without options, and compares the row counts with those of DuckDB.
 
-Only `--model none` is passed, so that no time goes into embedding. pandas is told the encoding, the delimiter and the header
-that the import has printed. Requires pandas.
+Only `--model none` is passed, so that no time goes into embedding. DuckDB detects the delimiter and the header on its own,
+so a wrong guess of either program shows as a difference. Requires duckdb.
 """
+import codecs
 import json
 import re
 import subprocess
 import tempfile
 from pathlib import Path
 
-import pandas
+import duckdb
 
 from harness import Failure
 from harness.cli import new_parser, run_script
 from harness.server import standalone
 
 
-def expected_rows(file, notes):
-    encoding, delimiter = re.search(r"is read as (\S+),", notes), re.search(r"the delimiter is (?:'(.)'|tab)", notes)
-    return len(pandas.read_csv(file, dtype=str, encoding=encoding and encoding[1], sep=(delimiter[1] or "\t") if delimiter else ",",
-                               header=None if "taken for data" in notes else 0))
+def expected_rows(file, copy):
+    """Returns None if DuckDB cannot read the file. It detects no encodings, so it gets a copy with invalid UTF-8 replaced."""
+    content = file.read_bytes()
+    encoding = "utf-16" if content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)) else "utf-8"
+    copy.write_bytes(content.decode(encoding, errors="replace").encode())
+    try:
+        with duckdb.connect() as database:
+            return database.execute("SELECT count(*) FROM read_csv(?)", [str(copy)]).fetchone()[0]
+    except duckdb.Error:
+        return None
 
 
 def main():
@@ -35,11 +42,11 @@ def main():
             if result.returncode:
                 print(f"FAILED {file}: {result.stderr.splitlines()[-1]}", flush=True)
                 continue
-            rows, expected = json.loads(result.stdout)["rows"], expected_rows(file, result.stderr)
+            rows, expected = json.loads(result.stdout)["rows"], expected_rows(file, Path(directory, "reference.csv"))
             equal += rows == expected
-            guesses = re.findall(r"read as .*(?=;)|taken for data|delimiter is \S+(?=;)|has only \d+ of \d+", result.stderr)
+            guesses = re.findall(r"read as .*(?=;)|taken for data|neither text|delimiter is \S+(?=;)|has only \d+ of \d+", result.stderr)
             print("ok" if rows == expected else f"DIFFERS from {expected} rows:", f"{file}: {rows} rows", *guesses, flush=True)
-    print(f"{equal} of {len(files)} files were imported with the rows that pandas reads")
+    print(f"{equal} of {len(files)} files were imported with the rows that DuckDB reads")
     if equal < 0.97 * len(files):
         raise Failure("that is less than 97%")
 
