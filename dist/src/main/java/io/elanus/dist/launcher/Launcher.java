@@ -76,6 +76,9 @@ public final class Launcher {
     if (command.equals("cluster")) {
       // This JVM only supervises the processes that it starts with the script.
       options.addAll(List.of("-Delanus.launcher=" + script, "-XX:TieredStopAtLevel=1"));
+    } else if (command.equals("import") && arguments.contains("--sync")) {
+      // Most runs end before the work of C2 pays off. See docs/benchmarks/import.md.
+      options.add("-XX:TieredStopAtLevel=1");
     }
     boolean withCluster = ROLES.contains(command) || CLUSTER_TOOLS.contains(command);
     return new Plan(variables, options, installation.classPath(withCluster));

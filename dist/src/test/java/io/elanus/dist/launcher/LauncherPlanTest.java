@@ -67,6 +67,12 @@ class LauncherPlanTest {
     assertThat(plan("querynode").variables()).containsExactly("MALLOC_MMAP_THRESHOLD_=262144");
   }
 
+  @Test
+  void importOmitsOptimizingCompilerOnlyToSynchronize() throws IOException {
+    assertThat(plan("import", "docs", "--sync").options()).contains("-XX:TieredStopAtLevel=1");
+    assertThat(plan("import", "docs").options()).doesNotContain("-XX:TieredStopAtLevel=1");
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"import", "search", "backup", "restore", "replication"})
   void clientsUseSerialCollectorUnlessUserChoosesOne(String command) throws IOException {
