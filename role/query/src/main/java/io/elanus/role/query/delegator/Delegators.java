@@ -230,8 +230,8 @@ public final class Delegators implements DelegatorService, AutoCloseable {
             .child(
                 switch (request) {
                   case ReadRequest.Search _ -> "Delegator-Search";
-                  case ReadRequest.Query _, ReadRequest.Count _, ReadRequest.CountTerms _ ->
-                      "Delegator-Query";
+                  case ReadRequest.Query _, ReadRequest.Count _ -> "Delegator-Query";
+                  case ReadRequest.CountTerms _ -> "Delegator-CountTerms";
                 })
             .with("message.vchannel", request.scope().vchannel().name())
             .with("guarantee.timetick", request.guarantee().guaranteeTs().value())
