@@ -108,7 +108,7 @@ final class ClusterCommand {
             ConfigBinder.bind(PortConfig.class, settings).bind(),
             proxy.port(),
             Main.managementPort(
-                ConfigBinder.bind(ServerConfig.class, settings).managementBind(),
+                ConfigBinder.bind(ServerConfig.class, settings),
                 Objects.requireNonNull(proxy.managementPort())),
             spec.data(),
             startupMs);

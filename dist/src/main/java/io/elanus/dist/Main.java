@@ -3,6 +3,7 @@ package io.elanus.dist;
 import io.elanus.cli.ClientCommands;
 import io.elanus.cli.Command;
 import io.elanus.cli.UsageException;
+import io.elanus.server.config.ServerConfig;
 import io.elanus.server.config.SettingsPage;
 import io.elanus.server.node.BuildVersion;
 import java.io.Console;
@@ -117,10 +118,11 @@ public final class Main {
   }
 
   /// Describes the management port for the message printed after startup.
-  static String managementPort(String address, int port) {
+  static String managementPort(ServerConfig config, int port) {
+    String scheme = config.managementTlsMode() > 0 ? "https://" : "http://";
     return port < 0
         ? "no management port"
-        : "http://" + address + ":" + port + " (console, metrics)";
+        : scheme + config.managementBind() + ":" + port + " (console, metrics)";
   }
 
   private static String version() throws IOException {

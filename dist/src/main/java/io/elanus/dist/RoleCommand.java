@@ -65,7 +65,7 @@ final class RoleCommand {
         + kind.command()
         + " ready: "
         + clients
-        + Main.managementPort(node.managementAddress(), node.managementPort())
+        + Main.managementPort(node.config(), node.managementPort())
         + ", internal RPC at "
         + node.internalAddress()
         + ", "

@@ -59,7 +59,7 @@ final class StandaloneCommand {
     return "elanus ready: "
         + node.uri()
         + " (gRPC and REST), "
-        + Main.managementPort(node.managementAddress(), node.managementPort())
+        + Main.managementPort(node.config(), node.managementPort())
         + ", data in "
         + node.dataLocation()
         + ", "

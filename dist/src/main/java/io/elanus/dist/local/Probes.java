@@ -36,11 +36,12 @@ record Probes(InetAddress managementHost) {
   }
 
   /// Returns whether `coordinator` is the active one and all PChannels are open. If authorization
-  /// hides them, returns true; the first writes then wait for their channels.
+  /// or TLS hides them, returns true; the first writes then wait for their channels.
   boolean hasOpenChannels(Service coordinator) {
     try {
       HttpURLConnection response = get(coordinator, "/api/v1/_cluster/channels");
-      if (response.getResponseCode() == HttpURLConnection.HTTP_UNAUTHORIZED) {
+      int status = response.getResponseCode();
+if (status == HttpURLConnection.HTTP_UNAUTHORIZED || status == HttpURLConnection.HTTP_FORBIDDEN) {
         return true;
       }
       try (InputStream body = response.getInputStream()) {

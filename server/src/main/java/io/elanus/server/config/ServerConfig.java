@@ -21,6 +21,15 @@ public record ServerConfig(
             doc = "Address that the management port listens on.")
         String managementBind,
     @Key(
+            value = "elanus.management.tlsMode",
+            min = "0",
+            max = "2",
+            defaultValue = "0",
+            doc =
+                "TLS mode of the management port: 0 for plaintext, 1 for TLS, 2 for mutual TLS. It uses"
+                    + " the files in `tls.*`. Health checks and metrics remain available in plaintext.")
+        int managementTlsMode,
+    @Key(
             value = "wal.segmentSize",
             max = "1024",
             defaultValue = "64",

@@ -15,7 +15,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -29,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 /// | --- | --- |
 /// | `/`, `/webui/*` | static files, which contain no data |
 /// | `/api/v1/_console/session` | who the user is, and which views are available |
-/// | `/api/v1/_console/rest/*` | the REST routes that only read, authorized as on the client port |
+/// | `/api/v1/_console/rest/*` | the REST API, served by the handler of the client port |
 /// | `/api/v1/_console/openapi.json` | the OpenAPI document |
 ///
 /// Errors are reported in a body with status 200, as the REST API does. A 401 would make the
@@ -61,27 +60,12 @@ public final class Console implements HttpHandler.Admitting {
           "Cache-Control",
           "no-cache");
 
-  private static final Set<String> ROUTES =
-      Set.of(
-          "databases/list",
-          "collections/list",
-          "collections/describe",
-          "collections/get_stats",
-          "partitions/list",
-          "indexes/describe",
-          "segments/describe",
-          "entities/query",
-          "entities/search",
-          "jobs/import/list",
-          "jobs/import/describe",
-          "jobs/snapshot/list");
-
   /// The console's access to collections.
   public sealed interface Data {
-    /// Collections are read through `rest`, the handler of the client port.
+    /// Collections are reached through `rest`, the handler of the client port.
     record Available(HttpHandler rest) implements Data {}
 
-    /// Collections cannot be read, for a `reason` that is shown to the user.
+    /// Collections cannot be reached, for a `reason` that is shown to the user.
     record Unavailable(String reason) implements Data {}
   }
 
@@ -89,7 +73,7 @@ public final class Console implements HttpHandler.Admitting {
   ///
   /// @param user empty without authentication; null if a login is required
   /// @param monitor whether the user may see the state of the whole cluster
-  /// @param dataUnavailable why collections cannot be read on this port, or null
+  /// @param dataUnavailable why collections cannot be reached on this port, or null
   record Session(
       @Nullable String user, boolean monitor, @Nullable String dataUnavailable, String version) {}
 
@@ -115,7 +99,7 @@ public final class Console implements HttpHandler.Admitting {
   @Override
   public CompletableFuture<HttpAdmission> admit(HttpCall head) {
     String path = head.path();
-    if (path.startsWith(REST) && ROUTES.contains(path.substring(REST.length()))) {
+    if (path.startsWith(REST)) {
       return forward(head, "/v2/vectordb/" + path.substring(REST.length()));
     }
     if (!head.method().equals("GET") && !head.method().equals("HEAD")) {

@@ -23,10 +23,11 @@ public final class ManagementAuthentication implements HttpHandler.Admitting {
       Set.of("/healthz", "/livez", "/readyz", "/api/v1/health", "/management/check/ready");
   private static final Set<String> METRICS_PATHS = Set.of("/metrics", "/metrics_default");
 
-  /// The challenge makes a browser prompt for a user name and password.
-  private static final HttpReply UNAUTHENTICATED =
-      HttpReply.text(401, "authentication required")
-          .withHeaders(Map.of("WWW-Authenticate", "Basic realm=\"Elanus\", charset=\"UTF-8\""));
+  private static final HttpReply UNAUTHENTICATED = HttpReply.text(401, "authentication required");
+
+  /// Makes a browser prompt for a user name and password.
+  private static final Map<String, String> CHALLENGE =
+      Map.of("WWW-Authenticate", "Basic realm=\"Elanus\", charset=\"UTF-8\"");
 
   private static final HttpReply FORBIDDEN =
       HttpReply.text(
@@ -43,6 +44,16 @@ public final class ManagementAuthentication implements HttpHandler.Admitting {
     this.authenticator = authenticator;
     this.restAuthenticator = new RestAuthenticator(authenticator);
     this.next = next;
+  }
+
+  /// Returns the handler for plaintext connections to a port with TLS. It serves only the paths
+  /// that take no credentials, so that probes and scrapers need no certificates.
+  public HttpHandler.Admitting openPathsOnly() {
+    return head ->
+        HEALTH_PATHS.contains(head.path()) || METRICS_PATHS.contains(head.path())
+            ? admit(head)
+            : CompletableFuture.completedFuture(
+                HttpAdmission.reply(HttpReply.text(403, "this page requires HTTPS")));
   }
 
   @Override
@@ -64,12 +75,13 @@ public final class ManagementAuthentication implements HttpHandler.Admitting {
               case MONITOR -> isRead ? admitted : HttpAdmission.reply(ADMIN_REQUIRED);
               case ADMIN -> admitted;
             })
-        .exceptionally(failure -> HttpAdmission.reply(rejection(WireStatus.classify(failure))));
+        .exceptionally(failure -> HttpAdmission.reply(rejection(head, WireStatus.classify(failure))));
   }
 
-  private static HttpReply rejection(DbException error) {
+  private static HttpReply rejection(HttpCall head, DbException error) {
     if (error.code() == ErrorCode.NEED_AUTHENTICATE) {
-      return UNAUTHENTICATED;
+      // The console has its own login form.
+      return head.header("x-requested-with") == null ? UNAUTHENTICATED.withHeaders(CHALLENGE) : UNAUTHENTICATED;
     }
     int status = error.code() == ErrorCode.RATE_LIMIT ? 429 : 503;
     return HttpReply.text(status, "authentication is unavailable: " + error.getMessage())

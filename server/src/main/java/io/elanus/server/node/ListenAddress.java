@@ -39,6 +39,12 @@ public record ListenAddress(
     return resolve().isLoopbackAddress();
   }
 
+  /// Returns whether every host that can reach this address can also reach `other`.
+  boolean isWithin(ListenAddress other) throws StartupException {
+    InetAddress wider = other.resolve();
+    return isLoopback() || wider.isAnyLocalAddress() || wider.equals(resolve());
+  }
+
   private InetAddress resolve() throws StartupException {
     try {
       if (!host.isEmpty()) {

@@ -5,6 +5,7 @@ import io.elanus.base.time.SystemClock;
 import io.elanus.base.trace.Tracer;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.config.NodeSettings;
+import io.elanus.server.config.ServerConfig;
 import io.elanus.server.config.StartupException;
 import io.elanus.server.management.LogLevel;
 import java.util.List;
@@ -65,9 +66,9 @@ public abstract sealed class ServerNode implements AutoCloseable
     return runtime.port();
   }
 
-  /// Returns the address that the management port listens on.
-  public String managementAddress() {
-    return settings.frontend().server().managementBind();
+  /// Returns the process-level settings, which include those of the management port.
+  public ServerConfig config() {
+    return settings.frontend().server();
   }
 
   /// Returns the management port, or -1 if it is disabled.

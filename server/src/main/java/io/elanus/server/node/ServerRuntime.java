@@ -39,6 +39,7 @@ import io.elanus.server.transport.EventLoops;
 import io.elanus.server.transport.HttpPort;
 import io.elanus.server.transport.PortConfig;
 import io.elanus.server.transport.PortServer;
+import io.elanus.server.transport.TlsConfig;
 import io.elanus.server.transport.TlsIdentity;
 import io.elanus.wire.http.HttpHandler;
 import io.elanus.wire.service.NodeService.NodeReport;
@@ -105,6 +106,7 @@ final class ServerRuntime implements AutoCloseable {
   private @Nullable EventLoops loops;
   private @Nullable RestHandler rest;
   private @Nullable TlsIdentity tls;
+  private @Nullable TlsIdentity managementTls;
   private @Nullable StorageMonitor storageMonitor;
   private @Nullable GrpcHealth grpcHealth;
   private @Nullable PortServer clientPort;
@@ -146,7 +148,7 @@ final class ServerRuntime implements AutoCloseable {
   void checkAddresses(boolean withClients) throws StartupException {
     if (withClients) {
       clients.checkBindable();
-      readCertificates();
+      tls = readCertificates(settings.frontend().tls());
     }
     if (management.port() < 0) {
       return;
@@ -159,16 +161,21 @@ final class ServerRuntime implements AutoCloseable {
           null);
     }
     management.checkBindable();
+    managementTls = readCertificates(settings.frontend().tls().withMode(settings.frontend().server().managementTlsMode()));
   }
 
-  private void readCertificates() throws StartupException {
-    if (!settings.frontend().tls().isEnabled()) {
-      return;
-    }
+  private static @Nullable TlsIdentity readCertificates(TlsConfig config) throws StartupException {
     try {
-      tls = new TlsIdentity(settings.frontend().tls());
+      return config.isEnabled() ? new TlsIdentity(config) : null;
     } catch (IOException e) {
       throw new StartupException(String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  private void watchForRenewal(@Nullable TlsIdentity identity) {
+    if (identity != null) {
+      Executor blocking = threads().blocking("server/tls");
+      register(threads().timers().every(TLS_RELOAD_INTERVAL, blocking, identity::refresh)::cancel);
     }
   }
 
@@ -299,20 +306,13 @@ final class ServerRuntime implements AutoCloseable {
             accessLog,
             settings.frontend().proxy().rest().int64AsNumber());
     rest = restHandler;
-    TlsIdentity identity = tls;
-    if (identity != null) {
-      register(
-          threads()
-                  .timers()
-                  .every(TLS_RELOAD_INTERVAL, threads().blocking("server/tls"), identity::refresh)
-              ::cancel);
-    }
+    watchForRenewal(tls);
     try {
       PortServer server =
           register(
               new PortServer(
                   config,
-                  identity,
+                  tls,
                   network,
                   services,
                   browserGuard(clients, restHandler),
@@ -363,7 +363,7 @@ final class ServerRuntime implements AutoCloseable {
     EventLoops network = loops();
     metrics.beforeScrape(new CoordinatorMeters(status, metrics(), threads().clock())::refresh);
     Executor blocking = threads().blocking("server/management");
-    HttpHandler pages =
+    ManagementAuthentication pages =
         new ManagementAuthentication(
             authenticator, new ManagementHandler(sources, metrics, blocking));
     HttpHandler handler =
@@ -371,13 +371,16 @@ final class ServerRuntime implements AutoCloseable {
                 management,
                 new Console(authenticator, consoleData(), BuildVersion.PRODUCT, blocking, pages))
             .acceptingOwnOrigin();
+    watchForRenewal(managementTls);
+    HttpPort.Tls secured = managementTls == null ? null : new HttpPort.Tls(managementTls, browserGuard(management, pages.openPathsOnly()));
     try {
       HttpPort http =
           register(
               new HttpPort(
                   management.host(),
                   management.port(),
-                  network,
+secured,
+network,
                   handler,
                   admission(_ -> Runnable::run)));
       managementPort = http.port();
@@ -386,15 +389,19 @@ final class ServerRuntime implements AutoCloseable {
     }
   }
 
-  /// The management port must not expose rows that the client port protects by its address or by
-  /// TLS.
+  /// The management port must not expose an API that the client port protects by its address or by
+  /// TLS. Loopback is no exception, because mutual TLS also keeps out local users.
   private Console.Data consoleData() throws StartupException {
     if (rest == null) {
       return new Console.Data.Unavailable(
           "This process serves no clients. Open the console of a proxy.");
     }
-    boolean clientPortIsOpen = !clients.isLoopback() && tls == null;
-    return management.isLoopback() || clientPortIsOpen
+    int tlsMode = settings.frontend().tls().mode();
+    if (settings.frontend().server().managementTlsMode() < tlsMode) {
+      return new Console.Data.Unavailable(
+          "The management port is less protected than the client port, so it serves no data. Set elanus.management.tlsMode to " + tlsMode + ".");
+    }
+    return management.isWithin(clients)
         ? new Console.Data.Available(rest)
         : new Console.Data.Unavailable(
             "The management port is less protected than the client port, so it serves no data. Bind it to a loopback address and reach it through a tunnel.");

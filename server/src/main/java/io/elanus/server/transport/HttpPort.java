@@ -8,11 +8,14 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.handler.ssl.OptionalSslHandler;
+import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
-/// A plain HTTP/1.1 port, for management.
+/// An HTTP/1.1 port, for management.
 ///
 /// Thread-safe.
 public final class HttpPort implements AutoCloseable {
@@ -23,18 +26,29 @@ public final class HttpPort implements AutoCloseable {
 
   private final Channel channel;
 
+  /// The TLS of a port, which tells from the first bytes whether a connection uses it.
+  ///
+  /// @param plaintext serves the connections that do not
+  public record Tls(TlsIdentity identity, HttpHandler plaintext) {
+    private HttpHandler.Admitting install(Channel connection, HttpHandler secure) {
+      connection.pipeline().addLast(new OptionalSslHandler(identity.context()));
+      return head -> (connection.pipeline().get(SslHandler.class) == null ? plaintext : secure).admit(head);
+    }
+  }
+
   /// Binds the port and starts serving `handler` on the event loops.
   ///
   /// @param port 0 selects a free port
+  /// @param tls null to serve `handler` in plaintext
   /// @throws IOException if the port cannot be bound
-  public HttpPort(String bind, int port, EventLoops loops, HttpHandler handler, Admission admission)
+  public HttpPort(String bind, int port, @Nullable Tls tls, EventLoops loops, HttpHandler handler, Admission admission)
       throws IOException {
     PortContext http =
         new PortContext(admission, Duration.ofSeconds(30), MAX_BODY_BYTES, /* internal= */ false);
     long connectionBytes =
         admission.budget().pool(MemoryUse.NETWORK).guaranteedBytes() / CONNECTIONS_DIVISOR;
     ConnectionLimiter connections =
-        new ConnectionLimiter(admission.budget(), /* tls= */ false, connectionBytes);
+        new ConnectionLimiter(admission.budget(), tls != null, connectionBytes);
     ChannelFuture bound =
         new ServerBootstrap()
             .group(loops.group())
@@ -43,7 +57,8 @@ public final class HttpPort implements AutoCloseable {
                 new ChannelInitializer<SocketChannel>() {
                   @Override
                   protected void initChannel(SocketChannel connection) {
-                    HttpConnection.install(connections.admit(connection), http, handler);
+                    HttpHandler served = tls == null ? handler : tls.install(connection, handler);
+HttpConnection.install(connections.admit(connection), http, served);
                   }
                 })
             .bind(new InetSocketAddress(bind, port))

@@ -34,6 +34,11 @@ public record TlsConfig(
     return mode > 0;
   }
 
+  /// Returns the settings of another port that uses the same files.
+  public TlsConfig withMode(int newMode) {
+    return new TlsConfig(newMode, certificate, key, authorities);
+  }
+
   boolean requiresClientCertificate() {
     return mode == MUTUAL;
   }

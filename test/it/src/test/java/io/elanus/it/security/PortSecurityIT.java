@@ -173,9 +173,20 @@ class PortSecurityIT {
   }
 
   @Test
-  void consoleCannotWrite() throws Exception {
-    assertThat(console("collections/drop", ROOT).statusCode()).isIn(404, 405);
+  void consoleWritesAreAuthorizedAsOnTheClientPort() throws Exception {
+    assertThat(console("collections/drop", "").body()).contains("\"code\":1800");
+    assertThat(console("collections/drop", "nobody:secret").body()).contains("permission deny");
+    assertThat(console("collections/compact", ROOT).body()).contains("\"code\":0");
     assertThat(console("collections/describe", ROOT).body()).contains("\"code\":0");
+  }
+
+  @Test
+  void consoleRequestsDoNotMakeTheBrowserPrompt() throws Exception {
+    HttpResponse<String> response =
+        send(request(node.managementPort(), INFO, "").header("X-Requested-With", "console"));
+
+    assertThat(response.statusCode()).isEqualTo(401);
+    assertThat(response.headers().firstValue("WWW-Authenticate")).isEmpty();
   }
 
   private static HttpResponse<String> console(String route, String login) throws Exception {
