@@ -1,24 +1,31 @@
-"""Drives the web console in headless Chromium. Requires playwright, pymilvus, and chromium on the PATH.
+"""Drives the web console in headless Chromium. Requires playwright, pymilvus, and chromium and openssl on the PATH.
 
-Every test fails on an error in the browser's console, a dialog, or a request to another host. Set $SCREENSHOTS to a
-directory to keep a picture of each view.
+Every test with a `page` fails on an error in the browser's console, an alert, or a request to another host. Set $SCREENSHOTS
+to a directory to keep a picture of each view.
 """
 import contextlib
+import csv
+import json
 import os
+import random
 import shutil
+import ssl
+import subprocess
 import threading
 import time
 import urllib.parse
+import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from playwright.sync_api import expect, sync_playwright
 
-from harness import LONG, CallFailed
+from harness import LONG, CallFailed, rest
 from harness.server import standalone
 
 HOSTILE = '"><img src=x onerror=alert(1)><script>alert(2)</script>${7*7}'
 LARGE_KEY = 2 ** 62 + 1
+FILMS = "films_and_series_catalog_2021"
 VIEWS = ["Overview", "Collections", "Search", "Jobs", "Cluster", "Broadcasts", "Channels", "REST API"]
 expect.set_options(timeout=60_000)
 
@@ -97,6 +104,35 @@ def row(page, text):
     return page.get_by_role("row").filter(has_text=text).first
 
 
+def act(page, verb, **inputs):
+    """Opens the dialog of an action, confirms it, and returns it."""
+    page.get_by_role("button", name=verb, exact=True).first.click()
+    dialog = page.get_by_role("dialog")
+    for name, value in inputs.items():
+        dialog.locator(f"[name={name}]").fill(value)
+    dialog.get_by_role("button", name=verb).click()
+    return dialog
+
+
+def send(page, route, body):
+    """Sends a request from the REST view and returns the response."""
+    go(page, "REST API")
+    panel = page.locator(".route", has=page.get_by_text(f"POST /v2/vectordb/{route}", exact=True))
+    panel.locator("summary").click()
+    panel.get_by_label("Request body").fill(json.dumps(body))
+    panel.get_by_role("button", name="Send").click()
+    return json.loads(panel.get_by_label("Response").inner_text())
+
+
+def search(page, query):
+    page.get_by_label("Query").fill(query)
+    page.get_by_role("button", name="Search").click()
+
+
+def load_state(server, name):
+    return server.rest("collections/get_load_state", collectionName=name)["loadState"]
+
+
 def test_overview_shows_rates_resources_and_slow_reads(page, site):
     site.rest("entities/query", collectionName="birds", filter=f"text != '{HOSTILE}'")
     visit(page, site)
@@ -132,7 +168,7 @@ def test_collections_show_true_counts_rows_schema_indexes_and_segments(page, sit
 
 def test_search_by_text_vector_and_row_shows_hits_and_steps(page, site):
     visit(page, site, f"search?name=birds&row={LARGE_KEY}")
-    first_hit = page.locator(".results tbody tr").first
+    first_hit = page.locator(".hits li").first
     expect(first_hit).to_contain_text(str(LARGE_KEY))
     expect(page.locator(".waterfall")).to_contain_text("rows passed")
     for field, mode, query, hit in ("vector", "vector", "7.1, 0", "sparrow 7"), ("words", "text", "kite", HOSTILE):
@@ -141,6 +177,8 @@ def test_search_by_text_vector_and_row_shows_hits_and_steps(page, site):
         page.get_by_label("Query").fill(query)
         page.get_by_role("button", name="Search").click()
         expect(first_hit).to_contain_text(hit)
+    for step in "count terms for BM25", "search shard":
+        expect(page.get_by_text(step)).to_have_count(1)
     screenshot(page, "search")
     page.get_by_label("Field").select_option("vector")
     page.get_by_role("button", name="Search").click()
@@ -233,6 +271,234 @@ def test_login_and_grants(page, site):
     expect(page.get_by_role("heading", name="Sign in")).to_be_visible()
 
 
+def test_highlights_are_text_even_inside_markup(page, site):
+    visit(page, site, "search?name=birds")
+    search(page, "<script>onerror</script>")
+    expect(page.locator("mark")).to_have_text(["onerror", "script", "script"])
+    expect(page.locator(".hits .text")).to_have_text(f"kite {HOSTILE}")
+    assert page.locator(".hits img, .hits script").count() == 0
+
+
+def test_actions_take_effect_only_when_confirmed(page, site):
+    site.rest("databases/create", dbName="work")
+    notes = {"dbName": "work", "collectionName": "notes"}
+    site.rest("collections/create", dimension=2, **notes)
+    site.rest("entities/insert", data=[{"id": 1, "vector": [1, 0], "note": "keep me"}], **notes)
+    visit(page, site, "collection?db=work&name=notes&tab=indexes")
+    expect(row(page, "AUTOINDEX")).to_contain_text("Waiting for a flush")
+    page.get_by_role("link", name="segments").click()
+    expect(page.get_by_text("All rows (1) are in growing segments")).to_be_visible()
+    expect(act(page, "Flush")).to_be_hidden()
+    expect(row(page, "flushed")).to_be_visible()
+    with page.expect_response("**/collections/compact") as compaction:
+        expect(act(page, "Compact")).to_be_hidden()
+    assert "compactionID" in compaction.value.json()["data"]
+
+    page.get_by_role("button", name="Release").click()
+    page.get_by_role("button", name="Cancel").click()
+    expect(act(page, "Drop", typed="note")).to_contain_text("The name does not match.")
+    screenshot(page, "drop")
+    page.keyboard.press("Escape")
+    expect(page.locator("dialog")).to_have_count(0)
+    assert site.rest("collections/get_load_state", **notes)["loadState"] != "LoadStateNotLoad"
+    act(page, "Release")
+    expect(page.locator(".stat", has_text="State")).to_contain_text("not loaded")
+
+    act(page, "Drop", typed="notes")
+    expect(row(page, "work.notes")).to_be_visible()
+    assert site.rest("collections/list", dbName="work") == []
+    screenshot(page, "dropped")
+    act(page, "Undrop", newCollectionName="restored")
+    page.get_by_role("link", name="restored").click()
+    act(page, "Load")
+    expect(row(page, "keep me")).to_be_visible()
+
+
+def test_rest_view_sends_requests_without_rounding_keys(page, site):
+    visit(page, site, "api")
+    request = {"collectionName": "birds", "id": [LARGE_KEY], "outputFields": ["text"], "consistencyLevel": "Strong"}
+    assert send(page, "entities/get", request)["data"] == [{"id": LARGE_KEY, "text": f"kite {HOSTILE}"}]
+    assert send(page, "collections/describe", {"collectionName": "absent"})["code"] == 100
+    page.get_by_label("Filter routes").fill("entities/get")
+    screenshot(page, "request")
+
+
+def test_other_sites_can_neither_act_nor_read_nor_frame(browser, site):
+    site.rest("collections/create", collectionName="target", dimension=2)
+    path, body = "/api/v1/_console/rest/collections/release", '{"collectionName": "target"}'
+    # The attacker even knows the password, so that only the check of the origin can stop a request.
+    post = """([url, body, token, mode]) => fetch(url, {method: 'POST', body, mode, headers: {Authorization: token}})
+        .then(response => response.status, () => 'blocked')"""
+    with browser.new_context() as context:
+        attacker = context.new_page()
+        # Chromium resolves this name to loopback, as a rebinding DNS server would.
+        assert attacker.goto(f"http://evil.localhost:{site.management_port}/").status == 403
+        assert attacker.evaluate(post, [path, body, site.token, "cors"]) == 403
+
+        for origin in f"http://evil.localhost:{site.port}", site.uri:
+            attacker.goto(origin)
+            assert attacker.evaluate(post, [site.management_uri + path, body, site.token, "cors"]) == "blocked"
+            attacker.evaluate(post, [site.management_uri + path, body, site.token, "no-cors"])
+            with attacker.expect_response(f"{site.management_uri}/") as framed:
+                attacker.evaluate("url => document.body.innerHTML = `<iframe src='${url}'></iframe>`", f"{site.management_uri}/")
+            assert framed.value.status == 403
+            form = f"""<form method=post enctype=text/plain action="{site.management_uri}{path}">
+                       <input name='{body[:-1]}, "padding": "' value='"}}'></form>"""
+            with attacker.expect_navigation() as submitted:
+                attacker.evaluate("form => { document.body.innerHTML = form; document.forms[0].submit(); }", form)
+            assert submitted.value.status == 403
+        assert load_state(site, "target") != "LoadStateNotLoad"
+
+        assert "frame-ancestors 'none'" in attacker.goto(site.management_uri).headers["content-security-policy"]
+        assert attacker.evaluate(post, [path, body, site.token, "cors"]) == 200
+        assert load_state(site, "target") == "LoadStateNotLoad"
+
+
+def write_films(file):
+    """Writes a table of 13 columns, of which several hold long texts."""
+    rng = random.Random(1)
+    people = ["Amara Okafor", "Jiří Novák", "Mei Tanaka", "Lucía Fernández", "Tom Whitfield", "Priya Raman", "Søren Dahl"]
+    heroes = ["A retired detective", "A young cook", "The last lighthouse keeper", "An exiled pianist", "A stubborn farmer"]
+    deeds = ["returns to the island where it all began", "hunts a thief through the winter markets", "inherits a failing hotel",
+             "crosses the desert with a stranger's letters", "uncovers a secret that the river town has kept for decades"]
+    films = [{"type": rng.choice(["Movie", "TV Show"]),
+              "title": f"The {rng.choice(['Winter', 'Silent', 'Last', 'Secret'])} {rng.choice(['Island', 'River', 'Detective', 'Hotel'])}",
+              "director": rng.choice(people), "cast": ", ".join(rng.sample(people, 6)), "country": "United Kingdom, France, Japan",
+              "date_added": f"September {i % 28 + 1}, 2021", "release_year": 1900 + i, "rating": "PG-13", "duration": f"{80 + i} min",
+              "listed_in": "Dramas, Independent Movies, International Movies", "language": "English", "votes": rng.randrange(90_000),
+              "description": " ".join(f"{rng.choice(heroes)} {rng.choice(deeds)}." for _ in range(rng.randint(6, 14)))}
+             for i in range(120)]
+    films[0]["description"] += " In a café in 東京 🦅, two Falcons are nesting."
+    with file.open("w", newline="", encoding="utf-8") as out:
+        writer = csv.DictWriter(out, films[0])
+        writer.writeheader()
+        writer.writerows(films)
+
+
+@pytest.fixture(scope="module")
+def cinema(tmp_path_factory):
+    directory = tmp_path_factory.mktemp("cinema")
+    write_films(directory / "films.csv")
+    with standalone(directory, token="root:Milvus") as server:
+        server.run("import", directory / "films.csv", "--collection", FILMS, "--embed", "description", "--embed", "title",
+                   "--model", "none")
+        yield server
+
+
+@pytest.mark.parametrize(("limit", "condition"), [(10, ""), (60, "release_year > 1910")])
+def test_hybrid_search_ranks_like_the_command(page, cinema, limit, condition):
+    query = "secret detectives on a winter island"
+    expected = cinema.json("search", FILMS, query, "--limit", limit, *(["--filter", condition] if condition else []))
+    visit(page, cinema, f"search?name={FILMS}")
+    expect(page.get_by_label("Field")).to_have_value("all (hybrid)")
+    page.get_by_label("Limit").fill(str(limit))
+    page.get_by_label("Filter").fill(condition)
+    search(page, query)
+    expect(page.locator(".hits dt:text-is('release_year') + dd")).to_have_text([str(hit["fields"]["release_year"]) for hit in expected])
+    scores = page.locator(".hits data").evaluate_all("all => all.map(each => Number(each.value))")
+    assert len(scores) == limit and scores == [hit["score"] for hit in expected]
+
+
+def test_an_excerpt_shows_stemmed_matches_after_multibyte_text(page, cinema):
+    visit(page, cinema, f"search?name={FILMS}")
+    search(page, "the falcon nests")
+    expect(page.locator("mark")).to_have_text(["Falcons", "nesting"])
+    expect(page.locator(".hits .text")).to_contain_text("…")
+    page.get_by_role("button", name="Show all").click()
+    [film] = cinema.rest("entities/query", collectionName=FILMS, filter="release_year == 1900")
+    expect(page.locator(".hits .text")).to_have_text(film["description"])
+    page.get_by_role("link", name="Find similar").click()
+    expect(page.locator(".hits li")).to_have_count(10)
+
+
+@pytest.mark.parametrize("width", [1360, 390])
+def test_a_wide_table_stays_readable(page, cinema, width):
+    def check(name):
+        screenshot(page, f"films-{name}-{width}")
+        assert page.evaluate("document.documentElement.scrollWidth") <= width
+
+    page.set_viewport_size({"width": width, "height": 820})
+    visit(page, cinema, "collections")
+    expect(row(page, FILMS)).to_contain_text("120")
+    assert page.get_by_role("link", name=FILMS).evaluate("link => link.getClientRects().length") == 1
+    check("list")
+    page.get_by_role("link", name=FILMS).click()
+    expect(page.get_by_role("link", name="Find similar").first).to_be_in_viewport()
+    expect(page.locator("td.text").first).to_be_in_viewport()
+    assert page.locator("tbody").bounding_box()["height"] < 25 * 40
+    check("rows")
+    go(page, "Search")
+    search(page, "detectives on an island")
+    expect(page.locator(".hits .title mark").first).to_be_visible()
+    page.get_by_role("button", name="Show all").nth(1).click()
+    check("hits")
+
+
+def test_overview_is_sampled_while_another_view_is_open(page, cinema):
+    visit(page, cinema, "api")
+    for _ in range(3):
+        page.wait_for_event("request", lambda request: request.url.endswith("/metrics"))
+    go(page, "Overview")
+    assert int(page.locator(".chart").first.get_attribute("aria-label").split()[0]) >= 2
+
+
+def test_actions_need_the_privileges_of_the_user(page, cinema):
+    grant = lambda privilege: cinema.rest("roles/grant_privilege_v2", roleName="viewer", privilege=privilege, dbName="default",
+                                          collectionName="reviews")
+    cinema.rest("collections/create", collectionName="reviews", dimension=2)
+    cinema.rest("users/create", userName="bob", password="secret")
+    cinema.rest("roles/create", roleName="viewer")
+    cinema.rest("users/grant_role", userName="bob", roleName="viewer")
+    grant("CollectionReadOnly")
+    page.goto(f"{cinema.management_uri}/#/collection?name=reviews")
+    sign_in(page, "bob:secret")
+    for verb, inputs in ("Release", {}), ("Flush", {}), ("Compact", {}), ("Drop", {"typed": "reviews"}):
+        expect(act(page, verb, **inputs)).to_contain_text("permission deny")
+        page.get_by_role("button", name="Cancel").click()
+    assert load_state(cinema, "reviews") != "LoadStateNotLoad"
+
+    grant("Release")
+    expect(act(page, "Release")).to_be_hidden()
+    go(page, "Search")
+    expect(act(page, "Load")).to_contain_text("permission deny")
+    page.get_by_role("button", name="Cancel").click()
+    assert load_state(cinema, "reviews") == "LoadStateNotLoad"
+
+    go(page, "REST API")
+    cinema.rest("collections/drop", collectionName="reviews")
+    [dropped] = cinema.rest("collections/list_dropped")
+    assert "permission deny" in send(page, "collections/undrop", {"collectionID": dropped["collectionID"]})["message"]
+    assert cinema.rest("collections/list") == [FILMS]
+
+
+@pytest.mark.parametrize(("client_mode", "mode"), [(2, 1), (2, 2), *([(1, 0)] if LONG else [])])
+def test_the_management_port_is_no_way_around_tls(browser, tmp_path, client_mode, mode):
+    pem, key = tmp_path / "self.pem", tmp_path / "self.key"
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=test", "-addext",
+                    "subjectAltName=IP:127.0.0.1", "-keyout", key, "-out", pem], check=True, capture_output=True)
+    with standalone(tmp_path, f"common.security.tlsMode={client_mode}", f"elanus.management.tlsMode={mode}",
+                    f"tls.serverPemPath={pem}", f"tls.serverKeyPath={key}", f"tls.caPemPath={pem}") as server:
+        origin = f"{'https' if mode else 'http'}://127.0.0.1:{server.management_port}"
+        assert f"{origin} (console" in server.output()
+        assert rest.get(f"{server.management_uri}/livez", timeout=60) == b"OK" and server.metric("process_uptime_seconds")
+        https = urllib.request.HTTPSHandler(context=ssl.create_default_context(cafile=pem))
+        without_certificate = urllib.request.build_opener(urllib.request.ProxyHandler({}), https)
+        call = lambda uri: without_certificate.open(f"{uri}/api/v1/_console/rest/collections/list", b"{}", timeout=60).read().decode()
+        if mode:
+            with pytest.raises(OSError, match="403"):
+                call(server.management_uri)
+        if mode < client_mode:
+            assert f"Set elanus.management.tlsMode to {client_mode}" in call(origin)
+            return
+        with pytest.raises(OSError):
+            call(origin)
+        certificate = {"origin": origin, "certPath": pem, "keyPath": key}
+        with browser.new_context(ignore_https_errors=True, client_certificates=[certificate]) as context:
+            page = context.new_page()
+            page.goto(origin)
+            assert send(page, "databases/list", {}) == {"code": 0, "data": ["default"]}
+
+
 def test_empty_server_then_replication_then_many_collections(page, server, tmp_path):
     visit(page, server, "collections")
     expect(page.get_by_text("elanus import FILE")).to_be_visible()
@@ -243,6 +509,9 @@ def test_empty_server_then_replication_then_many_collections(page, server, tmp_p
     with standalone(tmp_path, "msgChannel.chanNamePrefix.cluster=west") as secondary:
         server.run("replication", "add", "--target", secondary.uri)
         expect(row(page, "west")).to_contain_text("streaming")
+        visit(page, secondary, "api")
+        assert "not primary" in send(page, "databases/create", {"dbName": "local"})["message"]
+        visit(page, server, "cluster")
     expect(row(page, "west")).to_contain_text("stalled")
     screenshot(page, "cluster")
     server.run("replication", "remove", "--target", "west")

@@ -41,7 +41,8 @@ record Probes(InetAddress managementHost) {
     try {
       HttpURLConnection response = get(coordinator, "/api/v1/_cluster/channels");
       int status = response.getResponseCode();
-if (status == HttpURLConnection.HTTP_UNAUTHORIZED || status == HttpURLConnection.HTTP_FORBIDDEN) {
+      if (status == HttpURLConnection.HTTP_UNAUTHORIZED
+          || status == HttpURLConnection.HTTP_FORBIDDEN) {
         return true;
       }
       try (InputStream body = response.getInputStream()) {

@@ -75,13 +75,16 @@ public final class ManagementAuthentication implements HttpHandler.Admitting {
               case MONITOR -> isRead ? admitted : HttpAdmission.reply(ADMIN_REQUIRED);
               case ADMIN -> admitted;
             })
-        .exceptionally(failure -> HttpAdmission.reply(rejection(head, WireStatus.classify(failure))));
+        .exceptionally(
+            failure -> HttpAdmission.reply(rejection(head, WireStatus.classify(failure))));
   }
 
   private static HttpReply rejection(HttpCall head, DbException error) {
     if (error.code() == ErrorCode.NEED_AUTHENTICATE) {
       // The console has its own login form.
-      return head.header("x-requested-with") == null ? UNAUTHENTICATED.withHeaders(CHALLENGE) : UNAUTHENTICATED;
+      return head.header("x-requested-with") == null
+          ? UNAUTHENTICATED.withHeaders(CHALLENGE)
+          : UNAUTHENTICATED;
     }
     int status = error.code() == ErrorCode.RATE_LIMIT ? 429 : 503;
     return HttpReply.text(status, "authentication is unavailable: " + error.getMessage())

@@ -161,7 +161,9 @@ final class ServerRuntime implements AutoCloseable {
           null);
     }
     management.checkBindable();
-    managementTls = readCertificates(settings.frontend().tls().withMode(settings.frontend().server().managementTlsMode()));
+    managementTls =
+        readCertificates(
+            settings.frontend().tls().withMode(settings.frontend().server().managementTlsMode()));
   }
 
   private static @Nullable TlsIdentity readCertificates(TlsConfig config) throws StartupException {
@@ -372,15 +374,18 @@ final class ServerRuntime implements AutoCloseable {
                 new Console(authenticator, consoleData(), BuildVersion.PRODUCT, blocking, pages))
             .acceptingOwnOrigin();
     watchForRenewal(managementTls);
-    HttpPort.Tls secured = managementTls == null ? null : new HttpPort.Tls(managementTls, browserGuard(management, pages.openPathsOnly()));
+    HttpPort.Tls secured =
+        managementTls == null
+            ? null
+            : new HttpPort.Tls(managementTls, browserGuard(management, pages.openPathsOnly()));
     try {
       HttpPort http =
           register(
               new HttpPort(
                   management.host(),
                   management.port(),
-secured,
-network,
+                  secured,
+                  network,
                   handler,
                   admission(_ -> Runnable::run)));
       managementPort = http.port();
@@ -399,7 +404,9 @@ network,
     int tlsMode = settings.frontend().tls().mode();
     if (settings.frontend().server().managementTlsMode() < tlsMode) {
       return new Console.Data.Unavailable(
-          "The management port is less protected than the client port, so it serves no data. Set elanus.management.tlsMode to " + tlsMode + ".");
+          "The management port is less protected than the client port, so it serves no data. Set elanus.management.tlsMode to "
+              + tlsMode
+              + ".");
     }
     return management.isWithin(clients)
         ? new Console.Data.Available(rest)

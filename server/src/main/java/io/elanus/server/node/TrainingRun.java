@@ -59,7 +59,11 @@ public final class TrainingRun {
       }
       URI metrics =
           URI.create(
-              "http://" + node.config().managementBind() + ":" + node.managementPort() + "/metrics");
+              "http://"
+                  + node.config().managementBind()
+                  + ":"
+                  + node.managementPort()
+                  + "/metrics");
       client.send(HttpRequest.newBuilder(metrics).build(), HttpResponse.BodyHandlers.ofString());
     }
   }

@@ -32,7 +32,8 @@ public final class HttpPort implements AutoCloseable {
   public record Tls(TlsIdentity identity, HttpHandler plaintext) {
     private HttpHandler.Admitting install(Channel connection, HttpHandler secure) {
       connection.pipeline().addLast(new OptionalSslHandler(identity.context()));
-      return head -> (connection.pipeline().get(SslHandler.class) == null ? plaintext : secure).admit(head);
+      return head ->
+          (connection.pipeline().get(SslHandler.class) == null ? plaintext : secure).admit(head);
     }
   }
 
@@ -41,7 +42,13 @@ public final class HttpPort implements AutoCloseable {
   /// @param port 0 selects a free port
   /// @param tls null to serve `handler` in plaintext
   /// @throws IOException if the port cannot be bound
-  public HttpPort(String bind, int port, @Nullable Tls tls, EventLoops loops, HttpHandler handler, Admission admission)
+  public HttpPort(
+      String bind,
+      int port,
+      @Nullable Tls tls,
+      EventLoops loops,
+      HttpHandler handler,
+      Admission admission)
       throws IOException {
     PortContext http =
         new PortContext(admission, Duration.ofSeconds(30), MAX_BODY_BYTES, /* internal= */ false);
@@ -58,7 +65,7 @@ public final class HttpPort implements AutoCloseable {
                   @Override
                   protected void initChannel(SocketChannel connection) {
                     HttpHandler served = tls == null ? handler : tls.install(connection, handler);
-HttpConnection.install(connections.admit(connection), http, served);
+                    HttpConnection.install(connections.admit(connection), http, served);
                   }
                 })
             .bind(new InetSocketAddress(bind, port))

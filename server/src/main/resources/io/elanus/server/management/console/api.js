@@ -27,15 +27,14 @@ function expire() {
 }
 
 async function fetchText(path, body) {
-  const authorization = sessionStorage.getItem(CREDENTIALS);
   let response;
   try {
     response = await fetch(path, {
       method: body === undefined ? 'GET' : 'POST',
       body,
-      headers: authorization ? {Authorization: authorization} : {},
-      // Suppresses the browser's own login dialog.
-      credentials: 'omit',
+      // These keep the browser from adding a password that it has cached, and from prompting for one. Omitting credentials
+      // would do the same, but would also withhold the certificate for mutual TLS.
+      headers: {Authorization: sessionStorage.getItem(CREDENTIALS) ?? '', 'X-Requested-With': 'console'},
       cache: 'no-store',
       signal: AbortSignal.timeout(TIMEOUT_MS),
     });
@@ -58,6 +57,9 @@ export async function get(path, body) {
 export const session = () => get(BASE + 'session');
 export const view = name => get(BASE + 'views/' + name);
 export const openApi = () => get(BASE + 'openapi.json');
+
+/** Sends JSON text to a route of the REST API and returns the text of the response, whatever its code. */
+export const send = (route, body) => fetchText(BASE + 'rest/' + route, body);
 
 /** Calls a route of the REST API and returns the whole response. */
 export const call = (route, request = {}) => get(BASE + 'rest/' + route, JSON.stringify(request));
@@ -86,4 +88,6 @@ export async function countRows(dbName, collection) {
 }
 
 export const isLoaded = collection => collection.load === 'LoadStateLoaded';
+export const isDenied = error => error?.message.includes('permission deny');
+export const keyField = collection => collection.fields.find(field => field.primaryKey).name;
 export const isVector = field => field.type.endsWith('Vector');

@@ -9,7 +9,7 @@ import {Cluster} from './views/cluster.js';
 import {Collection} from './views/collection.js';
 import {Collections} from './views/collections.js';
 import {Jobs} from './views/jobs.js';
-import {Overview} from './views/overview.js';
+import {Overview, Sampler} from './views/overview.js';
 import {Search} from './views/search.js';
 
 // `needs` is "monitor" for the state of the whole cluster, and "data" for the REST API.
@@ -101,6 +101,7 @@ function Shell({session, onSignOut}) {
           <span>${session.version}</span>
         </footer>
       </nav>
+      ${session.monitor && name !== 'overview' && html`<${Sampler} />`}
       <main ref=${main} tabindex="-1">
         <${Boundary} key=${name}>
           ${problem

@@ -4,14 +4,15 @@ export const html = htm.bind(preact.h);
 export const {useEffect, useRef, useState} = preactHooks;
 
 /**
- * Runs `load` whenever `keys` change and, given `intervalMs`, again and again while the tab is visible. A slow call is
- * repeated less often. Returns {data, error}; the last data is kept after an error.
+ * Runs `load` whenever `keys` change and, given `intervalMs`, after each action and again and again while the tab is visible.
+ * A slow call is repeated less often. Returns {data, error}; the last data is kept after an error.
  */
 export function useLoad(load, keys, intervalMs) {
   const key = JSON.stringify(keys);
   const [state, setState] = useState({});
+  const [actions, setActions] = useState(0);
   useEffect(() => {
-    let isCurrent = true, timer, data;
+    let isCurrent = true, timer, data = state.key === key ? state.data : undefined;
     const run = async () => {
       const start = performance.now();
       if (!document.hidden || data === undefined) {
@@ -21,11 +22,14 @@ export function useLoad(load, keys, intervalMs) {
       if (isCurrent && intervalMs) timer = setTimeout(run, Math.max(intervalMs, 4 * (performance.now() - start)));
     };
     run();
+    const refresh = () => setActions(actions + 1);
+    if (intervalMs) addEventListener('action-done', refresh);
     return () => {
       isCurrent = false;
       clearTimeout(timer);
+      removeEventListener('action-done', refresh);
     };
-  }, [key]);
+  }, [key, actions]);
   return state.key === key ? state : {};
 }
 
@@ -111,28 +115,43 @@ export function PagedTable({rows, ...table}) {
   return html`<${Table} ...${table} rows=${shown} /><${Pager} page=${page} shown=${shown.length} total=${rows.length} onChange=${setPage} />`;
 }
 
-/** A value of a row. A long one is shortened until it is opened. */
-export function Value({value, type = '', length = 120}) {
+/** A value of a row. A long one is cut to one line until it is opened. */
+export function Value({value, type = '', isWhole}) {
+  const [isOpen, setOpen] = useState(false);
   if (value === null || value === undefined) return html`<span class="muted">${value === null ? 'null' : ''}</span>`;
   // The REST API wraps the elements of an ARRAY field in their type.
   const wrapped = type === 'Array' ? Object.values(value.Data ?? {})[0]?.data : undefined;
   const text = typeof value === 'object' ? JSON.stringify(wrapped ?? value) : String(value);
   if (text.length <= 24) return html`<span class="short">${text}</span>`;
-  if (type.endsWith('Vector')) return html`<details class="vector"><summary>${text.slice(0, 12)}…</summary>${text}</details>`;
-  return text.length <= length ? html`<div class="value">${text}</div>` : html`<details class="value"><summary>${text.slice(0, length)}…</summary>${text}</details>`;
+  if (isWhole) return text;
+  // Laying out megabytes of hidden text would freeze the page.
+  return html`
+    <details class=${type.endsWith('Vector') ? 'value vector' : 'value'} onToggle=${event => setOpen(event.target.open)}>
+      <summary>${isOpen ? text : text.slice(0, 200)}</summary>
+    </details>`;
 }
 
-/** Returns the columns of `rows`: the fields in the order of the schema, followed by the most common dynamic keys. */
-export function rowColumns(collection, rows, isShown = () => true) {
+/**
+ * Returns the columns of `rows`, the most telling first: a title, the texts that are searched, the other fields, up to 20
+ * dynamic keys, generated numbers, and vectors.
+ */
+export function rowColumns(collection, rows) {
   const fields = [...collection.fields, ...collection.structFields];
   const known = new Set(fields.map(field => field.name));
   const dynamic = [...new Set(rows.flatMap(Object.keys))].filter(name => !known.has(name)).slice(0, 20).map(name => ({name, type: ''}));
-  return [...fields, ...dynamic]
-    .filter(field => isShown(field) && rows.some(row => Object.hasOwn(row, field.name)))
-    .map(({name, type, primaryKey}) => [
-      name,
-      row => Object.hasOwn(row, name) && html`<${Value} value=${row[name]} type=${type} length=${140} />`,
-      primaryKey ? 'key' : '']);
+  const searched = collection.functions.flatMap(each => each.inputFieldNames);
+  const kindOf = ({name, type, autoId, description}) => {
+    if (type.endsWith('Vector')) return 'vectors';
+    if (/^(title|name|heading)$/i.test(name)) return 'title';
+    if (searched.includes(name)) return 'text';
+    // That command marks the keys and checksums that it computes by their descriptions.
+    return autoId || description?.includes('elanus import') ? 'generated' : 'plain';
+  };
+  const present = [...fields, ...dynamic].filter(field => rows.some(row => Object.hasOwn(row, field.name)));
+  return ['title', 'text', 'plain', 'generated', 'vectors'].flatMap(kind => present
+    .filter(field => kindOf(field) === kind)
+    .map(({name, type}) =>
+      [name, (row, isWhole) => Object.hasOwn(row, name) && html`<${Value} value=${row[name]} type=${type} isWhole=${isWhole} />`, kind]));
 }
 
 const COLORS = ['#2563eb', '#059669', '#dc2626', '#d97706'];
@@ -171,7 +190,7 @@ export function Chart({labels, data, format}) {
   }, []);
   useEffect(() => plot.current.setData(data), [data]);
   const latest = labels.map((label, i) => `${label}: ${format(data[i + 1].at(-1) ?? 0)}`).join(', ');
-  return html`<div class="chart" role="img" aria-label=${latest} ref=${element} />`;
+  return html`<div class="chart" role="img" aria-label="${data[0].length} readings. ${latest}" ref=${element} />`;
 }
 
 /** A bar on a time axis that spans `total`. */

@@ -1,9 +1,39 @@
-// The routes of the REST API, from the server's OpenAPI document.
+// The routes of the REST API, from the server's OpenAPI document, each with a form that sends a request.
 
 import * as api from '../api.js';
-import {Badge, Card, Empty, Field, Loaded, Table, html, useLoad, useState} from '../ui.js';
+import {Alert, Badge, Card, Empty, Field, Loaded, Table, html, useLoad, useState} from '../ui.js';
 
 const EXAMPLES = {string: '…', integer: 0, boolean: false, object: {}, array: []};
+const MAX_RESPONSE_CHARS = 200_000;
+
+/** Indents JSON without rounding its numbers, in the browsers that can. */
+function format(json) {
+  if (json.length > MAX_RESPONSE_CHARS) return `${json.slice(0, MAX_RESPONSE_CHARS)}… (the rest is not shown)`;
+  if (!JSON.rawJSON) return json;
+  return JSON.stringify(JSON.parse(json, (_, value, {source}) => (typeof value === 'number' ? JSON.rawJSON(source) : value)), null, 2);
+}
+
+function Request({path, example}) {
+  const [body, setBody] = useState(JSON.stringify(example, null, 2));
+  const [{isRunning, response, error}, setState] = useState({});
+  const submit = async event => {
+    event.preventDefault();
+    setState({isRunning: true});
+    try {
+      setState({response: format(await api.send(path.replace('/v2/vectordb/', ''), body))});
+    } catch (failure) {
+      setState({error: failure});
+    }
+  };
+  return html`
+    <form onSubmit=${submit}>
+      <${Field} label="Request body"><textarea rows="7" spellcheck=${false} value=${body} onInput=${event => setBody(event.target.value)} /><//>
+      <pre>curl "$URI${path}" -d '${body.replace(/\n\s*/g, ' ').replaceAll("'", "'\\''")}'</pre>
+      <p><button class="primary" disabled=${isRunning}>Send</button></p>
+      <${Alert} error=${error} />
+      ${response && html`<pre class="response" role="region" aria-label="Response" tabindex="0">${response}</pre>`}
+    </form>`;
+}
 
 function Route({path, operation}) {
   const {properties, required = []} = operation.requestBody.content['application/json'].schema;
@@ -11,11 +41,13 @@ function Route({path, operation}) {
   return html`
     <details class="route">
       <summary><code>POST ${path}</code> <span class="muted">${operation.summary}</span></summary>
-      <${Table} rows=${Object.keys(properties)} columns=${[
-        ['Member', name => html`${name} ${required.includes(name) && html`<${Badge} tone="strong">required<//>`}`],
-        ['Type', name => properties[name].type ?? 'any'],
-      ]} />
-      <pre>curl "$URI${path}" -d '${JSON.stringify(example)}'</pre>
+      <div class="grid results">
+        <${Request} path=${path} example=${example} />
+        <${Table} rows=${Object.keys(properties)} columns=${[
+          ['Member', name => html`${name} ${required.includes(name) && html`<${Badge} tone="strong">required<//>`}`],
+          ['Type', name => properties[name].type ?? 'any'],
+        ]} />
+      </div>
     </details>`;
 }
 
@@ -26,15 +58,15 @@ export function ApiDocs() {
       .filter(route => `${route.path} ${route.operation.summary}`.toLowerCase().includes(filter.toLowerCase()));
     return routes.length === 0 ? html`<${Empty}>No route matches the filter.<//>`
       : [...new Set(routes.map(route => route.operation.tags[0]))].map(tag => html`
-        <${Card} title=${tag}>
+        <${Card} key=${tag} title=${tag}>
           ${routes.filter(route => route.operation.tags[0] === tag).map(route => html`<${Route} key=${route.path} ...${route} />`)}
         <//>`);
   };
   return html`
     <h1>REST API</h1>
     <p class="hint">
-      The client port serves these routes and their description, <code>/openapi.json</code>. A response has the <code>code</code> 0 and
-      its result in <code>data</code>, or another code and a <code>message</code>.
+      The client port serves these routes and their description, <code>/openapi.json</code>. A response has the <code>code</code> 0 and${' '}
+      its result in <code>data</code>, or another code and a <code>message</code>. Requests from this page run with your privileges, without confirmation.
     </p>
     <div class="toolbar">
       <${Field} label="Filter routes"><input type="search" value=${filter} onInput=${event => setFilter(event.target.value)} /><//>

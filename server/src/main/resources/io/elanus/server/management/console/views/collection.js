@@ -1,7 +1,8 @@
 // One collection: its rows, schema, indexes and segments.
 
+import {Actions, NotLoaded} from '../actions.js';
 import * as api from '../api.js';
-import {Badge, Card, Empty, Field, Loaded, PAGE, PagedTable, Pager, Progress, Stat, Table, html, link, number, rowColumns, useLoad,
+import {Badge, Card, Field, Loaded, PAGE, PagedTable, Pager, Progress, Stat, Table, html, link, number, rowColumns, useLoad,
   useState} from '../ui.js';
 import {LoadState, RowCount} from './collections.js';
 
@@ -14,7 +15,7 @@ function Rows({request, collection}) {
   const [{filter, page}, setQuery] = useState({filter: '', page: 0});
   const state = useLoad(
     () => api.rest('entities/query', {...request, filter, limit: PAGE, offset: page * PAGE, consistencyLevel: 'Strong'}), [filter, page]);
-  const key = collection.fields.find(field => field.primaryKey).name;
+  const key = api.keyField(collection);
   const similar = row =>
     html`<a href=${link('search', {db: request.dbName, name: request.collectionName, row: row[key]})}>Find similar</a>`;
   const submit = event => {
@@ -28,7 +29,7 @@ function Rows({request, collection}) {
     </form>
     <div class="card">
       <${Loaded} state=${state}>${rows => html`
-        <${Table} rows=${rows} columns=${[...rowColumns(collection, rows), ['Search', similar, 'key']]}
+        <${Table} rows=${rows} columns=${[['Search', similar, 'key pinned'], ...rowColumns(collection, rows)]}
                   empty=${page > 0 ? 'There are no more rows.' : filter ? 'No row matches the filter.' : 'The collection is empty.'} />`}
       <//>
       <${Pager} page=${page} shown=${state.data?.length ?? 0} onChange=${next => setQuery({filter, page: next})} />
@@ -78,20 +79,24 @@ function Indexes({request, collection}) {
   const tones = {Finished: 'good', Failed: 'bad'};
   return html`<div class="card"><${Loaded} state=${state}>${indexes => html`
     <${Table} rows=${indexes} empty="The collection has no index. Every vector field needs one before it can be loaded." columns=${[
-      ['Name', index => index.indexName],
-      ['Field', index => index.fieldName],
-      ['Type', index => index.indexType],
+      ['Name', index => index.indexName, 'key'],
+      ['Field', index => index.fieldName, 'key'],
+      ['Type', index => index.indexType, 'key'],
       ['Metric', index => index.metricType],
-      ['State', index => html`<${Badge} tone=${tones[index.indexState] ?? 'warn'}>${index.indexState}<//> ${index.failReason}`],
-      ['Flushed rows indexed', index => index.totalRows === 0 ? html`<span class="muted">No rows are flushed yet.</span>` :
+      ['State', index => index.indexState === 'Finished' && index.totalRows === 0 ? html`<${Badge}>Waiting for a flush<//>` :
+        html`<${Badge} tone=${tones[index.indexState] ?? 'warn'}>${index.indexState}<//> ${index.failReason}`],
+      ['Flushed rows indexed', index => index.totalRows === 0 ? html`<span class="muted">New rows are searchable without it.</span>` :
         html`<${Progress} value=${index.indexedRows} max=${index.totalRows} label="${number(index.indexedRows)} of ${number(index.totalRows)}" />`],
     ]} />`}<//></div>`;
 }
 
-function Segments({request, collection}) {
+function Segments({request, collection, count}) {
+  const empty = count.rows > 0
+    ? `All rows (${number(count.rows)}) are in growing segments, and durable in the WAL. Segments are listed after a flush, which also happens automatically.`
+    : 'No segment has been flushed yet.';
   const state = useLoad(() => api.rest('segments/describe', {dbName: request.dbName, collectionID: collection.collectionID}), [], 5000);
   return html`<div class="card"><${Loaded} state=${state}>${({segmentInfos}) => html`
-    <${PagedTable} rows=${segmentInfos} empty="No segment has been flushed yet. New rows are served from growing segments." columns=${[
+    <${PagedTable} rows=${segmentInfos} empty=${empty} columns=${[
       ['Segment', segment => segment.segmentID, 'key'],
       ['State', segment => SEGMENT_STATES[segment.state] ?? segment.state],
       ['Rows', segment => number(segment.numRows), 'number'],
@@ -100,7 +105,6 @@ function Segments({request, collection}) {
     ]} />`}<//></div>`;
 }
 
-const NotLoaded = () => html`<div class="card"><${Empty}>Rows can be read once the collection is loaded.<//></div>`;
 const TABS = new Map([['rows', Rows], ['schema', Schema], ['indexes', Indexes], ['segments', Segments]]);
 
 export function Collection({params: {db = 'default', name = '', tab}}) {
@@ -109,9 +113,14 @@ export function Collection({params: {db = 'default', name = '', tab}}) {
     const collection = await api.rest('collections/describe', request);
     return {collection, count: await api.countRows(db, collection).catch(error => error)};
   }, [db, name], 5000);
+  const described = state.data?.collection;
   const current = TABS.has(tab) ? tab : 'rows';
   return html`
-    <h1><a href=${link('collections', {db})}>${db}</a> <span class="muted">/</span> ${name}</h1>
+    <header>
+      <h1><a href=${link('collections', {db})}>${db}</a> <span class="muted">/</span> ${name.split(/(?<=_)/).map(part => [part, html`<wbr />`])}</h1>
+      ${described && html`<${Actions} key=${described.collectionID} db=${db} collection=${described}
+        verbs=${[described.load === 'LoadStateNotLoad' ? 'Load' : 'Release', 'Flush', 'Compact', 'Drop']} />`}
+    </header>
     <${Loaded} state=${state}>${({collection, count}) => html`
       ${collection.description && html`<p class="hint">${collection.description}</p>`}
       <dl class="stats">
@@ -127,6 +136,6 @@ export function Collection({params: {db = 'default', name = '', tab}}) {
         <a href=${link('search', {db, name})}>search</a>
       </nav>
       <${current === 'rows' && !api.isLoaded(collection) ? NotLoaded : TABS.get(current)}
-        key=${collection.collectionID} request=${request} collection=${collection} />`}
+        key=${collection.collectionID} db=${db} request=${request} collection=${collection} count=${count} />`}
     <//>`;
 }

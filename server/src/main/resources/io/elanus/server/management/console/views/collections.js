@@ -1,7 +1,9 @@
 // The collections of a database. Only those on the current page are described and counted.
 
+import {Confirmation} from '../actions.js';
 import * as api from '../api.js';
-import {Badge, Empty, Field, Loaded, PAGE, Pager, Select, Table, html, link, naturalOrder, number, useLoad, useState} from '../ui.js';
+import {Badge, Card, Empty, Field, Loaded, PAGE, PagedTable, Pager, Select, Table, html, link, naturalOrder, number, useLoad,
+  useState} from '../ui.js';
 
 export function DatabaseSelect({db, onChange}) {
   // A user who may not list databases can still use the current one.
@@ -40,17 +42,42 @@ function Page({db, names}) {
     return `${field.name} (${dim ? dim.value : 'sparse'})`;
   }).join(', ');
   return html`<${Table} rows=${data ?? names.map(name => ({name}))} empty="No collection matches the filter." columns=${[
-    ['Name', ({name}) => html`<a href=${link('collection', {db, name})}>${name}</a>`],
+    ['Name', ({name}) => html`<a href=${link('collection', {db, name})}>${name}</a>`, 'key'],
     ['State', ({collection}) => collection && html`<${LoadState} collection=${collection} />`],
     ['Rows', ({count}) => (count ? html`<${RowCount} count=${count} />` : '…'), 'number'],
-    ['Vector fields', ({collection}) => collection && vectors(collection)],
+    ['Vector fields', ({collection}) => collection && vectors(collection), 'key'],
     ['Shards', ({collection}) => collection?.shardsNum, 'number'],
     ['Partitions', ({collection}) => collection?.partitionsNum, 'number'],
     ['Aliases', ({collection}) => collection?.aliases.join(', ')],
   ]} />`;
 }
 
-export function Collections({params: {db = 'default'}}) {
+/** The dropped collections of all databases, since a collection's database may have been dropped too. */
+function Dropped() {
+  const state = useLoad(() => api.rest('collections/list_dropped'), [], 10_000);
+  const [chosen, setChosen] = useState();
+  if (state.error ? api.isDenied(state.error) : !state.data?.length) return null;
+  const time = instant => new Date(instant).toLocaleString('en-GB', {dateStyle: 'medium', timeStyle: 'medium'});
+  const nameOf = each => `${each.dbName}.${each.collectionName}`;
+  return html`
+    <${Card} title="Recently dropped">
+      <${Loaded} state=${state}>${dropped => html`<${PagedTable} rows=${dropped} columns=${[
+        ['Action', each => html`<button onClick=${() => setChosen(each)}>Undrop</button>`, 'key'],
+        ['Collection', nameOf, 'key'],
+        ['Dropped', each => time(each.droppedAt), 'key'],
+        ['Retained until', each => time(each.expiresAt), 'key'],
+      ]} />`}<//>
+      ${chosen && html`
+        <${Confirmation} verb="Undrop" name=${nameOf(chosen)} onClose=${() => setChosen(null)}
+                         run=${names => api.rest('collections/undrop', {collectionID: chosen.collectionID, ...names})}>
+          <p>It returns with its rows and indexes, but released and without its grants.</p>
+          <${Field} label="New database (optional)"><input name="newDbName" placeholder=${chosen.dbName} /><//>
+          <${Field} label="New name (optional)"><input name="newCollectionName" placeholder=${chosen.collectionName} /><//>
+        <//>`}
+    <//>`;
+}
+
+export function Collections({params: {db = 'default'}, session}) {
   const [filter, setFilter] = useState('');
   const [chosenPage, setPage] = useState(0);
   const list = all => {
@@ -75,5 +102,6 @@ export function Collections({params: {db = 'default'}}) {
       <${DatabaseSelect} db=${db} onChange=${next => location.assign(link('collections', {db: next}))} />
       <${Field} label="Filter by name"><input type="search" value=${filter} onInput=${onFilter} /><//>
     </div>
-    <div class="card"><${Loaded} state=${useCollectionNames(db)}>${list}<//></div>`;
+    <div class="card"><${Loaded} state=${useCollectionNames(db)}>${list}<//></div>
+    ${session.monitor && html`<${Dropped} />`}`;
 }

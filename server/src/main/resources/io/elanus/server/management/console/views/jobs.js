@@ -11,12 +11,12 @@ const collectionLink = (db, name, tab = 'rows') => html`<a href=${link('collecti
 function JobTable({db, route, empty}) {
   const state = useLoad(() => api.rest(route, {dbName: db}), [db], INTERVAL_MS);
   const tone = job => (job.state.endsWith('Completed') ? 'good' : job.state.endsWith('Failed') ? 'bad' : 'warn');
-  if (state.error?.message.includes('permission deny')) return html`<${Empty}>You do not have the privilege to list these jobs.<//>`;
+  if (api.isDenied(state.error)) return html`<${Empty}>You do not have the privilege to list these jobs.<//>`;
   return html`<${Loaded} state=${state}>${({records}) => html`
     <${PagedTable} empty=${empty}
       rows=${records.filter(job => !job.dbName || job.dbName === db).sort((a, b) => naturalOrder(b.jobId, a.jobId))} columns=${[
       ['Job', job => job.jobId, 'key'],
-      ['Collection', job => collectionLink(db, job.collectionName)],
+      ['Collection', job => collectionLink(db, job.collectionName), 'key'],
       ['State', job => html`<${Badge} tone=${tone(job)}>${job.state.replace('RestoreSnapshot', '')}<//>`],
       ['Progress', job => tone(job) !== 'bad' && html`<${Progress} value=${job.progress} max="100" label="${job.progress} %" />`],
       ['Failure', job => job.reason],
@@ -27,7 +27,7 @@ function IndexBuilds() {
   return html`<${Loaded} state=${useLoad(() => api.view('indexes'), [], INTERVAL_MS)}>${({indexes, count}) => html`
     <${PagedTable} rows=${indexes} empty="All flushed rows are indexed." columns=${[
       ['Database', index => index.database],
-      ['Collection', index => collectionLink(index.database, index.collection, 'indexes')],
+      ['Collection', index => collectionLink(index.database, index.collection, 'indexes'), 'key'],
       ['Index', index => index.index],
       ['Rows', index =>
         html`<${Progress} value=${index.indexedRows} max=${index.totalRows} label="${number(index.indexedRows)} of ${number(index.totalRows)}" />`],

@@ -43,11 +43,21 @@ function point(before, after) {
   };
 }
 
-async function load() {
-  const [series, slow, recalls] = await Promise.all([api.metrics(), api.get('/api/v1/_cluster/slow_query'), api.get('/api/v1/_cluster/recall')]);
-  const reading = {series, time: Date.now() / 1000};
+async function sample() {
+  const reading = {series: await api.metrics(), time: Date.now() / 1000};
   if (previous) points = [...points, point(previous, reading)].slice(-MAX_POINTS);
   previous = reading;
+  return reading.series;
+}
+
+/** Continues the charts while another view is open. */
+export function Sampler() {
+  useLoad(sample, [], INTERVAL_MS);
+  return null;
+}
+
+async function load() {
+  const [series, slow, recalls] = await Promise.all([sample(), api.get('/api/v1/_cluster/slow_query'), api.get('/api/v1/_cluster/recall')]);
   return {series, slow, recalls, points};
 }
 
@@ -107,7 +117,7 @@ function Readings({series, slow, recalls, points}) {
     <${Resources} series=${series} />
     <${Card} title="Recall" hint="A sample of this proxy's searches is compared with exact searches. The error shrinks as more queries are measured.">
       <${PagedTable} rows=${recalls} empty="No approximate search has been measured yet." columns=${[
-        ['Collection', sample => `${sample.database}.${sample.collection}`],
+        ['Collection', sample => `${sample.database}.${sample.collection}`, 'key'],
         ['Recall', sample => sample.recall.toFixed(3), 'number'],
         ['Queries measured', sample => number(sample.queries), 'number'],
       ]} />
@@ -116,7 +126,7 @@ function Readings({series, slow, recalls, points}) {
       <${PagedTable} rows=${slow} empty="No read has taken longer than proxy.slowQuerySpanInSeconds." columns=${[
         ['Time', read => timeOfDay(read.timeMs)],
         ['Operation', read => read.operation],
-        ['Collection', read => `${read.target.database || 'default'}.${read.target.collection}`],
+        ['Collection', read => `${read.target.database || 'default'}.${read.target.collection}`, 'key'],
         ['Filter', read => html`<${Value} value=${read.target.filter} />`],
         ['Latency', read => duration(read.tookMs), 'number'],
         ['Guarantee wait', read => duration(read.waitedMs), 'number'],

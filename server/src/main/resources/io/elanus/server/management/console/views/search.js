@@ -1,9 +1,14 @@
 // A search by text, vector or row, with its hits beside the steps of its execution.
 
+import {NotLoaded} from '../actions.js';
 import * as api from '../api.js';
-import {Card, Empty, Field, Loaded, Select, Span, Table, bytes, duration, html, link, number, physicalMs, rowColumns, useLoad, useState} from '../ui.js';
+import {Card, Empty, Field, Loaded, Select, Span, bytes, duration, html, link, number, physicalMs, useLoad, useState} from '../ui.js';
 import {DatabaseSelect, useCollectionNames} from './collections.js';
+import {Hits, findMatches} from './hits.js';
 
+// Not a valid name of a field.
+const HYBRID = 'all (hybrid)';
+const MIN_CANDIDATES = 50;
 const MAX_STEPS = 200;
 const MAX_SUGGESTIONS = 50;
 const PLACEHOLDERS = {text: 'What are you looking for?', vector: '[0.1, 0.2, …]', row: 'The primary key of a row'};
@@ -12,7 +17,9 @@ function stepName(step) {
   switch (step.step) {
     case 'Read': return 'total';
     case 'Proxy-EmbedQuery': return 'embed the query';
-    case 'Delegator-Search': case 'Delegator-Query': return 'shard';
+    case 'Delegator-CountTerms': return 'count terms for BM25';
+    case 'Delegator-Search': return 'search shard';
+    case 'Delegator-Query': return 'fetch rows';
     case 'Delegator-waitTSafe': return 'wait for ServiceTime';
     case 'Delegator-Merge': return 'merge, fetch output fields';
     case 'Segment-Search': case 'Segment-Query': return `${step['segment.state']} segment`;
@@ -32,11 +39,13 @@ function stepDetails({step, startUs, us, steps, failure, 'candidates.scanned': s
     ...work,
   ] : step === 'Delegator-waitTSafe' ? [
     has('guarantee.timetick', tick => `until a time tick advanced it by ${duration(physicalMs(tick) - physicalMs(facts['service.timetick']))} or more`),
-  ] : [...Object.entries(facts).filter(([, value]) => value !== '').map(([name, value]) => `${name.replace('message.', '')} ${value}`), ...work];
+  ] : facts['message.vchannel'] ? [facts['message.vchannel'], ...work] : [...Object.entries(facts).filter(([, value]) => value !== '').map(([name, value]) => `${name.replace('message.', '')} ${value}`), ...work];
   return [...parts, failure && `failed: ${failure}`].filter(Boolean).join(' · ');
 }
 
-const flatten = (step, depth = 0) => [{step, depth}, ...(step.steps ?? []).flatMap(child => flatten(child, depth + 1))];
+// A count of terms has no hits to merge.
+const childrenOf = ({step, steps = []}) => steps.filter(child => step !== 'Delegator-CountTerms' || child.step !== 'Delegator-Merge');
+const flatten = (step, depth = 0) => [{step, depth}, ...childrenOf(step).flatMap(child => flatten(child, depth + 1))];
 
 function Waterfall({root}) {
   const steps = flatten(root);
@@ -65,32 +74,40 @@ function queryMembers(mode, query) {
   }
 }
 
-function Results({db, collection, search: {mode, query, attempt, ...options}}) {
+/** Sends the same request as `elanus search` (SearchCommand), so that both rank alike. */
+function runSearch(dbName, collection, annsFields, {mode, query, filter, limit, consistencyLevel}) {
   const scalars = [...collection.fields.filter(field => !api.isVector(field)).map(field => field.name), collection.enableDynamicField && '$meta'];
-  const state = useLoad(async () => api.call('entities/search', {
-    dbName: db, collectionName: collection.collectionName, outputFields: scalars.filter(Boolean), explain: true,
-    ...options, ...queryMembers(mode, query),
-  }), [attempt]);
-  return html`<${Loaded} state=${state}>${({data: hits, explain}) => html`
+  const request = {dbName, collectionName: collection.collectionName, outputFields: scalars.filter(Boolean), limit, consistencyLevel, explain: true};
+  const searches = annsFields.map(annsField => ({annsField, filter, ...queryMembers(mode, query)}));
+  return searches.length === 1 ? api.call('entities/search', {...request, ...searches[0]}) : api.call('entities/hybrid_search', {
+    ...request, search: searches.map(each => ({...each, limit: Math.max(limit, MIN_CANDIDATES)})), rerank: {strategy: 'rrf'},
+  });
+}
+
+const fieldsForText = collection => collection.fields.filter(field => api.isVector(field) && field.isFunctionOutput).map(field => field.name);
+
+function Results({db, collection, search}) {
+  const annsFields = search.annsField === HYBRID ? fieldsForText(collection) : [search.annsField];
+  const state = useLoad(async () => {
+    const response = await runSearch(db, collection, annsFields, search);
+    return search.mode !== 'text' ? response : findMatches(db, collection, annsFields, search.query, response.data)
+      .then(matches => ({...response, matches}), error => ({...response, hint: `Matches are not highlighted: ${error.message}`}));
+  }, [search.attempt]);
+  return html`<${Loaded} state=${state}>${({data: hits, explain, matches, hint}) => html`
     <div class="grid results">
-      <${Card} title="Hits">
-        <${Table} rows=${hits} empty="No row matches." columns=${[
-          ['Score', hit => Number(hit.distance).toPrecision(4), 'number'],
-          ['Row', hit => html`
-            <dl class="fields">
-              ${rowColumns(collection, [hit], field => field.name !== 'distance').map(([name, value]) => html`
-                <div><dt>${name}</dt><dd>${value(hit)}</dd></div>`)}
-            </dl>`],
-        ]} />
+      <${Card} title="Hits" hint=${hint}><${Hits} db=${db} collection=${collection} hits=${hits} matches=${matches} /><//>
+      <${Card} title="Execution" hint=${annsFields.length > 1 && `Each of ${annsFields.join(', ')} is searched, and the ranks are fused.`}>
+        <${Waterfall} root=${explain} />
       <//>
-      <${Card} title="Execution"><${Waterfall} root=${explain} /><//>
     </div>`}<//>`;
 }
 
 function SearchForm({db, collection, row}) {
-  const fields = collection.fields.filter(api.isVector);
-  const modesOf = name => [fields.find(field => field.name === name).isFunctionOutput ? 'text' : 'vector', 'row'];
-  const first = (fields.find(field => field.isFunctionOutput && field.type === 'FloatVector') ?? fields[0]).name;
+  const fields = collection.fields.filter(api.isVector), forText = fieldsForText(collection);
+  const choices = [...(forText.length > 1 ? [HYBRID] : []), ...fields.map(field => field.name)];
+  const modesOf = name => (name === HYBRID ? ['text'] : [forText.includes(name) ? 'text' : 'vector', 'row']);
+  const forRow = (fields.find(field => field.isFunctionOutput && field.type === 'FloatVector') ?? fields[0]).name;
+  const first = row !== undefined ? forRow : forText.length === 1 ? forText[0] : choices[0];
   const [form, setForm] = useState({
     annsField: first, mode: row === undefined ? modesOf(first)[0] : 'row', query: row ?? '', filter: '', limit: 10, consistencyLevel: 'Strong',
   });
@@ -110,8 +127,8 @@ function SearchForm({db, collection, row}) {
         <button class="primary">Search</button>
       </div>
       <div class="toolbar">
-        <${Select} label="Field" value=${form.annsField} options=${fields.map(field => field.name)}
-                   onChange=${annsField => set({annsField, mode: form.mode === 'row' ? 'row' : modesOf(annsField)[0]})} />
+        <${Select} label="Field" value=${form.annsField} options=${choices}
+                   onChange=${annsField => set({annsField, mode: modesOf(annsField).includes(form.mode) ? form.mode : modesOf(annsField)[0]})} />
         <${Field} label="Filter" wide><input value=${form.filter} onInput=${event => set({filter: event.target.value})} /><//>
         <${Field} label="Limit">
           <input type="number" min="1" max="100" required value=${form.limit} onInput=${event => set({limit: event.target.value})} />
@@ -124,7 +141,8 @@ function SearchForm({db, collection, row}) {
 }
 
 function CollectionSearch({db, name, row}) {
-  const state = useLoad(() => api.rest('collections/describe', {dbName: db, collectionName: name}), [db, name]);
+  const state = useLoad(() => api.rest('collections/describe', {dbName: db, collectionName: name}), [db, name], 5000);
+  if (state.data && !api.isLoaded(state.data)) return html`<${NotLoaded} db=${db} collection=${state.data} />`;
   return html`<${Loaded} state=${state}>${collection => (collection.fields.some(api.isVector)
     ? html`<${SearchForm} key=${`${collection.collectionID}/${row}`} db=${db} collection=${collection} row=${row} />`
     : html`<${Empty}>The vectors of this collection are in struct arrays, which the console cannot search.<//>`)}<//>`;
@@ -143,7 +161,7 @@ export function Search({params: {db = 'default', name: chosen, row}}) {
     <h1>Search</h1>
     <div class="toolbar">
       <${DatabaseSelect} db=${db} onChange=${next => location.assign(link('search', {db: next}))} />
-      <${Field} label="Collection">
+      <${Field} label="Collection" wide>
         <input list="collections" value=${typed ?? name ?? ''} onInput=${event => setTyped(event.target.value)} onChange=${choose} />
       <//>
       <datalist id="collections">${suggestions.map(each => html`<option value=${each} />`)}</datalist>

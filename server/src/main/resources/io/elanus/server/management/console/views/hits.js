@@ -1,0 +1,81 @@
+// The hits of a search, with the terms of the query marked in their texts.
+
+import * as api from '../api.js';
+import {Empty, html, link, rowColumns, useState} from '../ui.js';
+
+const BM25 = 1;
+const SUMMARY_FIELDS = 6;
+const EXCERPT_CHARS = 280, LEAD_CHARS = 80;
+
+// Keeps a request below the management port's limit of 1 MB, even if every character is escaped.
+const MAX_ANALYZED_CHARS = 150_000;
+
+/** Returns the sorted, disjoint [start, end] in `text` of `tokens`, whose offsets count UTF-8 bytes and may overlap. */
+function rangesOf(text, tokens) {
+  const bytes = new TextEncoder().encode(text), decoder = new TextDecoder('utf-8', {ignoreBOM: true});
+  let offset = 0, index = 0;
+  const advance = target => {
+    index += decoder.decode(bytes.subarray(offset, target)).length;
+    offset = Math.max(offset, target);
+    return index;
+  };
+  return tokens.sort((a, b) => a.startOffset - b.startOffset)
+    .map(token => [advance(token.startOffset), advance(token.endOffset)])
+    .filter(([start, end]) => start < end);
+}
+
+/**
+ * Returns a Map from each text field that BM25 has searched to the ranges that match `query` in each hit. The server's
+ * highlighter supports neither hybrid searches nor REST, so this compares the tokens of the field's own analyzer.
+ */
+export async function findMatches(dbName, {collectionName, functions}, annsFields, query, hits) {
+  const searched = functions.filter(each => each.type === BM25 && annsFields.includes(each.outputFieldNames[0]));
+  return new Map(await Promise.all(searched.map(async ({inputFieldNames: [fieldName]}) => {
+    const texts = hits.map(hit => String(hit[fieldName] ?? '').slice(0, MAX_ANALYZED_CHARS / hits.length).toWellFormed());
+    const {results: [ofQuery, ...ofHits]} =
+      await api.rest('common/run_analyzer', {dbName, collectionName, fieldName, text: [query, ...texts], withDetail: true});
+    const terms = new Set(ofQuery.tokens.map(each => each.token));
+    return [fieldName, ofHits.map(({tokens}, i) => rangesOf(texts[i], tokens.filter(each => terms.has(each.token))))];
+  })));
+}
+
+/** Shows all of `text`, or an excerpt that includes the first of `ranges`. */
+function Marked({text, ranges = [], isWhole}) {
+  // Cuts between words, unless the script has no spaces.
+  const cutNear = index => index + (text.slice(index, index + 20).search(/\s|[\udc00-\udfff]/) + 1);
+  const first = ranges[0]?.[0] ?? 0;
+  const from = isWhole || first < EXCERPT_CHARS - LEAD_CHARS ? 0 : cutNear(first - LEAD_CHARS);
+  const to = isWhole ? text.length : cutNear(from + EXCERPT_CHARS);
+  const shown = ranges.filter(([start]) => start < to);
+  return [
+    from > 0 && '… ',
+    shown.map(([start, end], i) => [text.slice(shown[i - 1]?.[1] ?? from, start), html`<mark>${text.slice(start, end)}</mark>`]),
+    text.slice(shown.at(-1)?.[1] ?? from, to),
+    to < text.length && '…',
+  ];
+}
+
+function Hit({db, collection, hit: {distance, ...row}, rangesIn}) {
+  const [isOpen, setOpen] = useState(false);
+  const columns = rowColumns(collection, [row]);
+  const texts = columns.filter(([name, , kind]) => ['title', 'text'].includes(kind) && typeof row[name] === 'string');
+  const others = columns.filter(column => !texts.includes(column));
+  const summary = others.filter(([name]) => (row[name] ?? '') !== '').slice(0, SUMMARY_FIELDS);
+  return html`
+    <li class=${isOpen ? 'open' : ''}>
+      ${texts.map(([name, , kind]) =>
+        html`<p class=${kind} title=${name}><${Marked} text=${row[name]} ranges=${rangesIn(name)} isWhole=${isOpen} /></p>`)}
+      <dl class="fields">${(isOpen ? others : summary).map(([name, value]) => html`<div><dt>${name}</dt><dd>${value(row, isOpen)}</dd></div>`)}</dl>
+      <footer>
+        <span class="muted">score <data value=${distance}>${Number(distance).toPrecision(4)}</data></span>
+        <a href=${link('search', {db, name: collection.collectionName, row: row[api.keyField(collection)]})}>Find similar</a>
+        <button aria-expanded=${isOpen} onClick=${() => setOpen(!isOpen)}>${isOpen ? 'Show less' : 'Show all'}</button>
+      </footer>
+    </li>`;
+}
+
+/** `matches` is the result of findMatches, if any. */
+export const Hits = ({db, collection, hits, matches}) => hits.length === 0 ? html`<${Empty}>No row matches.<//>` : html`
+  <ol class="hits">
+    ${hits.map((hit, i) => html`<${Hit} db=${db} collection=${collection} hit=${hit} rangesIn=${name => matches?.get(name)?.[i]} />`)}
+  </ol>`;
