@@ -13,6 +13,8 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -28,10 +30,19 @@ class ProcessTest {
     return HttpClient.newHttpClient().send(request.build(), HttpResponse.BodyHandlers.ofString()).body();
   }
 
+  @BeforeAll
+  static void create() throws Exception {
+    post(db.uri(), "collections/create", "'collectionName':'notes','dimension':2,'params':{'consistencyLevel':'Strong'}");
+  }
+
+  @AfterAll
+  static void outlivesTheNestedClass() throws Exception {
+    assertTrue(post(db.uri(), "collections/list", "").contains("notes"));
+  }
+
   @Test
   void searches() throws Exception {
     assertEquals(17, Runtime.version().feature());
-    post(db.uri(), "collections/create", "'collectionName':'notes','dimension':2,'params':{'consistencyLevel':'Strong'}");
     post(db.uri(), "entities/insert", "'collectionName':'notes','data':[{'id':1,'vector':[1,0],'text':'north'}]");
     String hits = post(db.uri(), "entities/search", "'collectionName':'notes','data':[[1,0]],'outputFields':['text']");
     assertTrue(hits.contains("north"), hits);
