@@ -1,6 +1,8 @@
 package io.elanus.wire.service;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.NodeId;
@@ -224,6 +226,16 @@ public interface CatalogService {
       boolean awaitsRestore) {
     public CollectionView {
       aliases = List.copyOf(aliases);
+    }
+
+    /// Returns this view, or fails like a collection that is still loading if it awaits a restore.
+    public CollectionView requireRestored() {
+      if (awaitsRestore) {
+        throw DbException.withMessageSuffix(
+            ErrorCode.COLLECTION_NOT_FULLY_LOADED,
+            "it is being restored, and has unique keys or a version field; write after the restore");
+      }
+      return this;
     }
   }
 

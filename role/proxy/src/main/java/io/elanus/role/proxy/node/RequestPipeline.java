@@ -176,19 +176,10 @@ final class RequestPipeline {
         });
   }
 
-  /// Fails like a collection that is still loading while writes must wait for a restore.
   private CompletableFuture<CatalogService.CollectionView> reload(
       CallContext context, QuotaRequest quota, CatalogService.CollectionView cached) {
     deps.caches().collections().invalidate(quota.database(), List.of(), cached.meta().id());
-    return findCollection(context, quota)
-        .thenApply(current -> {
-          if (current.awaitsRestore()) {
-            throw DbException.withMessageSuffix(
-                ErrorCode.COLLECTION_NOT_FULLY_LOADED,
-                "it is being restored, and has unique keys or a version field; write after the restore");
-          }
-          return current;
-        });
+    return findCollection(context, quota).thenApply(CatalogService.CollectionView::requireRestored);
   }
 
   /// Resolves the collection of a request, retrying if the proxy has too many lookups waiting.

@@ -107,6 +107,7 @@ public final class WriteSteps {
       long schemaTimestamp,
       CachedCollection collection,
       Function<CachedCollection, CompletableFuture<WriteResponse>> work) {
+    collection.view().requireRestored(); // The name may have been reused since the admission.
     if (!write.isPartlyApplied()) {
       checkSchemaTimestamp(collection, schemaTimestamp);
     }
