@@ -6,6 +6,7 @@ import gzip
 import json
 import os
 import pty
+import re
 import signal
 import subprocess
 
@@ -165,6 +166,16 @@ def test_a_table_without_text_is_searched_by_its_values(server, tmp_path):
     assert server.json(*command)["written"] == 1
     [hit] = server.json("search", "counts", "2025", "--output", "kites,_row_text")
     assert (hit["fields"]["kites"], hit["fields"]["_row_text"]) == (3.5, "kites: 3.5, year: 2025")
+
+
+def test_lines_above_the_header_are_skipped_on_request(server, tmp_path):
+    file = tmp_path / "titled.csv"
+    file.write_text("# Sightings; spring; 2025\r\n\r\nid,text\r\n1,a red kite\r\n2,a barn owl,extra\r\n")
+    command = ["import", file, "--collection", "titled", "--model", "none", "--skip-lines", "2"]
+    assert re.search(r"titled.csv\D+5\b.*has 3 values", server.run(*command, status=1).stderr)
+    file.write_text(file.read_text().replace(",extra", ""))
+    server.run(*command)
+    assert [row["text"] for row in server.rows("titled", ["text"])] == ["a red kite", "a barn owl"]
 
 
 GOOD_ROWS = 25_000  # More than the sample and than a batch, so rows have been written before the bad one.

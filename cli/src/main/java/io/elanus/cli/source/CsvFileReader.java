@@ -1,5 +1,6 @@
 package io.elanus.cli.source;
 
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PushbackReader;
 import java.io.Reader;
@@ -70,7 +71,11 @@ final class CsvFileReader implements FileReader {
     this.encoding = encoding;
     this.notes = note -> notes.accept(file + ": " + note);
     this.input = new CountingInput(file);
-    PushbackReader text = new PushbackReader(input.reader(encoding), SEPARATOR_PROBE_CHARS);
+    BufferedReader lines = new BufferedReader(input.reader(encoding));
+    for (int i = 0; i < options.skippedLines() && lines.readLine() != null; i++) {
+      input.beginRow();
+    }
+    PushbackReader text = new PushbackReader(lines, SEPARATOR_PROBE_CHARS);
     char separator = options.delimiter() == null ? separator(text) : options.delimiter();
     this.suspectsQuotes = separator == '\t' && options.quoted() == null;
     CSVFormat.Builder format =
@@ -151,7 +156,7 @@ final class CsvFileReader implements FileReader {
 
   private @Nullable String defectOf(List<String> values, int columns) {
     if (values.stream().skip(columns).anyMatch(value -> !value.isEmpty())) {
-      return "the row has %d values, but the file has %d columns; try --delimiter, or --header=no if the first line is a title"
+      return "the row has %d values, but the file has %d columns; try --delimiter, or --skip-lines if the file starts with a title or comments"
           .formatted(values.size(), columns);
     }
     return values.stream().anyMatch(value -> value.indexOf(CountingInput.MALFORMED) >= 0)
@@ -215,7 +220,7 @@ final class CsvFileReader implements FileReader {
   /// Skips empty lines, but counts them.
   private @Nullable Line nextLine() {
     while (true) {
-      long number = parser.getCurrentLineNumber() + 1;
+      long number = options.skippedLines() + parser.getCurrentLineNumber() + 1;
       input.beginRow();
       try {
         if (!records.hasNext()) {

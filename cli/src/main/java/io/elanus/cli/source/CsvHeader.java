@@ -54,7 +54,7 @@ final class CsvHeader {
                     || areLabels(typed, hasYearAboveValues)));
     notes.accept(
         isHeader
-            ? "the first row is taken for the header; if it is data, add --header=no"
+            ? "the first row is taken for the header; if it is data, add --header=no, and if it is a title, --skip-lines"
             : "the first row is taken for data, and the columns are numbered; if it is a header, add --header=yes");
     return isHeader;
   }

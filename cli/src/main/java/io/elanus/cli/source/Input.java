@@ -73,7 +73,8 @@ public final class Input {
           tables.isEmpty() || totalBytes(documents) > totalBytes(tables) ? documents : tables;
       boolean hasCsv = chosen.stream().anyMatch(entry -> entry.format == Format.CSV);
       if (options.needsCsv() && !hasCsv) {
-        throw new CommandException("--delimiter, --quotes and --header apply only to CSV files");
+        throw new CommandException(
+            "--delimiter, --quotes, --header and --skip-lines apply only to CSV files");
       }
       if (options.encoding() != null && !hasCsv && chosen.getFirst().format != Format.TEXT) {
         throw new CommandException("--encoding applies only to CSV and text files");

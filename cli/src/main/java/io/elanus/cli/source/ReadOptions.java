@@ -9,16 +9,22 @@ import org.jspecify.annotations.Nullable;
 /// @param quoted whether values can be enclosed in double quotes; null assumes so, but rejects
 ///   tab-separated values that look as if a stray quote had joined several rows
 /// @param hasHeader whether the first row names the columns
+/// @param skippedLines the number of lines before the first row
 public record ReadOptions(
     @Nullable Character delimiter,
     @Nullable Boolean quoted,
     @Nullable Boolean hasHeader,
-    @Nullable Charset encoding) {
+    @Nullable Charset encoding,
+    int skippedLines) {
   public static final ReadOptions DETECTED =
       new ReadOptions(
-          /* delimiter= */ null, /* quoted= */ null, /* hasHeader= */ null, /* encoding= */ null);
+          /* delimiter= */ null,
+          /* quoted= */ null,
+          /* hasHeader= */ null,
+          /* encoding= */ null,
+          /* skippedLines= */ 0);
 
   boolean needsCsv() {
-    return delimiter != null || quoted != null || hasHeader != null;
+    return delimiter != null || quoted != null || hasHeader != null || skippedLines > 0;
   }
 }

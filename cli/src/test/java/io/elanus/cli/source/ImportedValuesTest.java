@@ -204,7 +204,11 @@ class ImportedValuesTest {
             "a.tsv",
             STRAY_QUOTES,
             new ReadOptions(
-                /* delimiter= */ null, quoted, /* hasHeader= */ null, /* encoding= */ null),
+                /* delimiter= */ null,
+                quoted,
+                /* hasHeader= */ null,
+                /* encoding= */ null,
+                /* skippedLines= */ 0),
             Map.of());
 
     assertThat(imported.column("x").rows()).isEqualTo(quoted ? 1 : 3);
@@ -216,7 +220,12 @@ class ImportedValuesTest {
         read(
             "a.csv",
             "vec!x\n[1,2]!a,b;c\n",
-            new ReadOptions('!', /* quoted= */ null, /* hasHeader= */ null, /* encoding= */ null),
+            new ReadOptions(
+                '!',
+                /* quoted= */ null,
+                /* hasHeader= */ null,
+                /* encoding= */ null,
+                /* skippedLines= */ 0),
             Map.of());
 
     assertThat(imported.column("x").stringAt(0)).isEqualTo("a,b;c");
