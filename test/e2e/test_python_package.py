@@ -14,6 +14,7 @@ from harness.process import is_running, wait_for
 @pytest.fixture(autouse=True)
 def launcher(monkeypatch):
     monkeypatch.setenv("ELANUS_LAUNCHER", str(ELANUS))
+    monkeypatch.setenv("JAVA_OPTS", "-javaagent:of-another-program.jar")
     monkeypatch.setenv("PYTHONPATH", str(ROOT / "dist/python"))
 
 

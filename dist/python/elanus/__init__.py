@@ -23,6 +23,8 @@ _RECORDED = 1767225600  # The modification time of the jars when the AOT cache w
 _READY = "elanus ready: "
 _DEFAULTS = {"proxy.bind": "127.0.0.1", "proxy.port": 0, "common.http.managementPort": -1}
 _STOP_TIMEOUT_SECONDS = 15
+# These are meant for other JVMs, and may name agents that the runtime lacks.
+_JVM_VARIABLES = "JAVA_OPTS", "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS"
 
 _running: set[Server] = set()
 # Keeps a fork from inheriting the pipe of a server that is not in _running yet.
@@ -56,6 +58,7 @@ class Server:
         command = [_launcher(), "standalone", "--stop-on-eof"]
         for key, value in {**_DEFAULTS, **(settings or {})}.items():
             command += ["--set", f"{key}={str(value).lower() if isinstance(value, bool) else value}"]
+        environment = {name: value for name, value in _environment().items() if name not in _JVM_VARIABLES}
         self._is_temporary = directory is None
         self.directory = Path(tempfile.mkdtemp(prefix="elanus") if directory is None else directory).expanduser().absolute()
         self.uri = ""
@@ -63,7 +66,7 @@ class Server:
         self._settled = threading.Event()
         with _spawning:
             # In a session of its own, the server survives a Ctrl-C that only interrupts a notebook's cell.
-            self._child = subprocess.Popen([*command, "--data", self.directory], env=_environment(), start_new_session=True, bufsize=0,
+            self._child = subprocess.Popen([*command, "--data", self.directory], env=environment, start_new_session=True, bufsize=0,
                                            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
             _running.add(self)
         self.pid = self._child.pid
