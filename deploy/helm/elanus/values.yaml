@@ -80,7 +80,8 @@ networkPolicy:
   # Who may reach the client port. An empty list allows everyone.
   clientsFrom: []
   # Who may reach the management port, by default the pods of this namespace. Add the namespace of Prometheus.
-  # An empty list allows only the kubelet's probes.
+  # An empty list allows only the kubelet's probes. A proxy's console serves the REST API there, so restrict this
+  # list whenever you restrict clientsFrom.
   managementFrom:
     - podSelector: {}
 
