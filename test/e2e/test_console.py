@@ -357,13 +357,13 @@ def test_other_sites_can_neither_act_nor_read_nor_frame(browser, site):
 def write_films(file):
     """Writes a table of 13 columns, of which several hold long texts."""
     rng = random.Random(1)
-    people = ["Amara Okafor", "Jiří Novák", "Mei Tanaka", "Lucía Fernández", "Tom Whitfield", "Priya Raman", "Søren Dahl"]
+    places = ["Buenos Aires", "České Budějovice", "Kuala Lumpur", "San Sebastián", "New Orleans", "Addis Ababa", "Tromsø"]
     heroes = ["A retired detective", "A young cook", "The last lighthouse keeper", "An exiled pianist", "A stubborn farmer"]
     deeds = ["returns to the island where it all began", "hunts a thief through the winter markets", "inherits a failing hotel",
              "crosses the desert with a stranger's letters", "uncovers a secret that the river town has kept for decades"]
     films = [{"type": rng.choice(["Movie", "TV Show"]),
               "title": f"The {rng.choice(['Winter', 'Silent', 'Last', 'Secret'])} {rng.choice(['Island', 'River', 'Detective', 'Hotel'])}",
-              "director": rng.choice(people), "cast": ", ".join(rng.sample(people, 6)), "country": "United Kingdom, France, Japan",
+              "premiere": rng.choice(places), "sets": ", ".join(rng.sample(places, 6)), "country": "United Kingdom, France, Japan",
               "date_added": f"September {i % 28 + 1}, 2021", "release_year": 1900 + i, "rating": "PG-13", "duration": f"{80 + i} min",
               "listed_in": "Dramas, Independent Movies, International Movies", "language": "English", "votes": rng.randrange(90_000),
               "description": " ".join(f"{rng.choice(heroes)} {rng.choice(deeds)}." for _ in range(rng.randint(6, 14)))}
