@@ -33,6 +33,13 @@
           </compilerArgs>
         </configuration>
       </plugin>
+      <plugin>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <!-- The full tier runs it with the scalar kernels. -->
+          <excludes><exclude>**/*$*</exclude><exclude>**/IvfPagingTest.java</exclude></excludes>
+        </configuration>
+      </plugin>
     </plugins>
   </build>
   <profiles>
@@ -60,6 +67,14 @@
                   <test>*KernelsTest</test>
                   <argLine>${test.jvm.flags} -XX:MaxVectorSize=32</argLine>
                   <reportNameSuffix>256-bit</reportNameSuffix>
+                </configuration>
+              </execution>
+              <execution>
+                <id>scalar-kernels</id>
+                <goals><goal>test</goal></goals>
+                <configuration>
+                  <test>IvfPagingTest</test>
+                  <argLine>${test.jvm.flags} -XX:TieredStopAtLevel=1</argLine>
                 </configuration>
               </execution>
             </executions>

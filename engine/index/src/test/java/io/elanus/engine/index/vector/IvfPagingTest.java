@@ -13,6 +13,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// Tests that a result of an IVF index is a prefix of any longer one, as offset pages require.
+///
+/// Needs the scalar kernels (`-Dtest.jit.level=1`). The last bits of a SIMD score change when the
+/// JIT compiler compiles the kernel, which swaps nearly equal hits between two searches.
 class IvfPagingTest {
   private static final int ROWS = 3000;
   private static final int QUERIES = 8;
