@@ -65,8 +65,8 @@ def test_advice_on_a_running_server(tmp_path):
         assert "run 'elanus verify'" in server.run("backup", "--to", tmp_path / "other", status=1).stderr
         assert "restore a backup, or run 'elanus repair'" in server.run("verify", status=1).stdout
         refused = server.run("repair", "--yes", status=1)
-        assert "drop the snapshot first" in refused.stderr and "run the command again" in refused.stdout
-        MilvusClient(server.uri).drop_snapshot("kept", "notes")
+        assert "jobs/snapshot/drop" in refused.stderr and "run the command again" in refused.stdout
+        server.rest("jobs/snapshot/drop", collectionName="notes", snapshotName="kept")
         server.run("repair", "--yes")
         wait_for("the health check", lambda: rest.get(f"{server.management_uri}/healthz"))
 

@@ -19,7 +19,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// The `/jobs/snapshot` routes, which create, export and restore snapshots.
+/// The `/jobs/snapshot` routes, which create, drop, export and restore snapshots.
 ///
 /// Thread-safe.
 final class SnapshotRoutes {
@@ -36,6 +36,10 @@ final class SnapshotRoutes {
             .required("collectionName", "snapshotName")
             .optional("description", "asOf")
             .handler(this::create),
+        RestRoute.post("/jobs/snapshot/drop", Operation.DROP_SNAPSHOT)
+            .summary("Drops a snapshot")
+            .required("collectionName", "snapshotName")
+            .handler(this::drop),
         RestRoute.post("/jobs/snapshot/export", Operation.EXPORT_SNAPSHOT)
             .summary("Exports a snapshot to the object store")
             .required("collectionName", "snapshotName", "targetS3Path")
@@ -68,6 +72,13 @@ final class SnapshotRoutes {
                 call.getString("description", ""),
                 asOf == null || asOf.isNull() ? null : History.parse(JsonMembers.asString(asOf))))
         .thenApply(_ -> RestJson.data(NODES.objectNode()));
+  }
+
+  private CompletableFuture<ObjectNode> drop(RestCall call) {
+    DdlRequest request =
+        new DdlRequest.DropSnapshot(
+            call.database(), call.collectionName(), call.requireString("snapshotName"));
+    return proxy.ddl(call.context(), request).thenApply(_ -> RestJson.data(NODES.objectNode()));
   }
 
   private CompletableFuture<ObjectNode> export(RestCall call) {

@@ -48,7 +48,7 @@ public record OnlineRepair(SchedulerDeps deps, ObjectStore objects, Scrubber scr
       if (DataFile.listAll(snapshot.collection(), List.of(), List.of(), List.of(snapshot))
           .containsKey(file.path())) {
         throw DbException.invalid(
-            "snapshot %s of collection %s refers to %s; drop the snapshot first"
+            "snapshot %s of collection %s refers to %s; drop the snapshot first, with drop_snapshot or the REST route jobs/snapshot/drop"
                 .formatted(snapshot.name(), snapshot.collection().name(), file.path()));
       }
     }
