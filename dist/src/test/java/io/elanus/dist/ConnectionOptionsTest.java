@@ -122,6 +122,7 @@ class ConnectionOptionsTest {
 
     assertAllFail(1, message, Map.of("ELANUS_URI", CLOSED));
     assertAllFail(1, message, Map.of("ELANUS_URI", uri), "--uri", "127.0.0.1:1");
+    assertAllFail(1, "cannot reach http://[::1]:1: ", Map.of(), "--uri", "[::1]:1");
     assertAllFail(1, "a URI must not contain credentials", Map.of(), "--uri", "a:b@host");
   }
 

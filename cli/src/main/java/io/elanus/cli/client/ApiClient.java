@@ -185,6 +185,8 @@ public final class ApiClient implements AutoCloseable {
             case UnknownHostException _, UnresolvedAddressException _ -> "unknown host";
             case SSLException e when NOT_TLS.matcher(String.valueOf(e.getMessage())).find() ->
                 "it does not use TLS; use http://";
+            case SSLException e when e.toString().toLowerCase(Locale.ROOT).contains("certificate_required") ->
+                "it requires a client certificate; pass --cert and --key";
             case CertificateException e ->
                 "its certificate was rejected; check --ca and the host name ("
                     + e.getMessage()
@@ -275,8 +277,10 @@ public final class ApiClient implements AutoCloseable {
   private synchronized ManagedChannel connection() {
     if (channel == null) {
       CHANNEL_LOG.setLevel(Level.SEVERE);
+      // The address is the path of the target, where the brackets of IPv6 must be escaped.
+      String address = uri().getAuthority().replace("[", "%5B").replace("]", "%5D");
       channel =
-          Grpc.newChannelBuilder("dns:///" + uri().getAuthority(), credentials())
+          Grpc.newChannelBuilder("dns:///" + address, credentials())
               .maxInboundMessageSize(MAX_RESPONSE_BYTES)
               .disableRetry()
               .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)

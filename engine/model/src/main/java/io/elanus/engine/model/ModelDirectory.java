@@ -80,7 +80,10 @@ record ModelDirectory(
   static Path find(Path root, String name) {
     Path directory = resolveWithin(root, name);
     if (directory == null || !Files.isDirectory(directory)) {
-      throw DbException.invalid("model [" + name + "] was not found in the model directory");
+      throw DbException.invalid(
+          "model ["
+              + name
+              + "] was not found in the model directory; copy it there, or use the REST route models/install");
     }
     return directory;
   }
