@@ -40,6 +40,27 @@ def test_a_temporary_directory_is_deleted_also_after_a_failed_start(tmp_path, mo
     assert list(tmp_path.iterdir()) == []
 
 
+@pytest.mark.parametrize("variable", ["LC_ALL=C", "LANG=", "LANG=xx_YY.UTF-8", "LC_TIME=xx_YY.UTF-8"])
+def test_a_directory_name_needs_no_working_locale(tmp_path, monkeypatch, variable):
+    monkeypatch.setenv(*variable.split("="))
+    with elanus.Server(tmp_path / "données"):
+        assert (tmp_path / "données/logs").is_dir()
+
+
+def test_a_setting_can_be_a_list():
+    with elanus.Server(settings={"elanus.http.allowedOrigins": ["https://a.example", "https://b.example"]}) as server:
+        assert rest.call(server.uri, "collections/list", {}, {"Origin": "https://b.example"}) == []
+
+
+def test_a_crash_at_startup_is_reported_with_its_message(tmp_path, monkeypatch):
+    script = tmp_path / "elanus"
+    script.write_text("#!/bin/sh\necho java.lang.UnsatisfiedLinkError\nprintf '\\tat frame%s\\n' $(seq 50)\n")
+    script.chmod(0o755)
+    monkeypatch.setenv("ELANUS_LAUNCHER", str(script))
+    with pytest.raises(elanus.ServerError, match="UnsatisfiedLinkError"):
+        elanus.Server()
+
+
 PARENT = """
 import concurrent.futures, elanus, os, sys
 with concurrent.futures.ThreadPoolExecutor() as short_lived:

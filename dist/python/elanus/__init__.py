@@ -57,7 +57,7 @@ class Server:
     def __init__(self, directory: str | os.PathLike | None = None, settings: Mapping[str, object] | None = None, timeout: float = 600):
         command = [_launcher(), "standalone", "--stop-on-eof"]
         for key, value in {**_DEFAULTS, **(settings or {})}.items():
-            command += ["--set", f"{key}={str(value).lower() if isinstance(value, bool) else value}"]
+            command += ["--set", f"{key}={_format(value)}"]
         environment = {name: value for name, value in _environment().items() if name not in _JVM_VARIABLES}
         self._is_temporary = directory is None
         self.directory = Path(tempfile.mkdtemp(prefix="elanus") if directory is None else directory).expanduser().absolute()
@@ -84,7 +84,8 @@ class Server:
         """Reads to the end, because a full pipe would block the server."""
         with self._child.stdout as pipe, open(pipe.fileno(), encoding="utf-8", errors="replace", closefd=False) as lines:
             for line in lines:
-                self._output.append(line.rstrip())
+                if not line.startswith("\tat "):  # A stack trace would displace its own message.
+                    self._output.append(line.rstrip())
                 if line.startswith(_READY) and not self.uri:
                     self.uri = line[len(_READY):].split()[0]
                     self._settled.set()
@@ -109,6 +110,12 @@ class Server:
 
     def __exit__(self, *exception: object) -> None:
         self.close()
+
+
+def _format(value: object) -> str:
+    if isinstance(value, (list, tuple)):
+        return ",".join(map(_format, value))
+    return str(value).lower() if isinstance(value, bool) else str(value)
 
 
 def _launcher() -> str:

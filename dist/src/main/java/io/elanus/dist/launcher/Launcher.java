@@ -1,5 +1,6 @@
 package io.elanus.dist.launcher;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -60,6 +61,13 @@ public final class Launcher {
     UserOptions user = UserOptions.parse(environment.getOrDefault("USER_JVM_OPTIONS", ""));
     List<String> variables = new ArrayList<>();
     List<String> options = new ArrayList<>(Installation.COMMON_OPTIONS);
+    // The JVM ignores this variable on Linux, and cannot load native libraries from a noexec /tmp.
+    String temporary = environment.getOrDefault("TMPDIR", "");
+    if (temporary.startsWith("/")
+        && new File(temporary).isDirectory()
+        && !user.anyStartsWith("-Djava.io.tmpdir=")) {
+      options.add("-Djava.io.tmpdir=" + temporary);
+    }
     if (command.equals("standalone") || ROLES.contains(command)) {
       long budgetMb = ServerHeap.budgetMb(arguments, environment);
       options.addAll(ServerHeap.options(installation, user, budgetMb));

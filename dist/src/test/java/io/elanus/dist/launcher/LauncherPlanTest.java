@@ -68,6 +68,18 @@ class LauncherPlanTest {
   }
 
   @Test
+  void usesTmpdirUnlessItIsMissingOrUserSetsTheProperty() throws IOException {
+    environment.put("TMPDIR", directory.resolve("absent").toString());
+    assertThat(plan("standalone").options()).noneMatch(option -> option.contains("tmpdir"));
+
+    environment.put("TMPDIR", directory.toString());
+    assertThat(plan("standalone").options()).contains("-Djava.io.tmpdir=" + directory);
+
+    setUserOptions("-XX:+UseZGC -Djava.io.tmpdir=/other");
+    assertThat(plan("standalone").options()).noneMatch(option -> option.contains("tmpdir"));
+  }
+
+  @Test
   void importOmitsOptimizingCompilerOnlyToSynchronize() throws IOException {
     assertThat(plan("import", "docs", "--sync").options()).contains("-XX:TieredStopAtLevel=1");
     assertThat(plan("import", "docs").options()).doesNotContain("-XX:TieredStopAtLevel=1");
