@@ -11,7 +11,9 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -75,6 +77,20 @@ class ProcessTest {
     ProcessHandle server = parent.children().findFirst().orElseThrow();
     parent.destroyForcibly();
     server.onExit().get(1, TimeUnit.MINUTES);
+  }
+
+  @Test
+  void cacheIsReadableByOthersAndSurvivesACleanupOfOldFiles(@TempDir Path cache) throws Exception {
+    String shared = System.setProperty("elanus.cache", cache.toString());
+    try {
+      ElanusProcess.temporary(Map.of()).close();
+      Path image = cache.toFile().listFiles()[0].toPath();
+      assertEquals(Files.getPosixFilePermissions(image.resolve("lib")), Files.getPosixFilePermissions(image));
+      assertEquals(0, new ProcessBuilder("find", cache.toString(), "-type", "f", "-delete").start().waitFor());
+      ElanusProcess.temporary(Map.of()).close();
+    } finally {
+      System.setProperty("elanus.cache", shared);
+    }
   }
 
   public static void main(String[] args) throws IOException {

@@ -121,7 +121,9 @@ public final class ElanusProcess implements AutoCloseable {
         if (line.startsWith(READY)) {
           uri.complete(line.substring(READY.length()).split(" ", 2)[0]);
         }
-        last.add(line);
+        if (!line.startsWith("\tat ")) { // A stack trace would displace its own message.
+          last.add(line);
+        }
         if (last.size() > REPORTED_LINES) {
           last.remove();
         }

@@ -17,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
@@ -66,12 +67,16 @@ final class RuntimeImage {
             .toAbsolutePath()
             .normalize();
     Path image = cache.resolve("runtime-" + String.join("-", digests.values()));
+    Path script = image.resolve("bin/elanus");
+    if (Files.isDirectory(image) && Files.notExists(script)) {
+      // A cleanup by age deletes all files at once, because they have the same old time.
+      deleteTree(image);
+    }
     if (!Files.isDirectory(image)) {
-      // On Java 17, createDirectories rejects a symbolic link to a directory.
-      Path pending =
-          Files.createTempDirectory(
-              Files.isDirectory(cache) ? cache : Files.createDirectories(cache), "unpacking");
+      // Other users could not read the result of createTempDirectory, as in a container image.
+      Path pending = cache.resolve("unpacking-" + UUID.randomUUID());
       try {
+        Files.createDirectories(pending);
         for (String part : digests.keySet()) {
           unpack("/elanus-runtime/" + part + ".whl", pending);
         }
@@ -86,7 +91,7 @@ final class RuntimeImage {
         }
       }
     }
-    return image.resolve("bin/elanus");
+    return script;
   }
 
   private static void unpack(String resource, Path directory) throws IOException {
