@@ -6,6 +6,7 @@ import io.elanus.cli.UsageException;
 import io.elanus.server.config.ServerConfig;
 import io.elanus.server.config.SettingsPage;
 import io.elanus.server.node.BuildVersion;
+import io.elanus.server.node.ListenAddress;
 import java.io.Console;
 import java.io.IOException;
 import java.io.InputStream;
@@ -119,10 +120,10 @@ public final class Main {
 
   /// Describes the management port for the message printed after startup.
   static String managementPort(ServerConfig config, int port) {
-    String scheme = config.managementTlsMode() > 0 ? "https://" : "http://";
     return port < 0
         ? "no management port"
-        : scheme + config.managementBind() + ":" + port + " (console, metrics)";
+        : ListenAddress.uri(config.managementTlsMode() > 0, config.managementBind(), port)
+            + " (console, metrics)";
   }
 
   private static String version() throws IOException {

@@ -21,6 +21,12 @@ import org.jspecify.annotations.Nullable;
 public record ListenAddress(
     String purpose, String host, int port, String portOption, String hostOption) {
 
+  /// Returns the URI of a port, with an IPv6 address in brackets.
+  public static String uri(boolean tls, String host, int port) {
+    boolean needsBrackets = host.contains(":") && !host.startsWith("[");
+    return (tls ? "https://" : "http://") + (needsBrackets ? "[" + host + "]" : host) + ":" + port;
+  }
+
   /// Binds and releases the port. Another process can still bind it before the server does.
   ///
   /// @throws StartupException if the address is invalid or unavailable

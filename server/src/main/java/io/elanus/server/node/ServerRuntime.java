@@ -462,7 +462,7 @@ final class ServerRuntime implements AutoCloseable {
 
   /// Returns the URI for clients, such as `http://127.0.0.1:19530`.
   String uri() {
-    return (tls == null ? "http://" : "https://") + address() + ":" + port;
+    return ListenAddress.uri(tls != null, address(), port);
   }
 
   /// Returns the client port, or -1 without one.

@@ -25,4 +25,10 @@ class ListenAddressTest {
       throws StartupException {
     assertThat(on(host).isWithin(on(other))).isEqualTo(expected);
   }
+
+  @ParameterizedTest
+  @CsvSource({"localhost, http://localhost:80", "::1, http://[::1]:80", "[::1], http://[::1]:80"})
+  void uriHasAnIpv6AddressInBrackets(String host, String expected) {
+    assertThat(ListenAddress.uri(/* tls= */ false, host, /* port= */ 80)).isEqualTo(expected);
+  }
 }
