@@ -179,6 +179,7 @@ def test_search_by_text_vector_and_row_shows_hits_and_steps(page, site):
         expect(first_hit).to_contain_text(hit)
     for step in "count terms for BM25", "search shard":
         expect(page.get_by_text(step)).to_have_count(1)
+    expect(page.locator(".waterfall")).not_to_contain_text("quantized")
     screenshot(page, "search")
     page.get_by_label("Field").select_option("vector")
     page.get_by_role("button", name="Search").click()
@@ -277,6 +278,16 @@ def test_highlights_are_text_even_inside_markup(page, site):
     expect(page.locator("mark")).to_have_text(["onerror", "script", "script"])
     expect(page.locator(".hits .text")).to_have_text(f"kite {HOSTILE}")
     assert page.locator(".hits img, .hits script").count() == 0
+
+
+def test_a_hit_shows_generated_keys_only_when_opened(page, site, tmp_path):
+    (tmp_path / "kites.txt").write_text("The kite hovers.")
+    site.run("import", tmp_path, "--collection", "synced", "--sync", "--model", "none")
+    visit(page, site, "search?name=synced")
+    search(page, "kite")
+    expect(page.locator(".hits dt")).to_have_text(["path", "line"])
+    page.get_by_role("button", name="Show all").click()
+    expect(page.locator(".hits")).to_contain_text("_checksum")
 
 
 def test_actions_take_effect_only_when_confirmed(page, site):

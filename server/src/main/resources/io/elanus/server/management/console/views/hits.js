@@ -60,7 +60,8 @@ function Hit({db, collection, hit: {distance, ...row}, rangesIn}) {
   const columns = rowColumns(collection, [row]);
   const texts = columns.filter(([name, , kind]) => ['title', 'text'].includes(kind) && typeof row[name] === 'string');
   const others = columns.filter(column => !texts.includes(column));
-  const summary = others.filter(([name]) => (row[name] ?? '') !== '').slice(0, SUMMARY_FIELDS);
+  const isTelling = ([name, , kind]) => (row[name] ?? '') !== '' && (kind !== 'generated' || texts.length === 0);
+  const summary = others.filter(isTelling).slice(0, SUMMARY_FIELDS);
   return html`
     <li class=${isOpen ? 'open' : ''}>
       ${texts.map(([name, , kind]) =>

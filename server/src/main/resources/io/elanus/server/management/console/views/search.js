@@ -35,7 +35,7 @@ function stepDetails({step, startUs, us, steps, failure, 'candidates.scanned': s
     has('rows.passed', passed => `${number(passed)} of ${number(facts.rows)} rows passed`),
     has('filter.plan', plan => `filter by ${plan}`),
     has('index', index => `index ${index}`),
-    has('rows.indexed', rows => `${number(rows)} vectors quantized`),
+    has('rows.indexed', rows => rows > 0 && `${number(rows)} vectors quantized`),
     ...work,
   ] : step === 'Delegator-waitTSafe' ? [
     has('guarantee.timetick', tick => `until a time tick advanced it by ${duration(physicalMs(tick) - physicalMs(facts['service.timetick']))} or more`),
