@@ -17,7 +17,7 @@ jobs:
           # The artifacts that do not depend on the platform are built once.
           - {runner: ubuntu-24.04, option: ""}
           - {runner: ubuntu-24.04-arm, option: --quick}
-          - {runner: macos-14, option: --quick}
+          - {runner: macos-15, option: --quick}
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 45
     steps:
