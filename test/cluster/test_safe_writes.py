@@ -7,6 +7,7 @@ import itertools
 import json
 import os
 import random
+import re
 import threading
 import time
 
@@ -109,6 +110,27 @@ def test_racing_inserts_of_one_key_have_one_winner(client):
     client.release_partitions(name, "other")
     with pytest.raises(MilvusException, match="partition not loaded"):
         client.insert(name, rows((70, 0)))
+
+
+def test_the_loser_of_a_race_is_told_which_rows_it_wrote(server, client):
+    def insert(keys, racer):
+        try:
+            server.rest("entities/insert", collectionName=name, data=rows(*((key, racer) for key in keys)))
+        except CallFailed as error:
+            return str(error)
+
+    def race():
+        first = next(firsts)
+        requests = [[first, *range(first + 1 + 500 * racer, first + 501 + 500 * racer)] for racer in range(6)]
+        errors = in_parallel(lambda racer: insert(requests[racer], racer), len(requests))
+        found = {row["id"]: row["n"] for row in client.query(name, f"id >= {first}", ["n"])}
+        written = [[offset for offset, key in enumerate(keys) if found.get(key) == racer] for racer, keys in enumerate(requests)]
+        return [(error, offsets) for error, offsets in zip(errors, written) if error and offsets]
+
+    name, firsts = create(client, {ON_CONFLICT: "error"}, shards=4), itertools.count(step=10_000)
+    for error, offsets in wait_for("a partly written request", race):
+        count, listed = re.search(r"(\d+) of the rows were written, starting with those at the offsets (\[.*])", error).groups()
+        assert (int(count), json.loads(listed)) == (len(offsets), offsets[:100])
 
 
 def test_a_policy_applies_from_its_change_on_and_defaults_only_to_new_collections(server, client):

@@ -5,7 +5,6 @@ import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
-import io.elanus.base.error.ErrorText;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.schema.FieldSchema;
@@ -30,6 +29,8 @@ import java.util.stream.Collectors;
 ///
 /// Thread-safe.
 public final class InsertTask {
+  private static final int MAX_LISTED_OFFSETS = 100;
+
   private final ProxyDeps deps;
   private final ShardReader shardReader;
   private final WriteSteps steps;
@@ -118,20 +119,22 @@ public final class InsertTask {
           if (failure == null) {
             return write.progress().toResponse(keys, /* isUpsert= */ false);
           }
-          DbException error = WireStatus.classify(failure);
+          DbException error = toClientError(write, WireStatus.classify(failure));
           Set<VChannel> committed =
               collection.meta().vchannels().stream()
                   .filter(write.progress()::isCommitted)
                   .collect(Collectors.toSet());
-          throw committed.isEmpty()
-              ? toClientError(write, error)
-              : toClientError(write, error)
-                  .inContext(
-                      "only the rows at the offsets "
-                          + ErrorText.abbreviate(
-                              Arrays.toString(RowRouter.indexesIn(collection, keys, committed)),
-                              1024)
-                          + " were applied");
+          int[] written =
+              Arrays.stream(RowRouter.indexesIn(collection, keys, committed))
+                  .filter(row -> !write.progress().isSkipped(row))
+                  .toArray();
+          throw written.length == 0
+              ? error
+              : error.inContext(
+                  "%d of the rows were written, starting with those at the offsets %s"
+                      .formatted(
+                          written.length,
+                          Arrays.stream(written).limit(MAX_LISTED_OFFSETS).boxed().toList()));
         });
   }
 

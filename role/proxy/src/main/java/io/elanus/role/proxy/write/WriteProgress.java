@@ -59,6 +59,10 @@ final class WriteProgress {
     return committed.contains(shard);
   }
 
+  synchronized boolean isSkipped(int row) {
+    return skipped.get(row);
+  }
+
   synchronized boolean hasSkipped() {
     return !skipped.isEmpty();
   }
