@@ -194,15 +194,16 @@ def test_advice_of_a_server_that_refuses_to_start(tmp_path):
         assert keys_of(server, "notes") == []
 
 
+@pytest.mark.parametrize("damages_an_input", [False, True])
 @pytest.mark.parametrize("online", [False, True])
-def test_a_repair_revives_the_inputs_of_a_compaction_whose_output_never_loaded(tmp_path, online):
+def test_a_repair_revives_the_inputs_of_a_compaction_whose_output_never_loaded(tmp_path, online, damages_an_input):
     def sealed_count():
         return sum(each.state_name == "Sealed" for each in client.list_loaded_segments("notes"))
 
     def damages_output_before_its_load():
         client.drop_collection("notes")
         create(server, "notes", [1])
-        flushed_segment(server, "notes")
+        first_inputs.append(flushed_segment(server, "notes"))
         server.rest("entities/insert", collectionName="notes", data=[{"id": 2, "vector": [1, 2]}])
         server.rest("collections/flush", collectionName="notes")
         wait_for("the handoff", lambda: sealed_count() == 2)
@@ -215,15 +216,25 @@ def test_a_repair_revives_the_inputs_of_a_compaction_whose_output_never_loaded(t
         return sealed_count() == 2
 
     with standalone(tmp_path, "dataCoord.compaction.enableAutoCompaction=false", "elanus.drop.retention.seconds=0") as server:
-        client = MilvusClient(server.uri)
+        client, first_inputs = MilvusClient(server.uri), []
         wait_for("damage that wins the race against the load", damages_output_before_its_load)
-        if online:
-            server.run("repair", "--yes")
-        else:
+        if not online:
             server.stop()
-            assert offline("repair", "--data", server.data, "--yes").count("Recovered: the 1 rows") == 2
+
+        def repair(status):
+            if online:
+                return server.run("repair", "--yes", status=status).stdout
+            return offline("repair", "--data", server.data, "--yes", status=status)
+
+        if damages_an_input:
+            first_inputs[-1].unlink()
+        output = repair(status=int(damages_an_input))
+        assert online or output.count("Recovered if intact: the 1 rows") == 2
+        if damages_an_input:
+            assert first_inputs[-1].parent.name in output and "Damage remains" in output
+            assert "LOST: 1 rows" in repair(status=0)
         restart(server)
-        assert keys_of(server, "notes") == [1, 2]
+        assert keys_of(server, "notes") == ([2] if damages_an_input else [1, 2])
 
 
 @pytest.mark.parametrize("kind", ["segments", "deltas"])

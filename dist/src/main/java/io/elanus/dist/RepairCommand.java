@@ -71,10 +71,9 @@ final class RepairCommand implements Command {
         return true;
       }
       Optional<Path> report = Repair.run(found, consequences -> confirm(invocation, consequences));
-      terminal
-          .out()
-          .println(report.map(file -> "Repaired. The report is in " + file).orElse(DECLINED));
-      return report.isPresent();
+      terminal.out().println(report.map(file -> "The report is in " + file).orElse(DECLINED));
+      return report.isPresent()
+          && conclude(terminal, !VerifyCommand.inspect(directory, terminal).needsRepair());
     } catch (IOException | StartupException e) {
       throw new CommandException(String.valueOf(e.getMessage()), e);
     }
@@ -114,12 +113,19 @@ final class RepairCommand implements Command {
         invocation.terminal().note("elanus: " + e.getMessage());
       }
     }
-    boolean isIntact =
-        VerifyCommand.losses(VerifyCommand.poll(client, /* start= */ false)).isEmpty();
-    out.println(
-        isIntact
-            ? "Repaired."
-            : "Damage remains; correct the errors above and run the command again.");
+    return conclude(
+        invocation.terminal(), VerifyCommand.verifyServer(client, invocation.terminal()).isEmpty());
+  }
+
+  /// Prints the result of a second verification. The first one has not read the compaction inputs
+  /// that the repair has revived.
+  private static boolean conclude(Terminal terminal, boolean isIntact) {
+    terminal
+        .out()
+        .println(
+            isIntact
+                ? "Repaired."
+                : "Damage remains; correct the errors above and run the command again.");
     return isIntact;
   }
 

@@ -132,7 +132,7 @@ final class VerifyCommand implements Command {
     return losses(status);
   }
 
-  static List<JsonNode> losses(JsonNode status) {
+  private static List<JsonNode> losses(JsonNode status) {
     return status
         .path("damaged")
         .valueStream()
@@ -140,7 +140,7 @@ final class VerifyCommand implements Command {
         .toList();
   }
 
-  static JsonNode poll(ApiClient client, boolean start) {
+  private static JsonNode poll(ApiClient client, boolean start) {
     return client.rest("storage/verify", JsonNodeFactory.instance.objectNode().put("start", start));
   }
 

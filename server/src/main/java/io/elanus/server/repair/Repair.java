@@ -236,7 +236,7 @@ public final class Repair {
           SegmentRecord repaired = withoutFiles(record, damaged).repaired(lost, lostDeltas);
           if (repaired.isLive() && !record.isLive()) {
             consequences.add(
-                "Recovered: the %d rows of %s, which was compacted into a lost segment."
+                "Recovered if intact: the %d rows of %s, which was compacted into a lost segment."
                     .formatted(record.meta().stats().rows(), record.meta().path()));
           }
           if (!repaired.equals(record)) {
