@@ -107,8 +107,9 @@ def build_image(image):
 
     say("Java runtime")
     runtime = image / "runtime"
+    # Debian's JDK has 600 MB of native debug symbols.
     subprocess.run([Path(os.environ["JAVA_HOME"], "bin/jlink"), "--add-modules", ",".join(MODULES), "--strip-java-debug-attributes",
-                    "--no-header-files", "--no-man-pages", "--output", runtime], check=True)
+                    "--exclude-files=**.debuginfo", "--no-header-files", "--no-man-pages", "--output", runtime], check=True)
     # The JDK's default class data archive, without which the launcher's own JVM takes several times as long.
     subprocess.run([runtime / "bin/java", "-Xshare:dump"], check=True, stdout=subprocess.DEVNULL)
 
