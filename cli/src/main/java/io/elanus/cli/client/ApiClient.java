@@ -185,7 +185,8 @@ public final class ApiClient implements AutoCloseable {
             case UnknownHostException _, UnresolvedAddressException _ -> "unknown host";
             case SSLException e when NOT_TLS.matcher(String.valueOf(e.getMessage())).find() ->
                 "it does not use TLS; use http://";
-            case SSLException e when e.toString().toLowerCase(Locale.ROOT).contains("certificate_required") ->
+            case SSLException e
+                when e.toString().toLowerCase(Locale.ROOT).contains("certificate_required") ->
                 "it requires a client certificate; pass --cert and --key";
             case CertificateException e ->
                 "its certificate was rejected; check --ca and the host name ("
