@@ -178,6 +178,15 @@ def test_lines_above_the_header_are_skipped_on_request(server, tmp_path):
     assert [row["text"] for row in server.rows("titled", ["text"])] == ["a red kite", "a barn owl"]
 
 
+def test_a_detected_title_is_reported_and_can_be_kept(server, tmp_path):
+    file = tmp_path / "titled.csv"
+    file.write_text("Sightings\n\nKite,3,4\nOwl,5,6\n")
+    command = ["import", file, "--collection", "detected", "--model", "none", "--dry-run"]
+    result = server.run(*command)
+    assert "'Sightings'; --skip-lines 0" in result.stderr and "Checked 2 rows" in result.stdout
+    assert server.json(*command, "--skip-lines", "0", "--header", "no")["rows"] == 3
+
+
 GOOD_ROWS = 25_000  # More than the sample and than a batch, so rows have been written before the bad one.
 
 

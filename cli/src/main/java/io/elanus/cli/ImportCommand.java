@@ -62,7 +62,7 @@ final class ImportCommand implements Command {
       --encoding NAME        The encoding of CSV and text files, such as windows-1252 (default: detected).
       --delimiter CHARACTER  The separator in CSV files, or tab (default: detected).
       --header yes|no        Whether the first row of CSV files names the columns (default: detected).
-      --skip-lines N         Ignores the first N lines of CSV files, such as a title or comments.
+      --skip-lines N         The number of title or comment lines at the top of CSV files (default: detected).
       --quotes yes|no        Whether double quotes enclose values in CSV files (default: yes).
       --skip-invalid         Omits the rows with an invalid value or a repeated key instead of failing.
       --dry-run              Prints the schema and checks every row, but changes nothing.
@@ -301,8 +301,8 @@ final class ImportCommand implements Command {
     if (name != null && encoding == null) {
       throw new UsageException("--encoding needs a name such as UTF-8, windows-1252 or GB18030");
     }
-    String skipped = invocation.option("skip-lines", "0");
-    if (!skipped.matches("\\d{1,9}")) {
+    String skipped = invocation.option("skip-lines");
+    if (skipped != null && !skipped.matches("\\d{1,9}")) {
       throw new UsageException("--skip-lines needs a number of lines");
     }
     return new ReadOptions(
@@ -310,7 +310,7 @@ final class ImportCommand implements Command {
         yesOrNo(invocation, "quotes"),
         yesOrNo(invocation, "header"),
         encoding,
-        Integer.parseInt(skipped));
+        skipped == null ? null : Integer.valueOf(skipped));
   }
 
   private static @Nullable Boolean yesOrNo(Invocation invocation, String option) {

@@ -1,9 +1,8 @@
 package io.elanus.cli.source;
 
+import io.elanus.cli.terminal.Terminal;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.PushbackReader;
-import java.io.Reader;
 import java.io.UncheckedIOException;
 import java.nio.CharBuffer;
 import java.nio.charset.Charset;
@@ -27,11 +26,11 @@ import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /// Reads a CSV file. The separator is the comma, semicolon, tab or vertical bar that is most
-/// frequent in the first line. An empty or missing value is null.
+/// frequent in the first line below the [CsvPreamble]. An empty or missing value is null.
 ///
 /// Not thread-safe.
 final class CsvFileReader implements FileReader {
-  private static final int SEPARATOR_PROBE_CHARS = 1 << 16;
+  private static final int PEEK_CHARS = 1 << 16;
   private static final int HEADER_PROBE_ROWS = 100;
   private static final int HEADER_PROBE_CHARS = 4 << 20;
 
@@ -48,6 +47,7 @@ final class CsvFileReader implements FileReader {
   private final ReadOptions options;
   private final Charset encoding;
   private final Consumer<String> notes;
+  private final int skippedLines;
   private final boolean suspectsQuotes;
   private final CountingInput input;
   private final CSVParser parser;
@@ -71,51 +71,70 @@ final class CsvFileReader implements FileReader {
     this.encoding = encoding;
     this.notes = note -> notes.accept(file + ": " + note);
     this.input = new CountingInput(file);
-    BufferedReader lines = new BufferedReader(input.reader(encoding));
-    for (int i = 0; i < options.skippedLines() && lines.readLine() != null; i++) {
+    BufferedReader text = new BufferedReader(input.reader(encoding));
+    this.skippedLines =
+        options.skippedLines() == null ? preambleLines(peek(text)) : options.skippedLines();
+    for (int i = 0; i < skippedLines && text.readLine() != null; i++) {
       input.beginRow();
     }
-    PushbackReader text = new PushbackReader(lines, SEPARATOR_PROBE_CHARS);
-    char separator = options.delimiter() == null ? separator(text) : options.delimiter();
+    char separator = separator(peek(text));
+    if (options.delimiter() == null && separator != usualSeparator()) {
+      this.notes.accept(
+          "the delimiter is %s; --delimiter overrides that"
+              .formatted(separator == '\t' ? "tab" : "'" + separator + "'"));
+    }
     this.suspectsQuotes = separator == '\t' && options.quoted() == null;
-    CSVFormat.Builder format =
-        CSVFormat.RFC4180
-            .builder()
-            .setDelimiter(separator)
+    this.parser =
+        format(separator)
             // Tells a quoted empty value, which is a row, from an empty line.
             .setNullString("")
-            .setQuoteMode(QuoteMode.ALL_NON_NULL);
-    if (Boolean.FALSE.equals(options.quoted())) {
-      format.setQuote((Character) null);
-    }
-    this.parser = format.get().parse(text);
+            .setQuoteMode(QuoteMode.ALL_NON_NULL)
+            .get()
+            .parse(text);
     this.records = parser.iterator();
   }
 
-  private char separator(PushbackReader text) throws IOException {
-    CharBuffer probe = readFully(text);
-    text.unread(probe.array(), 0, probe.limit());
-    String first =
-        probe.toString().replaceAll("\"[^\"\\r\\n]*\"", "").strip().lines().findFirst().orElse("");
-    char usual = Format.extension(file).equals("tsv") ? '\t' : ',';
-    char found =
-        Stream.of(usual, ',', ';', '\t', '|')
-            .max(Comparator.comparingLong(each -> count(first, each)))
-            .orElseThrow();
-    if (found != usual) {
+  private int preambleLines(String start) {
+    int count = CsvPreamble.lineCount(start, line -> format(separator(line)).get());
+    if (count > 0) {
       notes.accept(
-          "the delimiter is %s; --delimiter overrides that"
-              .formatted(found == '\t' ? "tab" : "'" + found + "'"));
+          "skipping %s of title or comments, starting with '%s'; --skip-lines 0 overrides that"
+              .formatted(Terminal.count(count, "line"), Terminal.cell(firstLine(start))));
     }
-    return found;
+    return count;
   }
 
-  private static CharBuffer readFully(Reader text) throws IOException {
-    CharBuffer probe = CharBuffer.allocate(SEPARATOR_PROBE_CHARS);
+  private CSVFormat.Builder format(char separator) {
+    CSVFormat.Builder format = CSVFormat.RFC4180.builder().setDelimiter(separator);
+    return Boolean.FALSE.equals(options.quoted()) ? format.setQuote((Character) null) : format;
+  }
+
+  private char separator(String start) {
+    if (options.delimiter() != null) {
+      return options.delimiter();
+    }
+    String first = firstLine(start.replaceAll("\"[^\"\\r\\n]*\"", ""));
+    return Stream.of(usualSeparator(), ',', ';', '\t', '|')
+        .max(Comparator.comparingLong(each -> count(first, each)))
+        .orElseThrow();
+  }
+
+  private char usualSeparator() {
+    return Format.extension(file).equals("tsv") ? '\t' : ',';
+  }
+
+  private static String firstLine(String text) {
+    return text.strip().lines().findFirst().orElse("");
+  }
+
+  private static String peek(BufferedReader text) throws IOException {
+    CharBuffer probe = CharBuffer.allocate(PEEK_CHARS);
+    text.mark(PEEK_CHARS + 1);
     for (int count = 0; count >= 0 && probe.hasRemaining(); ) {
       count = text.read(probe);
     }
-    return probe.flip();
+    text.reset();
+    return probe.flip().toString();
   }
 
   @Override
@@ -220,7 +239,7 @@ final class CsvFileReader implements FileReader {
   /// Skips empty lines, but counts them.
   private @Nullable Line nextLine() {
     while (true) {
-      long number = options.skippedLines() + parser.getCurrentLineNumber() + 1;
+      long number = skippedLines + parser.getCurrentLineNumber() + 1;
       input.beginRow();
       try {
         if (!records.hasNext()) {

@@ -23,7 +23,7 @@ final class CsvHeader {
   static boolean isHeader(List<String> first, List<List<String>> rows, Consumer<String> notes) {
     List<String> typed = new ArrayList<>();
     boolean recurs = false;
-    boolean hasWordAboveValues = false;
+    boolean hasWordAboveValues = hasWordAboveValues(first, rows);
     boolean hasYearAboveValues = false;
     for (int i = 0; i < first.size(); i++) {
       String cell = first.get(i);
@@ -33,7 +33,6 @@ final class CsvHeader {
       }
       if (column.stream().allMatch(CsvHeader::isTyped)) {
         if (!isTyped(cell)) {
-          hasWordAboveValues = true;
           continue;
         }
         typed.add(cell);
@@ -57,6 +56,14 @@ final class CsvHeader {
             ? "the first row is taken for the header; if it is data, add --header=no, and if it is a title, --skip-lines"
             : "the first row is taken for data, and the columns are numbered; if it is a header, add --header=yes");
     return isHeader;
+  }
+
+  /// Returns whether `first` has a word above a column of numbers or dates.
+  static boolean hasWordAboveValues(List<String> first, List<List<String>> rows) {
+    return IntStream.range(0, first.size())
+        .filter(i -> !MISSING.contains(first.get(i)) && !isTyped(first.get(i)))
+        .mapToObj(i -> column(rows, i, first))
+        .anyMatch(column -> !column.isEmpty() && column.stream().allMatch(CsvHeader::isTyped));
   }
 
   private static List<String> column(List<List<String>> rows, int index, List<String> first) {

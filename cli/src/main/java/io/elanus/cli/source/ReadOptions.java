@@ -15,16 +15,16 @@ public record ReadOptions(
     @Nullable Boolean quoted,
     @Nullable Boolean hasHeader,
     @Nullable Charset encoding,
-    int skippedLines) {
+    @Nullable Integer skippedLines) {
   public static final ReadOptions DETECTED =
       new ReadOptions(
           /* delimiter= */ null,
           /* quoted= */ null,
           /* hasHeader= */ null,
           /* encoding= */ null,
-          /* skippedLines= */ 0);
+          /* skippedLines= */ null);
 
   boolean needsCsv() {
-    return delimiter != null || quoted != null || hasHeader != null || skippedLines > 0;
+    return delimiter != null || quoted != null || hasHeader != null || skippedLines != null;
   }
 }

@@ -208,7 +208,7 @@ class ImportedValuesTest {
                 quoted,
                 /* hasHeader= */ null,
                 /* encoding= */ null,
-                /* skippedLines= */ 0),
+                /* skippedLines= */ null),
             Map.of());
 
     assertThat(imported.column("x").rows()).isEqualTo(quoted ? 1 : 3);
@@ -225,7 +225,7 @@ class ImportedValuesTest {
                 /* quoted= */ null,
                 /* hasHeader= */ null,
                 /* encoding= */ null,
-                /* skippedLines= */ 0),
+                /* skippedLines= */ null),
             Map.of());
 
     assertThat(imported.column("x").stringAt(0)).isEqualTo("a,b;c");
@@ -319,6 +319,51 @@ class ImportedValuesTest {
     assertThat(imported.columns()).map(NamedColumn::name).isSubsetOf(fields.split(" "));
     assertThat(imported.schema().fields()).map(FieldSchema::name).contains(fields.split(" "));
     assertThat(imported.columns().getFirst().column().rows()).isEqualTo(rows);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          '# Birds/#/name,call/Kite,mew'              | 2 | name    | 1
+          '# Birds; all; 2025/name,n/Kite,3/Owl,4'    | 1 | name    | 2
+          '# Birds/# Ann, Bob/# "raw/name,n/Kite,3'   | 3 | name    | 1
+          '# Birds/#,name,n/1,Kite,3'                 | 1 | name    | 1
+          '# Birds/Kite,3/Owl,4'                      | 1 | column1 | 2
+          Birds, 2025/name;n;year/Kite;3;2025         | 1 | name    | 1
+          Source,Ann//name,a,b,1990,1991/Kite,x,y,3,4 | 2 | name    | 1
+          """)
+  void skipsATitleOrCommentsAndSaysSo(String lines, int skipped, String field, int rows)
+      throws IOException {
+    Imported imported = read("a.csv", lines.replace("/", "\r\n"));
+
+    assertThat(imported.column(field).rows()).isEqualTo(rows);
+    assertThat(notes).anyMatch(note -> note.matches(".*skipping " + skipped + " .*-lines 0.*"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "#,name,x/1,Kite,3/2,Owl,4",
+        "# of cases,year/3,2024/4,2025",
+        "#,name,note/a,Kite/b,Owl",
+        "#,name/a,Kite,/b,Owl,",
+        "#f00,red/#0f0/#00f,blue/none,black",
+        "#birds/#owls/kites",
+        "Ann/Bob,4,5/Cy,6,7",
+        "address/Main St,Salem,OR/Elm St,Troy,NY",
+        "name,n//Kite,3,,,/Owl,4,,,",
+        "name,n,x/Kite/Owl,many,4/Swift,5,6",
+        "\"long/name\",n,x/Kite,3,4/Owl,5,6"
+      })
+  void skipsNoLineThatMayBeAHeaderOrARow(String lines) throws IOException {
+    Path file = Files.writeString(directory.resolve("a.csv"), lines.replace('/', '\n'));
+    try (Input.Cursor cursor = Input.of(file, ReadOptions.DETECTED, notes::add).open()) {
+      assertThat(cursor.next()).isNotNull();
+    }
+
+    assertThat(notes).noneMatch(note -> note.contains("skipping"));
   }
 
   @Test
