@@ -113,7 +113,7 @@ final class CsvFileReader implements FileReader {
     if (options.delimiter() != null) {
       return options.delimiter();
     }
-    String first = firstLine(start.replaceAll("\"[^\"\\r\\n]*\"", ""));
+    String first = firstLine(start).replaceAll("\"[^\"]*\"", "");
     return Stream.of(usualSeparator(), ',', ';', '\t', '|')
         .max(Comparator.comparingLong(each -> count(first, each)))
         .orElseThrow();
@@ -124,7 +124,7 @@ final class CsvFileReader implements FileReader {
   }
 
   private static String firstLine(String text) {
-    return text.strip().lines().findFirst().orElse("");
+    return text.lines().filter(line -> !line.isBlank()).findFirst().orElse("");
   }
 
   private static String peek(BufferedReader text) throws IOException {

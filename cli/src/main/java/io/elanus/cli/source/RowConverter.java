@@ -293,7 +293,7 @@ public final class RowConverter {
 
   private static boolean fitsExactly(FieldSchema field, JsonNode value) {
     return switch (field.type()) {
-      case INT64 -> !value.isString();
+      case INT64 -> value.isNumber() ? value.canConvertToExactIntegral() : !value.isString();
       case DOUBLE -> !value.isString() && ColumnProfile.fitsDouble(value);
       case ARRAY -> field.elementType() != DataType.DOUBLE || ColumnProfile.fitsDouble(value);
       default -> true;

@@ -101,7 +101,8 @@ public final class SchemaInference {
     hasDocuments = input.passageColumn() != null;
     rows = sample(input, this::addToProfiles);
     if (rows == 0) {
-      throw new CommandException("the input has no rows");
+      throw new CommandException(
+          "the input has no rows; if the only line of a CSV file is data, add --header=no");
     }
     Stream.of(
             Stream.ofNullable(choices.key()),

@@ -190,6 +190,24 @@ class ImportedValuesTest {
     assertThat(read("a.csv", "x\";vec\n\"a\";[1,2,3,4]").column("x_").stringAt(0)).isEqualTo("a");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"\tname\n0\tKite", "\"n\"\t\"name\"\n\"a, b, c\"\t\"Kite\"\n"})
+  void detectsTabsBetweenEmptyOrQuotedNames(String content) throws IOException {
+    assertThat(read("a.csv", content).column("name").stringAt(0)).isEqualTo("Kite");
+  }
+
+  @Test
+  void namesTheOptionThatKeepsTheOnlyLine() {
+    assertThatThrownBy(() -> read("a.csv", "Kite")).hasMessageContaining("--header=no");
+  }
+
+  @Test
+  void namesTheOptionThatKeepsAFractionAfterIntegers() {
+    String content = csv(Stream.concat(Stream.generate(() -> "1").limit(20_000), Stream.of("3.5")));
+
+    assertThatThrownBy(() -> read("a.csv", content)).hasMessageContaining("--type 'x=TYPE'");
+  }
+
   @Test
   void rejectsRowsThatAStrayQuoteJoins() {
     assertThatThrownBy(() -> read("a.tsv", STRAY_QUOTES))
@@ -331,6 +349,8 @@ class ImportedValuesTest {
           '# Birds/# Ann, Bob/# "raw/name,n/Kite,3'   | 3 | name    | 1
           '# Birds/#,name,n/1,Kite,3'                 | 1 | name    | 1
           '# Birds/Kite,3/Owl,4'                      | 1 | column1 | 2
+          sep=;/name;call;x/Kite;mew;y                | 1 | name    | 1
+          Birds,,/,,/name,call,x/Kite,mew,y           | 2 | name    | 1
           Birds, 2025/name;n;year/Kite;3;2025         | 1 | name    | 1
           Source,Ann//name,a,b,1990,1991/Kite,x,y,3,4 | 2 | name    | 1
           """)
@@ -349,6 +369,10 @@ class ImportedValuesTest {
         "# of cases,year/3,2024/4,2025",
         "#,name,note/a,Kite/b,Owl",
         "#,name/a,Kite,/b,Owl,",
+        "Ann,,/Bob,x,y/Cy,z,w",
+        "name,n,,,/Kite,3,,,/,,,,/Owl,4,,,",
+        "name,n,x/Kite,,/,,/Owl,4,5",
+        "#,name,note//a,Kite//b,Owl",
         "#f00,red/#0f0/#00f,blue/none,black",
         "#birds/#owls/kites",
         "Ann/Bob,4,5/Cy,6,7",
