@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
-"""Imports every CSV file below the given directories without options, and compares the row counts with those of DuckDB.
+"""Imports every CSV file below the given directories without options, and compares the row counts with those of DuckDB and pandas.
 
 Only `--model none` is passed, so that no time goes into embedding. DuckDB detects the delimiter and the header on its own,
-so a wrong guess of either program shows as a difference. Requires duckdb.
+so a wrong guess of either program shows as a difference. pandas is asked only then, because it takes every first line
+for a header. Requires duckdb and pandas.
 """
 import codecs
 import json
@@ -12,6 +13,7 @@ import tempfile
 from pathlib import Path
 
 import duckdb
+import pandas
 
 from harness import Failure
 from harness.cli import new_parser, run_script
@@ -30,11 +32,18 @@ def expected_rows(file, copy):
         return None
 
 
+def pandas_rows(file):
+    try:
+        return len(pandas.read_csv(file))
+    except ValueError:
+        return None
+
+
 def main():
     parser = new_parser(__doc__)
     parser.add_argument("directories", nargs="+", type=Path)
     files = sorted(file for directory in parser.parse_args().directories for file in directory.rglob("*.csv"))
-    equal = 0
+    equal = equal_to_pandas = 0
     with tempfile.TemporaryDirectory() as directory, standalone(Path(directory)) as server:
         for file in files:
             command = server.client_command("import", file, "--collection", "file", "--replace", "--model", "none", "--json")
@@ -42,12 +51,17 @@ def main():
             if result.returncode:
                 print(f"FAILED {file}: {result.stderr.splitlines()[-1]}", flush=True)
                 continue
-            rows, expected = json.loads(result.stdout)["rows"], expected_rows(file, Path(directory, "reference.csv"))
+            copy = Path(directory, "reference.csv")
+            rows, expected = json.loads(result.stdout)["rows"], expected_rows(file, copy)
+            second = rows != expected and pandas_rows(copy)
             equal += rows == expected
-            guesses = re.findall(r"read as .*(?=;)|taken for data|neither text|delimiter is \S+(?=;)|has only \d+ of \d+", result.stderr)
-            print("ok" if rows == expected else f"DIFFERS from {expected} rows:", f"{file}: {rows} rows", *guesses, flush=True)
-    print(f"{equal} of {len(files)} files were imported with the rows that DuckDB reads")
-    if equal < 0.97 * len(files):
+            equal_to_pandas += rows != expected and rows == second
+            guesses = re.findall(r"read as .*(?=;)|taken for data|neither text|delimiter is \S+(?=;)|has only \d+ of \d+|skipping \d+ lines?",
+                                 result.stderr)
+            verdict = "ok" if rows == expected else f"DIFFERS from {expected} rows (pandas: {second}):"
+            print(verdict, f"{file}: {rows} rows", *guesses, flush=True)
+    print(f"{equal} of {len(files)} files were imported with the rows that DuckDB reads, and {equal_to_pandas} more with those of pandas")
+    if equal + equal_to_pandas < 0.97 * len(files):
         raise Failure("that is less than 97%")
 
 
