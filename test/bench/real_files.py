@@ -56,7 +56,7 @@ def main():
             second = rows != expected and pandas_rows(copy)
             equal += rows == expected
             equal_to_pandas += rows != expected and rows == second
-            guesses = re.findall(r"read as .*(?=;)|taken for data|neither text|delimiter is \S+(?=;)|has only \d+ of \d+|skipping \d+ lines?",
+            guesses = re.findall(r"read as .*(?=;)|taken for data|neither text|delimiter is \S+(?=;)|has only \d+ of \d+|skipping \d+",
                                  result.stderr)
             verdict = "ok" if rows == expected else f"DIFFERS from {expected} rows (pandas: {second}):"
             print(verdict, f"{file}: {rows} rows", *guesses, flush=True)
