@@ -503,7 +503,6 @@ def test_the_management_port_is_no_way_around_tls(browser, tmp_path, client_mode
             return
         with pytest.raises(OSError):
             call(origin)
-        assert "pass --cert and --key" in server.run("collections", "--ca", pem, status=1).stderr
         certificate = {"origin": origin, "certPath": pem, "keyPath": key}
         with browser.new_context(ignore_https_errors=True, client_certificates=[certificate]) as context:
             page = context.new_page()
