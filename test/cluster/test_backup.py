@@ -117,8 +117,7 @@ def test_a_backup_of_a_secondary_in_s3_has_the_databases_and_the_users(tmp_path)
         secondary.run("backup", "--to", "s3://backups/daily", **aws)
         target.run("restore", "--from", "s3://backups/daily", **aws)
 
-        with pytest.raises(CallFailed):
-            target.rest("collections/list")
+        assert target.rest("collections/list") == []
         target.token = "reader:Secret12"
         assert len(wait_for("the row", lambda: target.rest("entities/query", **notes, filter="id == 1"), tolerate=CallFailed)) == 1
 

@@ -2,6 +2,7 @@ package io.elanus.cli;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.cli.client.CollectionDefinition;
 import io.elanus.cli.client.CommandException;
 import io.elanus.cli.client.Page;
@@ -14,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -100,15 +102,23 @@ final class ExportCommand implements Command {
     long total;
     String problem = null;
     try (Progress progress = new Progress(invocation.terminal(), "exporting", "rows")) {
+      boolean sharesKeys = scanner.open().sharesKeys(definition.scanUnits(), filter);
       total = collection.count(filter);
-      for (String partition : definition.scanUnits()) {
-        for (Page page = scanner.next(partition, /* after= */ null, filter);
-            page != null;
-            page = scanner.next(partition, page.lastKey(), filter)) {
-          file.write(page, partition);
-          problem = problem == null ? findProblem(schema, page) : problem;
-          rows += page.rows();
-          progress.update(rows, total);
+      // An import inserts in file order, so the newest row of a key must follow those in other
+      // partitions.
+      for (boolean isLast : sharesKeys ? List.of(false, true) : List.of(true)) {
+        for (String partition : definition.scanUnits()) {
+          for (Page page = scanner.next(partition, /* after= */ null, filter);
+              page != null;
+              page = scanner.next(partition, page.lastKey(), filter)) {
+            Page part = sharesKeys ? select(page, scanner.newestOf(page, filter), isLast) : page;
+            if (part.rows() > 0) {
+              file.write(part, partition);
+              problem = problem == null ? findProblem(schema, part) : problem;
+              rows += part.rows();
+              progress.update(rows, total);
+            }
+          }
         }
       }
     } catch (IOException | RuntimeException e) {
@@ -123,6 +133,9 @@ final class ExportCommand implements Command {
               "warning: the collection counted %s; either it has changed meanwhile, or rows share a primary key and only the latest of each partition was exported"
                   .formatted(Terminal.count(total, "row")));
     }
+    if (PropertyKeys.ttlMs(definition.properties()) > 0) {
+      invocation.terminal().note("warning: 'elanus import' restarts the time to live of the rows");
+    }
     if (problem != null) {
       invocation
           .terminal()
@@ -131,6 +144,14 @@ final class ExportCommand implements Command {
                   + problem);
     }
     return rows;
+  }
+
+  /// Returns the `marked` rows of `page`, or all others.
+  private static Page select(Page page, BitSet marked, boolean isMarked) {
+    if (!isMarked) {
+      marked.flip(0, page.rows());
+    }
+    return page.take(marked);
   }
 
   /// Returns why the rows could not be inserted again, or null if they could.

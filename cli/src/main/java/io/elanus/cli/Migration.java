@@ -1,5 +1,7 @@
 package io.elanus.cli;
 
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.time.Deadline;
 import io.elanus.cli.client.CollectionDefinition;
 import io.elanus.cli.client.CommandException;
@@ -11,6 +13,7 @@ import io.elanus.cli.terminal.Terminal;
 import io.elanus.wire.codec.WireJson;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.BitSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -71,6 +74,7 @@ final class Migration {
       throw new CommandException(
           "it is not loaded on the source; load it there and run the command again");
     }
+    new RowScanner(source, definition).open(); // Fails before the target is changed.
     if (start == null) {
       start =
           new Checkpoint(
@@ -85,6 +89,9 @@ final class Migration {
       new ServerModels(target.client(), terminal, /* isDryRun= */ false)
           .installFor(definition.schema());
       target.create(definition, properties);
+      if (PropertyKeys.ttlMs(definition.properties()) > 0) {
+        terminal.note("warning: the time to live of the rows starts again in " + target);
+      }
     } else {
       terminal.note("resuming " + target + " after " + Terminal.count(start.rows(), "row"));
     }
@@ -92,7 +99,9 @@ final class Migration {
     long total = source.count("");
     copy(start, total);
     target.load(terminal);
+    restoreOrder();
     long rows = new Verification(source, target, definition, terminal).run(total);
+    new RowScanner(source, definition).open(); // A job may have begun meanwhile.
     long counted = source.count("");
     if (counted > rows && mergesDuplicates) {
       terminal.note(
@@ -187,6 +196,34 @@ final class Migration {
           save(
               new Checkpoint(
                   sourceId, partition, after, rows, /* sourceRows= */ null, /* verified= */ false));
+        }
+      }
+    }
+  }
+
+  /// Writes the newest row of a key again if the copy of another partition has superseded it.
+  private void restoreOrder() {
+    RowScanner originals = new RowScanner(source, definition).open();
+    if (!originals.sharesKeys(definition.scanUnits(), "")) {
+      return;
+    }
+    RowScanner copies = new RowScanner(target, definition);
+    FieldSchema key = definition.schema().primaryKey();
+    for (String partition : definition.scanUnits()) {
+      for (Page page = originals.next(partition, /* after= */ null, "");
+          page != null;
+          page = originals.next(partition, page.lastKey(), "")) {
+        BitSet superseded = originals.newestOf(page, "");
+        superseded.andNot(copies.newestOf(page, ""));
+        Page rows = page.take(superseded);
+        if (rows.rows() > 0 && key.isAutoId()) {
+          // An upsert would generate new keys.
+          target.delete(
+              partition,
+              Page.keyFilter(key.name(), superseded.stream().mapToObj(page::key).toList()));
+          target.insert(partition, rows.columns(), rows.rows());
+        } else if (rows.rows() > 0) {
+          target.upsert(partition, rows.columns(), rows.rows());
         }
       }
     }

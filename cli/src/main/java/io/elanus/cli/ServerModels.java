@@ -9,6 +9,7 @@ import io.elanus.cli.terminal.Progress;
 import io.elanus.cli.terminal.Terminal;
 import java.time.Duration;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
@@ -20,7 +21,7 @@ import tools.jackson.databind.node.ObjectNode;
 /// Confined to the command's thread.
 ///
 /// @param isDryRun whether a missing model is only reported
-record ServerModels(ApiClient client, Terminal terminal, boolean isDryRun) {
+public record ServerModels(ApiClient client, Terminal terminal, boolean isDryRun) {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
   /// Only a repository of the hub can be downloaded. For any other name, creating the collection
@@ -29,12 +30,33 @@ record ServerModels(ApiClient client, Terminal terminal, boolean isDryRun) {
 
   /// Installs the models that the functions of `schema` use.
   void installFor(CollectionSchema schema) {
-    for (FunctionSchema function : schema.functions()) {
-      String name = function.params().getOrDefault("model_name", "");
-      if ("onnx".equalsIgnoreCase(function.params().get("provider"))
-          && REPOSITORY.matcher(name).matches()) {
-        install(name);
+    modelsOf(schema).filter(REPOSITORY.asMatchPredicate()).forEach(this::install);
+  }
+
+  private static Stream<String> modelsOf(CollectionSchema schema) {
+    return schema.functions().stream()
+        .map(FunctionSchema::params)
+        .filter(params -> "onnx".equalsIgnoreCase(params.get("provider")))
+        .map(params -> params.getOrDefault("model_name", ""));
+  }
+
+  /// Prints a warning for each local model of `schemas` that the server cannot run.
+  public void reportMissing(Stream<CollectionSchema> schemas) {
+    for (String name : schemas.flatMap(ServerModels::modelsOf).distinct().toList()) {
+      if (!isReady(name)) {
+        terminal.note(
+            "warning: the server lacks the local model %s, so requests that embed text with it fail; install it with the REST route models/install, or copy it to elanus.model.folder"
+                .formatted(name));
       }
+    }
+  }
+
+  private boolean isReady(String name) {
+    ObjectNode request = JsonNodeFactory.instance.objectNode().put("modelName", name);
+    try {
+      return client.rest("models/describe", request).path("state").asString().equals("Ready");
+    } catch (CommandException e) {
+      return false; // The server has no model folder, or the model does not load.
     }
   }
 

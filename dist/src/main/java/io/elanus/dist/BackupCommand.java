@@ -13,6 +13,7 @@ import io.elanus.dist.backup.OnlineRestore;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.server.config.StartupException;
 import io.elanus.server.node.DataDirectory;
+import io.elanus.server.repair.Inspection;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -160,7 +161,7 @@ record BackupCommand(boolean isBackup) implements Command {
           .println(
               "Restored the backup "
                   + name
-                  + ". Its users and passwords, including root's, are now in effect. Indexes are being rebuilt.");
+                  + ". Its users are now in effect. Those that the server already had keep their passwords, unless root had the default one. Indexes are being rebuilt.");
     }
     return true;
   }
@@ -190,10 +191,14 @@ record BackupCommand(boolean isBackup) implements Command {
 
   private static void requireIntact(DataDirectory directory, Invocation invocation)
       throws IOException {
-    if (VerifyCommand.inspect(directory, invocation.terminal()).needsRepair()) {
+    Inspection found = VerifyCommand.inspect(directory, invocation.terminal());
+    if (found.needsRepair()) {
       throw new IOException(
           "the data is damaged, so no backup was made or changed. "
               + VerifyCommand.repairAdvice(directory));
+    }
+    if (found.unfinishedJob().isPresent()) {
+      throw new IOException(found.unfinishedJob().get() + ". It continues when the server starts");
     }
   }
 }

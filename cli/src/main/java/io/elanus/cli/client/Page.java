@@ -1,9 +1,11 @@
 package io.elanus.cli.client;
 
 import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.schema.DataType;
 import io.elanus.common.ingest.NamedColumn;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -34,6 +36,42 @@ public record Page(List<NamedColumn> columns, Column keys) {
 
   public int rows() {
     return keys.rows();
+  }
+
+  /// Returns a copy with only the `selected` rows.
+  public Page take(BitSet selected) {
+    return new Page(
+        columns.stream()
+            .map(each ->
+                new NamedColumn(
+                    each.name(),
+                    each.dynamic(),
+                    each.type(),
+                    take(each.column(), selected),
+                    each.elementType()))
+            .toList(),
+        take(keys, selected));
+  }
+
+  private static Column take(Column column, BitSet selected) {
+    ColumnBuilder builder = new ColumnBuilder(column.type(), column.dim(), selected.cardinality());
+    selected.stream().forEach(row -> builder.addFrom(column, row));
+    return builder.build();
+  }
+
+  /// Returns whether `row` has the same bytes in every field as `otherRow` of `other`.
+  boolean hasSameValues(int row, Page other, int otherRow) {
+    return columns.stream()
+        .allMatch(each -> {
+          Column ours = each.column();
+          Column theirs = other.column(each.name());
+          if (ours.isNull(row) || theirs.isNull(otherRow)) {
+            return ours.isNull(row) == theirs.isNull(otherRow);
+          }
+          return ours.type().isVariableWidth()
+              ? Arrays.equals(ours.bytesAt(row), theirs.bytesAt(otherRow))
+              : ours.sliceAt(row).mismatch(theirs.sliceAt(otherRow)) < 0;
+        });
   }
 
   /// Returns the key of a row as a literal of the filter language.

@@ -5,10 +5,16 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.PropertyKeys;
 import io.elanus.frontend.grpc.convert.FieldDataCodec;
 import io.elanus.frontend.grpc.convert.KeyValuePairs;
+import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.proto.milvus.QueryRequest;
 import io.elanus.wire.proto.milvus.QueryResults;
 import io.elanus.wire.proto.schema.FieldData;
+import java.util.BitSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// Reads the rows of a loaded collection in the order of their keys, in pages of a few megabytes.
@@ -60,6 +66,75 @@ public final class RowScanner {
         : key.name() + " >= \"\"";
   }
 
+  /// Fixes the snapshot of all pages. Throws [CommandException] if an Elanus server reports an
+  /// unfinished import or restore job, whose rows the pages would omit.
+  public RowScanner open() {
+    // The second query finds a job that began between the first one's check and its snapshot.
+    for (int i = 0; i < 2; i++) {
+      query(
+          request(keysAfter(null), /* limit= */ 1)
+              .addOutputFields(key.name())
+              .addQueryParams(KeyValuePairs.of(ImportStatus.REQUIRE_NO_JOBS, "true")));
+    }
+    return this;
+  }
+
+  /// Returns whether a key has rows in several of `partitions`, which must be all that exist.
+  public boolean sharesKeys(List<String> partitions, String filter) {
+    RowScanner keys = new RowScanner(collection, key, List.of(key.name()), zone);
+    keys.snapshotTs = snapshotTs;
+    return partitions.size() > 1
+        && partitions.stream().mapToLong(each -> keys.count(each, filter)).sum()
+            > keys.count(/* partition= */ "", filter);
+  }
+
+  private long count(String partition, String filter) {
+    long rows = 0;
+    for (Page page = next(partition, /* after= */ null, filter);
+        page != null;
+        page = next(partition, page.lastKey(), filter)) {
+      rows += page.rows();
+    }
+    return rows;
+  }
+
+  /// Returns the rows of `page` that a query of all partitions returns for their keys, which are
+  /// the newest.
+  public BitSet newestOf(Page page, String filter) {
+    Map<String, Integer> rows = new LinkedHashMap<>();
+    IntStream.range(0, page.rows()).forEach(row -> rows.put(page.key(row), row));
+    String sameKeys =
+        Page.keyFilter(key.name(), rows.keySet())
+            + (filter.isEmpty() ? "" : " and (" + filter + ")");
+    BitSet newest = new BitSet();
+    for (Page all = next(/* partition= */ "", /* after= */ null, sameKeys);
+        all != null;
+        all = next(/* partition= */ "", all.lastKey(), sameKeys)) {
+      for (int i = 0; i < all.rows(); i++) {
+        int row = Objects.requireNonNull(rows.get(all.key(i)));
+        newest.set(row, page.hasSameValues(row, all, i));
+      }
+    }
+    return newest;
+  }
+
+  private QueryRequest.Builder request(String filter, int limit) {
+    return collection
+        .query(filter)
+        .addQueryParams(KeyValuePairs.of("limit", Integer.toString(limit)))
+        .addQueryParams(KeyValuePairs.of("iterator", "True"))
+        .addQueryParams(KeyValuePairs.of("reduce_stop_for_best", "True"))
+        .addQueryParams(KeyValuePairs.of(PropertyKeys.TIMEZONE, zone))
+        .setGuaranteeTimestamp(snapshotTs);
+  }
+
+  private QueryResults query(QueryRequest.Builder request) {
+    QueryResults results =
+        collection.client().call(collection.database(), stub -> stub.query(request.build()));
+    snapshotTs = snapshotTs == 0 ? results.getSessionTs() : snapshotTs;
+    return results;
+  }
+
   /// Returns the next rows, or null if there are none.
   ///
   /// @param partition empty for all
@@ -67,21 +142,14 @@ public final class RowScanner {
   /// @param filter a condition on the rows, or empty
   public @Nullable Page next(String partition, @Nullable String after, String filter) {
     QueryRequest.Builder request =
-        collection
-            .query(keysAfter(after) + (filter.isEmpty() ? "" : " and (" + filter + ")"))
-            .addAllOutputFields(fields)
-            .addQueryParams(KeyValuePairs.of("limit", Integer.toString(pageRows)))
-            .addQueryParams(KeyValuePairs.of("iterator", "True"))
-            .addQueryParams(KeyValuePairs.of("reduce_stop_for_best", "True"))
-            .addQueryParams(KeyValuePairs.of(PropertyKeys.TIMEZONE, zone))
-            .setGuaranteeTimestamp(snapshotTs);
+        request(keysAfter(after) + (filter.isEmpty() ? "" : " and (" + filter + ")"), pageRows)
+            .addAllOutputFields(fields);
     if (!partition.isEmpty()) {
       request.addPartitionNames(partition);
     }
     QueryResults results;
     try {
-      results =
-          collection.client().call(collection.database(), stub -> stub.query(request.build()));
+      results = query(request);
     } catch (CommandException e) {
       if (pageRows == 1 || !String.valueOf(e.getMessage()).contains("maxOutputSize")) {
         throw e;
@@ -90,7 +158,6 @@ public final class RowScanner {
       pageRows = Math.ceilDiv(pageRows, 8);
       return next(partition, after, filter);
     }
-    snapshotTs = snapshotTs == 0 ? results.getSessionTs() : snapshotTs;
     List<FieldData> data =
         results.getFieldsDataList().stream()
             .filter(field -> fields.contains(field.getFieldName()))

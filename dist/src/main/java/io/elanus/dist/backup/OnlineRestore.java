@@ -3,6 +3,7 @@ package io.elanus.dist.backup;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.SegmentId;
+import io.elanus.cli.ServerModels;
 import io.elanus.cli.client.ApiClient;
 import io.elanus.cli.client.CommandException;
 import io.elanus.cli.replication.ReplicationAdmin;
@@ -39,6 +40,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /// Sends a backup to an empty server or cluster, as a primary sends an initial copy. Every step is
 /// idempotent and the ids of the files follow from the restore's, so a repeated run skips what has
@@ -84,9 +86,17 @@ public final class OnlineRestore {
     // Reports a wrong address or token before the verification, which can take long.
     ReplicationAdmin.call(client, TIMEOUT, new FindStatus(), ReplicationResponse.class);
     repository.verify(name, terminal);
+    BackupManifest manifest = repository.read(name);
+    // Only reported: a backup must not cause downloads, and must be restorable without a network.
+    new ServerModels(client, terminal, /* isDryRun= */ true)
+        .reportMissing(
+            BackupLayout.decode(manifest.definitions()).stream()
+                .flatMap(each ->
+                    each instanceof Message.CreateCollection create
+                        ? Stream.of(create.collection().schema())
+                        : Stream.empty()));
     try (Progress progress = new Progress(terminal, "restoring", "MB")) {
-      OnlineRestore restore =
-          new OnlineRestore(client, repository.store(), repository.read(name), progress);
+      OnlineRestore restore = new OnlineRestore(client, repository.store(), manifest, progress);
       String advice =
           "The server rejects writes until the restore is complete; run the command again to resume it";
       try {

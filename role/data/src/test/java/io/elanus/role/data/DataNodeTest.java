@@ -403,13 +403,17 @@ class DataNodeTest {
     threads.await(first);
   }
 
-  /// Restores a segment as of `readTs`. The copied rows get the timestamp 5000.
+  /// Restores a segment as of `readTs` into a collection that was created just after that.
   private List<SegmentMeta> restore(SegmentMeta from, List<DeltaLogMeta> deltas, long readTs) {
-    return restore(SegmentFixture.collection(), from, deltas, readTs);
+    return restore(SegmentFixture.collection(), from, deltas, readTs, readTs + 1);
   }
 
   private List<SegmentMeta> restore(
-      CollectionMeta before, SegmentMeta from, List<DeltaLogMeta> deltas, long readTs) {
+      CollectionMeta before,
+      SegmentMeta from,
+      List<DeltaLogMeta> deltas,
+      long readTs,
+      long createdTs) {
     return threads
         .await(
             node.restoreSegment(
@@ -419,32 +423,27 @@ class DataNodeTest {
                     new RestoreSegment.Origin(before, from, deltas, new HybridTs(readTs)),
                     new SegmentId(99),
                     from.location(),
-                    new HybridTs(5000))))
+                    new HybridTs(createdTs))))
         .segments();
   }
 
   @Test
-  void restoresRowsVisibleInSnapshotWithNewTimestamp() {
+  void restoresRowsVisibleInSnapshotWithTheirTimestamps() {
     List<Row> rows = rows(/* fromKey= */ 0, /* count= */ 50, /* ts= */ 100);
     DeltaLogMeta deletes = segments.deletes(1, new long[] {3, 4}, new long[] {120, 135});
 
     SegmentMeta restored =
         restore(segments.write(11, rows), List.of(deletes), /* readTs= */ 130).getFirst();
 
-    List<Row> expected =
-        rows.stream()
-            .filter(row -> row.ts() <= 130 && row.key() != 3)
-            .map(row -> new Row(row.key(), row.note(), 5000))
-            .toList();
+    List<Row> expected = rows.stream().filter(row -> row.ts() <= 130 && row.key() != 3).toList();
     assertThat(segments.read(restored)).isEqualTo(expected);
     assertThat(restored.stats().rows()).isEqualTo(30);
-    assertThat(restored.stats().minTs()).isEqualTo(new HybridTs(5000));
+    assertThat(restored.deletesAppliedTs()).isEqualTo(new HybridTs(130));
     assertThat(restored.path()).isEqualTo("segments/1/7/99");
   }
 
-  /// A sort by partition key or clustering key can put the newer row of a key first.
   @Test
-  void restoreKeepsTheNewestRowOfAKeyNewest() {
+  void restoreMovesASnapshotFromTheFutureBeforeTheNewCollection() {
     SegmentMeta from =
         segments.write(
             11,
@@ -455,11 +454,22 @@ class DataNodeTest {
                 new Row(1, "first", 100),
                 new Row(1, "second", 100)));
 
-    SegmentMeta restored = restore(from, List.of(), /* readTs= */ 500).getFirst();
+    SegmentMeta restored =
+        restore(
+                SegmentFixture.collection(),
+                from,
+                List.of(),
+                /* readTs= */ 500,
+                /* createdTs= */ 450)
+            .getFirst();
 
     assertThat(segments.read(restored))
-        .extracting(Row::note)
-        .containsExactly("first", "only", "second", "newest");
+        .containsExactly(
+            new Row(1, "newest", 250),
+            new Row(2, "only", 350),
+            new Row(1, "first", 50),
+            new Row(1, "second", 50));
+    assertThat(restored.deletesAppliedTs()).isEqualTo(new HybridTs(450));
   }
 
   @Test
@@ -470,9 +480,14 @@ class DataNodeTest {
         segments.write(11, List.of(new Row(1, "old", start), new Row(2, "new", later)));
 
     List<SegmentMeta> restored =
-        restore(collectionWithTtl(), from, List.of(), HybridTs.of(1_002_000, 0).value());
+        restore(
+            collectionWithTtl(),
+            from,
+            List.of(),
+            HybridTs.of(1_002_000, 0).value(),
+            HybridTs.of(2_000_000, 0).value());
 
-    assertThat(segments.read(restored.getFirst())).containsExactly(new Row(2, "new", 5000));
+    assertThat(segments.read(restored.getFirst())).containsExactly(new Row(2, "new", later));
   }
 
   @Test

@@ -146,6 +146,11 @@ public record CollectionMeta(
         owner, schema, vchannels, partitions, newOptions, createdTs, updateTs);
   }
 
+  /// Returns `DATABASE.NAME`.
+  public String qualifiedName() {
+    return owner.databaseName() + "." + name();
+  }
+
   public CollectionMeta withTimes(HybridTs newCreatedTs, HybridTs newUpdateTs) {
     return new CollectionMeta(
         owner, schema, vchannels, partitions, options, newCreatedTs, newUpdateTs);

@@ -34,6 +34,11 @@ public enum ImportPhase {
     return text;
   }
 
+  /// Returns whether the job may still add segments to its collection.
+  public boolean lacksRows() {
+    return compareTo(INDEX_BUILDING) < 0;
+  }
+
   public boolean isFinished() {
     return this == COMPLETED || this == FAILED;
   }

@@ -1,5 +1,6 @@
 package io.elanus.wire.meta;
 
+import io.elanus.base.error.DbException;
 import io.elanus.base.id.CollectionId;
 import java.util.List;
 
@@ -20,6 +21,10 @@ public record ImportStatus(
     String reason,
     Times times,
     List<File> files) {
+
+  /// The query parameter with which a client that copies a collection has the query rejected while
+  /// the collection has an unfinished import or restore job.
+  public static final String REQUIRE_NO_JOBS = "elanus_require_no_jobs";
 
   /// The target collection of a job.
   ///
@@ -48,6 +53,20 @@ public record ImportStatus(
 
   public ImportStatus {
     files = List.copyOf(files);
+  }
+
+  /// Returns the error for a copy of `collection` that would omit the rows of a snapshot restore.
+  public static DbException restoreIsRunning(String collection) {
+    return DbException.invalid(
+        "collection %s is still being restored, so a copy would omit rows; wait for the restore job"
+            .formatted(collection));
+  }
+
+  /// Returns the error for a copy of `collection` that would omit the rows of an import job.
+  public static DbException importIsRunning(String collection, long jobId) {
+    return DbException.invalid(
+        "collection %s has the unfinished import job %d, so a copy would omit rows; wait for the job, or commit or abort it"
+            .formatted(collection, jobId));
   }
 
   public long totalRows() {

@@ -244,7 +244,8 @@ public interface DataNodeService {
   /// @param from the data to copy
   /// @param id the id of the new segment
   /// @param location the new segment's partition and shard
-  /// @param ts the timestamp of all restored rows, or zero to keep their own
+  /// @param ts an upper bound for the timestamps of the restored rows. Zero for the restore of a
+  ///   backup, which has no bound and applies no deletes.
   record RestoreSegment(
       CollectionMeta collection,
       Origin from,

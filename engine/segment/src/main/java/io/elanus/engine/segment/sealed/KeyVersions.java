@@ -5,7 +5,6 @@ import io.elanus.engine.segment.PrimaryKeySorter;
 import io.elanus.engine.segment.ReadPoint;
 import io.elanus.engine.segment.format.SortedKeyIndex;
 import io.elanus.engine.segment.memory.DeletedRows;
-import java.util.Arrays;
 import java.util.function.IntConsumer;
 import java.util.function.IntPredicate;
 import java.util.function.IntToLongFunction;
@@ -50,30 +49,6 @@ record KeyVersions(SortedKeyIndex index, IntToLongFunction rowTs, DeletedRows de
     for (int position = end - 1; position >= live && point.covers(tsAt(position)); position--) {
       action.accept(index.rowAt(position));
     }
-  }
-
-  /// See [SealedSegment#placesInVersionOrder].
-  int[] placesInOrder(int[] rows) {
-    int[] places = IntStream.range(0, rows.length).toArray();
-    int end;
-    for (int first = 0; first < index.size; first = end) {
-      end = first + 1;
-      while (end < index.size && index.isSameKey(first, end)) {
-        end++;
-      }
-      if (end - first > 1) {
-        int[] oldestFirst =
-            IntStream.range(first, end)
-                .map(position -> Arrays.binarySearch(rows, index.rowAt(position)))
-                .filter(found -> found >= 0)
-                .toArray();
-        int[] ascending = IntStream.of(oldestFirst).sorted().toArray();
-        for (int i = 0; i < ascending.length; i++) {
-          places[oldestFirst[i]] = ascending[i];
-        }
-      }
-    }
-    return places;
   }
 
   /// Returns the position after the versions of key `i` whose timestamps satisfy `isEarly`.

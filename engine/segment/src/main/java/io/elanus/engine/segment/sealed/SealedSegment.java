@@ -404,12 +404,6 @@ public final class SealedSegment implements Segment {
     }
   }
 
-  /// Returns the place of each of the ascending `rows` in a copy that has the rows of each primary
-  /// key oldest first. Only rows with the same key exchange places.
-  public int[] placesInVersionOrder(int[] rows) {
-    return versions().placesInOrder(rows);
-  }
-
   private KeyVersions versions() {
     memory.repair();
     return new KeyVersions(columns.keyIndex(), columns::rowTsAt, deletes);

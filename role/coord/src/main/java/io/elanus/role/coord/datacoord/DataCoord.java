@@ -101,8 +101,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
     SchedulerDeps deps =
         new SchedulerDeps(loop, catalog, segments, context.deps().nodes().dataNodes(), ids);
     this.sealer = new SegmentSealer(context.deps().wal());
-    this.capturer =
-        new SnapshotCapturer(loop, catalog, segments, sealer, () -> holds.unreadySegments());
+    this.capturer = new SnapshotCapturer(loop, catalog, segments, sealer, () -> holds);
     this.gc =
         new GarbageCollector(
             deps, context.deps().stores(), config.gc(), attachedUsage, capturer, () -> holds);

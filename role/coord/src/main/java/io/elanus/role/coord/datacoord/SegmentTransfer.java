@@ -11,6 +11,7 @@ import io.elanus.role.coord.context.CatalogView;
 import io.elanus.role.coord.gc.GarbageCollector;
 import io.elanus.role.coord.index.IndexScheduler;
 import io.elanus.role.coord.segment.ImportHolds;
+import io.elanus.role.coord.segment.ImportHolds.Jobs;
 import io.elanus.role.coord.segment.SchedulerDeps;
 import io.elanus.role.coord.segment.SegmentCatalog;
 import io.elanus.role.coord.segment.SegmentRecord;
@@ -20,6 +21,7 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.meta.SnapshotMeta;
+import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
 import java.time.Duration;
 import java.util.List;
@@ -88,12 +90,19 @@ public final class SegmentTransfer {
     return pauses.get() > 0 || catalog.replicationState().copyId() != 0;
   }
 
+  /// Waits briefly until `jobs` have added their rows to all collections; see
+  /// [SnapshotCapturer#awaitJobs].
+  public CompletableFuture<Void> awaitJobs(CallContext context, Jobs jobs) {
+    return capturer.awaitJobs(context, catalog::collections, jobs);
+  }
+
   /// Returns the files of each collection at a sync point, and protects them until [#unpin].
   ///
   /// @param ticks the time tick of the sync point on each PChannel
-  /// @return fails with SERVICE_UNAVAILABLE if a committed import does not finish in time
+  /// @return fails with SERVICE_UNAVAILABLE if a committed import does not finish in time, and with
+  ///   PARAMETER_INVALID if the files would lack the rows of one of `jobs`
   public CompletableFuture<Map<CollectionId, SnapshotMeta.Contents>> pin(
-      List<CollectionMeta> collections, Map<PChannel, HybridTs> ticks) {
+      List<CollectionMeta> collections, Map<PChannel, HybridTs> ticks, Jobs jobs) {
     return poll(
             "an import is still committing",
             MAX_IMPORT_WAIT,
@@ -103,6 +112,12 @@ public final class SegmentTransfer {
                     .noneMatch(imports.get()::isRegistering))
         .thenCompose(_ ->
             loop.supply(() -> {
+              for (CollectionMeta collection : collections) {
+                DbException obstacle = imports.get().copyObstacle(collection, jobs);
+                if (obstacle != null) {
+                  throw obstacle;
+                }
+              }
               Map<CollectionId, SnapshotMeta.Contents> contents = new TreeMap<>();
               collections.forEach(each -> contents.put(each.id(), capturer.pin(each, ticks)));
               return contents;

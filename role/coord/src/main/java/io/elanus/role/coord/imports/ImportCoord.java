@@ -4,7 +4,6 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.NodeId;
-import io.elanus.base.id.SegmentId;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.meta.Txn;
@@ -17,18 +16,15 @@ import io.elanus.role.coord.context.RestoreJobs;
 import io.elanus.role.coord.context.SubCoordinator;
 import io.elanus.role.coord.datacoord.DataCoord;
 import io.elanus.role.coord.load.QueryCoord;
-import io.elanus.role.coord.segment.ImportHolds;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.role.coord.task.DataNodeSlots;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.Message.CreateCollection.Restore;
 import io.elanus.wire.meta.CollectionMeta;
-import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.ImportPhase;
 import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.meta.PartitionMeta;
-import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.meta.SnapshotMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.FindImports;
@@ -44,9 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -132,7 +126,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
             // Best effort: a record that remains expires again after the next start.
             this::forget);
     this.slots = new DataNodeSlots(deps.loop(), deps.nodes());
-    dataCoord.attach(new Holds());
+    dataCoord.attach(new JobHolds(runs.values(), history, this::isUnsent, this::lacksRestoredRows));
   }
 
   /// Enables imports in a cluster with secondaries. Must be called before [#start].
@@ -310,7 +304,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   /// Returns whether a restore has yet to add rows to a collection.
   public boolean lacksRestoredRows(CollectionId collection) {
     Supplier<ImportPhase> phase = restorePhases.get(collection);
-    return phase != null && phase.get().compareTo(ImportPhase.INDEX_BUILDING) < 0;
+    return phase != null && phase.get().lacksRows();
   }
 
   @Override
@@ -550,68 +544,6 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
             List.copyOf(runs.values()).forEach(ImportRun::step);
           }
         });
-  }
-
-  /// Protects the data of unfinished jobs.
-  private final class Holds implements ImportHolds {
-    @Override
-    public boolean needsDelta(DeltaLogMeta delta) {
-      for (ImportRun run : runs.values()) {
-        HybridTs ts = run.job().ts();
-        if (run.needsDeltaLogs()
-            && run.collection().equals(delta.collectionId())
-            && (ts.equals(HybridTs.ZERO) || delta.maxTs().isAfter(ts))) {
-          return true;
-        }
-      }
-      return false;
-    }
-
-    @Override
-    public Set<String> writtenPaths() {
-      TreeSet<String> paths = new TreeSet<>();
-      for (ImportRun run : runs.values()) {
-        run.segments().stream().map(SegmentMeta::path).forEach(paths::add);
-      }
-      return paths;
-    }
-
-    @Override
-    public Set<SegmentId> unreadySegments() {
-      TreeSet<SegmentId> unready = new TreeSet<>();
-      for (ImportRun run : runs.values()) {
-        run.unreadySegments().stream().map(SegmentMeta::id).forEach(unready::add);
-      }
-      return unready;
-    }
-
-    @Override
-    public Set<SegmentId> unsentSegments(CollectionId collection) {
-      TreeSet<SegmentId> unsent = new TreeSet<>();
-      for (ImportRun run : runs.values()) {
-        if (run.collection().equals(collection) && isUnsent(run.job())) {
-          run.segments().stream().map(SegmentMeta::id).forEach(unsent::add);
-        }
-      }
-      for (FinishedJob finished : history.all()) {
-        if (finished.collection().equals(collection) && isUnsent(finished.summary())) {
-          unsent.addAll(finished.replicatedSegments());
-        }
-      }
-      return unsent;
-    }
-
-    @Override
-    public boolean isRegistering(CollectionId collection) {
-      return runs.values().stream()
-          .anyMatch(run -> run.collection().equals(collection) && run.isRegistering());
-    }
-
-    @Override
-    public boolean delaysLoad(CollectionId collection) {
-      return runs.values().stream()
-          .anyMatch(run -> run.collection().equals(collection) && run.delaysLoad());
-    }
   }
 
   // Catalog events.

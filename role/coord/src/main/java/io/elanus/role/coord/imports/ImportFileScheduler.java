@@ -241,7 +241,7 @@ final class ImportFileScheduler {
             newId,
             new SegmentMeta.Location(
                 collection.id(), target.id(), collection.vchannels().get(shard)),
-            job.get().ts());
+            collection.createdTs());
     submit(
         "restore " + nameOf(index),
         index,

@@ -1,7 +1,9 @@
 package io.elanus.role.coord.imports;
 
+import io.elanus.base.error.DbException;
 import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.meta.KeyValue;
+import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.broadcast.AckedBroadcast;
 import io.elanus.role.coord.context.FencedStore;
@@ -9,11 +11,13 @@ import io.elanus.role.coord.context.MetadataBudget;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.Message;
+import io.elanus.wire.meta.ImportStatus;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 
 /// Reads and writes the records of import jobs in the metadata store, as JSON.
 ///
@@ -25,7 +29,7 @@ import java.util.function.BiConsumer;
 /// | `import/end/<job>` | the client's commit or abort request |
 ///
 /// Thread-safe.
-final class ImportJobStore {
+public final class ImportJobStore {
   private static final String JOBS = "import/job/";
   private static final String FILES = "import/file/";
   private static final String IN_FLIGHT = "import/begun/";
@@ -54,6 +58,21 @@ final class ImportJobStore {
 
   ImportJobStore(FencedStore store) {
     this.store = store;
+  }
+
+  /// Returns the error for a copy of a stopped server with an unfinished job, or null if there is
+  /// no such job. Blocks.
+  public static @Nullable DbException copyObstacle(MetaStore meta) {
+    for (KeyValue entry : meta.range(KeyRange.prefix(JOBS)).join().entries()) {
+      ImportJob job = WireJson.read(entry.value(), ImportJob.class);
+      String name = job.request().target().name();
+      if (job.phase().lacksRows()) {
+        return job.source() == null
+            ? ImportStatus.importIsRunning(name, job.id())
+            : ImportStatus.restoreIsRunning(name);
+      }
+    }
+    return null;
   }
 
   /// Returns whether another coordinator has taken over, so that no write can succeed.

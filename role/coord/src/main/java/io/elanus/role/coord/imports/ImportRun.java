@@ -221,7 +221,8 @@ final class ImportRun {
         }
       }
       case COMMITTING -> {
-        if (files.ensureStamped(collection)) {
+        // Restored rows keep the timestamps of the snapshot.
+        if (job.source() != null || files.ensureStamped(collection)) {
           registerSegments();
         }
       }

@@ -7,6 +7,7 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.role.coord.broadcast.AckedBroadcast;
+import io.elanus.role.coord.segment.ImportHolds.Jobs;
 import io.elanus.role.coord.segment.ObjectPaths;
 import io.elanus.role.coord.task.CallOutcome;
 import io.elanus.role.coord.task.DataLoop;
@@ -88,7 +89,7 @@ final class BackupSource {
       end(backups.firstEntry().getKey());
     }
     long id = start.value();
-    Backup backup = new Backup(syncPoints.expect(id, /* withRetained= */ false));
+    Backup backup = new Backup(syncPoints.expect(id, /* withRetained= */ false, Jobs.ALL));
     backups.put(id, backup);
     return calls
         .once(SyncPoints.MAX_WAIT, context -> capture(context, backup.point))

@@ -82,7 +82,7 @@ record CatalogImage(
       }
     }
     for (CollectionMeta collection : catalog.collections()) {
-      String name = nameOf(collection);
+      String name = collection.qualifiedName();
       collections.add(collection);
       define(catalog, collection, name, definitions);
       LoadMeta load = catalog.load(collection.id());
@@ -143,16 +143,14 @@ record CatalogImage(
     return access;
   }
 
-  static String nameOf(CollectionMeta collection) {
-    return collection.owner().databaseName() + "." + collection.name();
-  }
-
   private static String retainedNameOf(CollectionMeta collection) {
-    return nameOf(collection) + " (dropped, id " + collection.id() + ")";
+    return collection.qualifiedName() + " (dropped, id " + collection.id() + ")";
   }
 
   String uniqueNameOf(CollectionMeta collection) {
-    return retained.contains(collection.id()) ? retainedNameOf(collection) : nameOf(collection);
+    return retained.contains(collection.id())
+        ? retainedNameOf(collection)
+        : collection.qualifiedName();
   }
 
   /// Returns the broadcast that removes what `created` adds, or null if that cannot be dropped or

@@ -57,6 +57,7 @@ final class FileShipper {
     return message instanceof Message.CommitImport
         || message instanceof Message.AddFileResource
         || message instanceof Message.CreateSnapshot
+        || (message instanceof Message.CreateCollection create && create.restore() != null)
         || message instanceof Message.AlterReplicateConfig;
   }
 
@@ -75,6 +76,8 @@ final class FileShipper {
                   deps.catalog().snapshots(snapshot.collection().id()).stream()
                       .noneMatch(each -> each.id() == snapshot.id()));
       case Message.AlterReplicateConfig _ -> advanceClock();
+      // Restored rows keep their timestamps, and later writes must follow them there too.
+      case Message.CreateCollection create when create.restore() != null -> advanceClock();
       default -> Calls.done();
     };
   }

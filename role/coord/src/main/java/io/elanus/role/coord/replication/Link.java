@@ -7,6 +7,7 @@ import io.elanus.base.id.MessageId;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.HybridTs;
+import io.elanus.role.coord.segment.ImportHolds.Jobs;
 import io.elanus.role.coord.task.CallOutcome;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.meta.ClusterVersion;
@@ -481,7 +482,10 @@ final class Link implements LogSession.Owner {
 
   private CompletableFuture<?> copyFromSyncPoint(InitialCopy running, Calls calls, long copyId) {
     retain(Collections.nCopies(deps.pchannels().size(), WalRetention.Retained.EVERYTHING.from()));
-    SyncPoints.Expectation point = shared.syncPoints().expect(copyId, /* withRetained= */ true);
+    // The rows of an import follow in the log. So would those of a restore, but without the deletes
+    // that apply to them.
+    SyncPoints.Expectation point =
+        shared.syncPoints().expect(copyId, /* withRetained= */ true, Jobs.RESTORES);
     return calls
         .once(SyncPoints.MAX_WAIT, point::broadcast)
         .thenCompose(capture -> transfer(running, calls, capture))

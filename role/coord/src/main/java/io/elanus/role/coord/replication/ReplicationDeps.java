@@ -18,6 +18,7 @@ import io.elanus.role.coord.datacoord.SegmentTransfer;
 import io.elanus.role.coord.imports.ImportCoord;
 import io.elanus.role.coord.scrub.Scrubber;
 import io.elanus.role.coord.tso.Tso;
+import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.ReplicationState;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataNodeService;
@@ -122,6 +123,6 @@ public record ReplicationDeps(
     return new Contents(
         catalog.databases().size() - 1,
         catalog.collectionCount(),
-        catalog.collections().stream().limit(10).map(CatalogImage::nameOf).toList());
+        catalog.collections().stream().limit(10).map(CollectionMeta::qualifiedName).toList());
   }
 }

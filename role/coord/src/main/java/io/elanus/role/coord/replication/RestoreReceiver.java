@@ -1,10 +1,16 @@
 package io.elanus.role.coord.replication;
 
+import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.PChannel;
+import io.elanus.base.secret.Bcrypt;
 import io.elanus.base.time.HybridTs;
+import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.role.coord.segment.ObjectPaths;
 import io.elanus.role.coord.task.DataLoop;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.message.MessageCodec;
+import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.ReplicateConfig;
@@ -12,6 +18,7 @@ import io.elanus.wire.meta.ReplicateConfig.Cluster;
 import io.elanus.wire.meta.ReplicateConfig.Connection;
 import io.elanus.wire.meta.ReplicationState;
 import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.meta.UserMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataNodeService.RestoreSegment;
 import io.elanus.wire.service.ReplicationRequest.BeginCopy;
@@ -117,11 +124,36 @@ record RestoreReceiver(ReplicationDeps deps, DataLoop loop, CopyReceiver copies)
 
   CompletableFuture<?> finish(FinishRestore request) {
     long id = request.copyId();
-    return copies
-        .restore(new RestoreCatalog(id, request.users()))
+    return loop.blocking(() -> request.users().stream().map(this::withOwnPasswords).toList())
+        .thenCompose(users -> loop.submit(() -> copies.restore(new RestoreCatalog(id, users))))
         .thenCompose(_ ->
             loop.submit(() ->
                 copies.enqueue(
                     id, () -> copies.complete(id, request.access(), ReplicateConfig.NONE))));
+  }
+
+  private byte[] withOwnPasswords(byte[] encoded) {
+    WalMessage message = MessageCodec.decode(encoded);
+    if (!(message.body() instanceof Message.AlterAccess access)) {
+      return encoded;
+    }
+    List<UserMeta> users = access.users().stream().map(this::withOwnPassword).toList();
+    return MessageCodec.encode(
+        new WalMessage(
+            message.header(),
+            new Message.AlterAccess(
+                users, access.droppedUsers(), access.roles(), access.grants(), access.groups())));
+  }
+
+  /// The password in a backup may be the default or may have been revoked since, so it replaces
+  /// only the default. Blocks.
+  private UserMeta withOwnPassword(UserMeta restored) {
+    UserMeta own = deps.catalog().rbac().current().users().get(restored.name());
+    String publicDefault = ConfigBinder.defaults(CoordConfig.Users.class).rootPassword();
+    return own == null
+            || (own.name().equals(UserMeta.ROOT)
+                && Bcrypt.matches(publicDefault, own.passwordHash()))
+        ? restored
+        : new UserMeta(own.name(), own.passwordHash(), restored.description(), restored.roles());
   }
 }

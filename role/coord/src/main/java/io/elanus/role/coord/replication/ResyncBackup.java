@@ -8,6 +8,7 @@ import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.storage.object.ObjectWriter;
 import io.elanus.role.coord.broadcast.BroadcastResult;
+import io.elanus.role.coord.segment.ImportHolds.Jobs;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.MessageCodec;
@@ -57,8 +58,9 @@ record ResyncBackup(ReplicationDeps deps, DataLoop loop) {
     CatalogImage image = CatalogImage.of(deps.catalog(), /* withRetained= */ false);
     Map<PChannel, HybridTs> ticks = new TreeMap<>();
     deps.pchannels().forEach(each -> ticks.put(each, ts));
+    // No job can commit in a fenced cluster, so there is nothing to wait for.
     return deps.segments()
-        .pin(image.collections(), ticks)
+        .pin(image.collections(), ticks, Jobs.NONE)
         .thenCompose(files ->
             loop.blocking(() -> BackupSource.manifestOf(deps, image, files.values(), ts))
                 .thenCompose(this::store)

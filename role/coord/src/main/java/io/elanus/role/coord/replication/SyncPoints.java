@@ -8,6 +8,7 @@ import io.elanus.base.time.Timers;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.broadcast.AckCallback.Effect;
 import io.elanus.role.coord.broadcast.AckedBroadcast;
+import io.elanus.role.coord.segment.ImportHolds.Jobs;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.ResourceKey;
@@ -55,11 +56,13 @@ final class SyncPoints {
   final class Expectation implements AutoCloseable {
     private final long id;
     private final boolean withRetained;
+    private final Jobs jobs;
     private final CompletableFuture<Capture> captured = new CompletableFuture<>();
     private final AtomicBoolean closed = new AtomicBoolean();
 
-    private Expectation(long id, boolean withRetained) {
+    private Expectation(long id, boolean withRetained, Jobs jobs) {
       this.withRetained = withRetained;
+      this.jobs = jobs;
       this.id = id;
     }
 
@@ -73,7 +76,7 @@ final class SyncPoints {
 
     /// Broadcasts the sync point, which only a primary can do, and returns its capture.
     CompletableFuture<Capture> broadcast(CallContext context) {
-      return SyncPoints.this.broadcast(context, id).thenCompose(_ -> captured);
+      return SyncPoints.this.broadcast(context, id, jobs).thenCompose(_ -> captured);
     }
 
     @Override
@@ -95,8 +98,10 @@ final class SyncPoints {
   }
 
   /// Prepares for the sync point `id`, which must not be in the log yet.
-  Expectation expect(long id, boolean withRetained) {
-    Expectation expectation = new Expectation(id, withRetained);
+  ///
+  /// @param jobs the jobs that make the capture fail if they have yet to add their rows
+  Expectation expect(long id, boolean withRetained, Jobs jobs) {
+    Expectation expectation = new Expectation(id, withRetained, jobs);
     deps.segments().pauseCompaction();
     expected.put(id, expectation);
     Timers.Cancellable timeout = loop.schedule(MAX_WAIT, expectation::close);
@@ -108,9 +113,12 @@ final class SyncPoints {
     return expectation;
   }
 
-  CompletableFuture<?> broadcast(CallContext context, long id) {
-    return deps.broadcaster()
-        .withResourceKeys(context, List.of(ResourceKey.exclusiveCluster()))
+  /// Waits for `jobs` before it locks the cluster, because they may need a broadcast to finish.
+  CompletableFuture<?> broadcast(CallContext context, long id, Jobs jobs) {
+    return deps.segments()
+        .awaitJobs(context, jobs)
+        .thenCompose(_ ->
+            deps.broadcaster().withResourceKeys(context, List.of(ResourceKey.exclusiveCluster())))
         .thenCompose(
             handle -> handle.broadcast(deps.router().route(new Message.SyncPoint(id), List.of())));
   }
@@ -138,7 +146,7 @@ final class SyncPoints {
       ticks.put(copy.vchannel().pchannel(), copy.tick());
     }
     return deps.segments()
-        .pin(image.collections(), ticks)
+        .pin(image.collections(), ticks, expectation.jobs)
         .handle((files, failure) -> {
           if (failure != null) {
             expectation.captured.completeExceptionally(failure);

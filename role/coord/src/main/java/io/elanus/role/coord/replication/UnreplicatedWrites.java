@@ -106,8 +106,8 @@ final class UnreplicatedWrites {
   private String describe(Message.Broadcast ddl) {
     String object =
         switch (ddl) {
-          case Message.CreateCollection create -> CatalogImage.nameOf(create.collection());
-          case Message.AlterCollection alter -> CatalogImage.nameOf(alter.after());
+          case Message.CreateCollection create -> create.collection().qualifiedName();
+          case Message.AlterCollection alter -> alter.after().qualifiedName();
           case Message.DropCollection drop -> drop.name();
           case Message.UndropCollection undrop -> undrop.name();
           case Message.TruncateCollection truncate -> nameOf(truncate.collectionId());
@@ -132,6 +132,6 @@ final class UnreplicatedWrites {
 
   private String nameOf(CollectionId id) {
     CollectionMeta collection = deps.catalog().collection(id);
-    return collection == null ? "the dropped collection " + id : CatalogImage.nameOf(collection);
+    return collection == null ? "the dropped collection " + id : collection.qualifiedName();
   }
 }

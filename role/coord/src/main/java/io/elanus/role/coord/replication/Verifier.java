@@ -3,6 +3,7 @@ package io.elanus.role.coord.replication;
 import io.elanus.base.error.DbException;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.segment.CollectionSegments;
+import io.elanus.role.coord.segment.ImportHolds.Jobs;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.SegmentMeta;
@@ -79,7 +80,7 @@ final class Verifier {
                   SyncPoints.MAX_WAIT,
                   call ->
                       syncPoints
-                          .broadcast(call, id)
+                          .broadcast(call, id, Jobs.ALL)
                           .thenCompose(_ -> link.peer().send(call, new AwaitSyncPoint(id))))
               .whenComplete((_, _) -> gate.release());
         });
@@ -105,7 +106,7 @@ final class Verifier {
   private CompletableFuture<Verification> compareAt(Calls calls, Link link, long id) {
     PeerClient peer = link.peer();
     BroadcastGate gate = link.gate();
-    SyncPoints.Expectation point = syncPoints.expect(id, /* withRetained= */ true);
+    SyncPoints.Expectation point = syncPoints.expect(id, /* withRetained= */ true, Jobs.NONE);
     gate.holdAfter(id);
     CompletableFuture<SyncPoints.Capture> capture =
         calls
@@ -189,7 +190,7 @@ final class Verifier {
     if (announced != null) {
       announced.close();
     }
-    SyncPoints.Expectation point = syncPoints.expect(id, /* withRetained= */ true);
+    SyncPoints.Expectation point = syncPoints.expect(id, /* withRetained= */ true, Jobs.NONE);
     announced = point;
     loop.schedule(
         MAX_UNCLAIMED,

@@ -1,9 +1,12 @@
 package io.elanus.role.coord.segment;
 
+import io.elanus.base.error.DbException;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /// The data that running imports protect from garbage collection, compaction and serving.
 ///
@@ -26,6 +29,19 @@ public interface ImportHolds {
           return Set.of();
         }
       };
+
+  /// The kinds of jobs whose rows a copy must not omit.
+  enum Jobs {
+    NONE,
+    RESTORES,
+    ALL
+  }
+
+  /// Returns the error for a copy of `collection` while one of `jobs` has yet to register its
+  /// segments, or null if there is no such job.
+  default @Nullable DbException copyObstacle(CollectionMeta collection, Jobs jobs) {
+    return null;
+  }
 
   /// Returns whether the delta log may delete rows of a running import.
   boolean needsDelta(DeltaLogMeta delta);

@@ -8,6 +8,7 @@ import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.context.CatalogView;
+import io.elanus.role.coord.segment.ImportHolds.Jobs;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
@@ -17,11 +18,13 @@ import io.elanus.wire.meta.SnapshotMeta;
 import io.elanus.wire.service.CallContext;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -36,7 +39,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The snapshot timestamp is the tick of a flush. Once every shard's checkpoint has passed it, the
 /// live segments and their delta logs contain all earlier writes. If a truncation or a compaction
-/// with later deletes has removed rows by then, the capture restarts with a new flush.
+/// with later deletes has removed rows by then, or an import has begun, the capture restarts with a
+/// new flush.
 ///
 /// Confined to the coordinator's data loop.
 public final class SnapshotCapturer {
@@ -46,6 +50,8 @@ public final class SnapshotCapturer {
   /// written to the catalog.
   private static final Duration HOLD_TIME = Duration.ofHours(1);
 
+  private static final Duration MAX_JOB_WAIT = Duration.ofSeconds(10);
+
   /// A snapshot must fit in one metadata value and one WAL message.
   static final int MAX_OBJECTS = 2_000;
 
@@ -53,7 +59,7 @@ public final class SnapshotCapturer {
   private final CatalogView catalog;
   private final SegmentCatalog segments;
   private final SegmentSealer sealer;
-  private final Supplier<Set<SegmentId>> unready;
+  private final Supplier<ImportHolds> imports;
   private final TreeMap<CollectionId, Held> held = new TreeMap<>();
   private final TreeMap<CollectionId, List<Pin>> pinned = new TreeMap<>();
 
@@ -66,37 +72,60 @@ public final class SnapshotCapturer {
     static final Held NONE = new Held(Map.of(), Map.of());
   }
 
-  /// Creates a capturer.
-  ///
-  /// @param unready supplies the imported segments that are not visible yet, which are excluded
   public SnapshotCapturer(
       DataLoop loop,
       CatalogView catalog,
       SegmentCatalog segments,
       SegmentSealer sealer,
-      Supplier<Set<SegmentId>> unready) {
+      Supplier<ImportHolds> imports) {
     this.loop = loop;
     this.catalog = catalog;
     this.segments = segments;
     this.sealer = sealer;
-    this.unready = unready;
+    this.imports = imports;
   }
 
   /// Captures all writes acknowledged before this call, or those up to `asOf` unless that is null.
   ///
   /// @return the contents. Fails with COLLECTION_NOT_FOUND if the collection was dropped, with
   ///   DEADLINE_EXCEEDED if the flush does not finish in time, or with RESOURCE_INSUFFICIENT if
-  ///   there are too many segments and delta logs.
+  ///   there are too many segments and delta logs. See also [#awaitJobs].
   public CompletableFuture<SnapshotMeta.Contents> capture(
       CallContext context, CollectionMeta collection, @Nullable HybridTs asOf) {
-    return sealer
-        .seal(context, collection)
+    return awaitJobs(context, () -> List.of(collection), Jobs.ALL)
+        .thenCompose(_ -> sealer.seal(context, collection))
         .thenCompose(sealed ->
             captureWhenFlushed(
                 context,
                 collection,
                 asOf == null ? sealed.tick() : History.resolve(collection, asOf, sealed.tick()),
                 asOf != null));
+  }
+
+  /// Waits until `jobs` have registered their segments in `collections`. Fails with
+  /// PARAMETER_INVALID and the name of a collection after ten seconds, or after half the time to
+  /// the deadline. May be called from any thread.
+  public CompletableFuture<Void> awaitJobs(
+      CallContext context, Supplier<? extends Collection<CollectionMeta>> collections, Jobs jobs) {
+    long patienceNanos =
+        context.deadline().isNone()
+            ? MAX_JOB_WAIT.toNanos()
+            : Math.clamp(
+                (context.deadline().atNanos() - loop.nanoTime()) / 2, 0, MAX_JOB_WAIT.toNanos());
+    Supplier<Optional<DbException>> obstacle =
+        () ->
+            collections.get().stream()
+                .flatMap(each -> Stream.ofNullable(imports.get().copyObstacle(each, jobs)))
+                .findFirst();
+    return loop.poll(
+            POLL_INTERVAL,
+            Duration.ofNanos(patienceNanos),
+            () -> obstacle.get().isEmpty() || context.cancellation().isCancelled())
+        .thenCompose(_ -> loop.supply(obstacle))
+        .thenAccept(found ->
+            found.ifPresent(error -> {
+              throw error;
+            }));
   }
 
   /// Selects the contents as of `ts` once all checkpoints have reached it. Starts over if rows that
@@ -111,6 +140,9 @@ public final class SnapshotCapturer {
       }
       if (!collection.vchannels().stream().allMatch(v -> state.checkpointTick(v).isAtLeast(ts))) {
         return pollAgain(context, collection, ts, isPast);
+      }
+      if (imports.get().copyObstacle(collection, Jobs.ALL) != null) {
+        return capture(context, collection, isPast ? ts : null);
       }
       HybridTs readableFrom =
           Stream.concat(
@@ -130,7 +162,7 @@ public final class SnapshotCapturer {
           continue; // Truncated, but not marked as dropped yet.
         }
 
-        if (ts.isAtLeast(meta.stats().minTs()) && !unready.get().contains(record.id())) {
+        if (ts.isAtLeast(meta.stats().minTs())) {
           captured.add(meta.withIndexes(List.of()));
         }
       }

@@ -18,12 +18,16 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.broadcast.AckCallback.Effect;
 import io.elanus.role.coord.broadcast.AckedBroadcast;
 import io.elanus.role.coord.context.CoordConfig;
+import io.elanus.role.coord.datacoord.SegmentTransfer;
 import io.elanus.role.coord.fixture.DataCoordFixture;
 import io.elanus.role.coord.fixture.FakeDataNode.Build;
+import io.elanus.role.coord.segment.ImportHolds.Jobs;
 import io.elanus.wire.message.Message;
+import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.ImportPhase;
 import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.meta.SnapshotMeta.Contents;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.FindImports;
 import io.elanus.wire.service.DataCoordService.FindChannelRecovery;
@@ -121,6 +125,36 @@ class ImportCoordTest {
     assertThat(status().phase()).isEqualTo(ImportPhase.COMPLETED);
     assertThat(status().progress()).isEqualTo(100);
     assertThat(fixture.liveSegments().stream().map(s -> s.stats().minTs()).distinct()).hasSize(1);
+  }
+
+  @Test
+  void snapshotWaitsForAJobThatBeginsDuringItsFlush() {
+    fixture.dataNode.autoComplete = false;
+    CompletableFuture<Contents> snapshot =
+        fixture.dataCoord.capture(
+            CallContext.background("test"), fixture.collection(), /* asOf= */ null);
+    fixture.threads.pump();
+    start("import/a.json");
+    fixture.wal.lastTick = 10_000_000_000L;
+    fixture.checkpoint(SHARD_0, /* tick= */ 20_000_000_000L);
+    fixture.checkpoint(SHARD_1, /* tick= */ 20_000_000_000L);
+    fixture.threads.advance(Duration.ofSeconds(1));
+    assertThat(snapshot).isNotDone();
+
+    finishNextFileTask();
+    finishNextFileTask();
+
+    assertThat(fixture.threads.await(snapshot, Duration.ofSeconds(1)).segments()).hasSize(2);
+  }
+
+  @Test
+  void syncPointOfABackupRejectsAnUnfinishedJob() {
+    startManual();
+    List<CollectionMeta> collections = List.of(fixture.collection());
+    SegmentTransfer transfer = fixture.dataCoord.transfer();
+
+    assertThatThrownBy(() -> fixture.await(transfer.pin(collections, Map.of(), Jobs.ALL)))
+        .hasMessageContaining(fixture.collection().name() + " has the unfinished import job 77");
   }
 
   @Test

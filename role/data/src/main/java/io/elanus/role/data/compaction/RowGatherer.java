@@ -81,7 +81,7 @@ final class RowGatherer {
   }
 
   /// Like `take`, but omits the rows' source times.
-  ColumnBatch takeValues(CollectionSchema schema, List<LiveRows> sources, int[] positions) {
+  private ColumnBatch takeValues(CollectionSchema schema, List<LiveRows> sources, int[] positions) {
     sources.forEach(rows -> rows.segment().updateSchema(schema));
     Map<FieldId, Column> gathered = new TreeMap<>();
     for (FieldSchema field : schema.fields()) {

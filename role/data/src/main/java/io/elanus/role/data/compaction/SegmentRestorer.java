@@ -8,10 +8,10 @@ import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataNodeService.RestoreSegment;
 import java.util.List;
+import java.util.stream.LongStream;
 
 /// Copies the rows of a segment that were visible in a snapshot into another collection. The rows
-/// get a new timestamp, so later writes to that collection are ordered after them and their TTL
-/// restarts. If that timestamp is zero, they keep their own instead.
+/// keep their timestamps, which determine both the newest row of a key and its expiry.
 ///
 /// Not thread-safe. Methods block the calling thread.
 public final class SegmentRestorer {
@@ -54,20 +54,20 @@ public final class SegmentRestorer {
       }
       inputs.verify();
       SegmentWriter writer = new SegmentWriter(store, path, request.collection().schema());
-      if (request.ts().equals(HybridTs.ZERO)) {
-        writer.add(
-            new RowGatherer(workspace).take(request.collection().schema(), rows),
-            rows.timestamps());
-      } else {
-        // All rows get one timestamp, so only their order tells which row of a key is the newest.
-        int[] places = rows.segment().placesInVersionOrder(rows.rows());
-        writer.add(
-            new RowGatherer(workspace)
-                .takeValues(request.collection().schema(), List.of(rows), places),
-            request.ts());
-      }
-      return List.of(
-          SegmentMeta.flushed(request.id(), request.location(), path, writer.finish(workspace)));
+      // A snapshot from a server whose clock is ahead is moved back as a whole, which keeps the
+      // order of its rows and puts them before all writes to the new collection.
+      boolean isBounded = !request.ts().equals(HybridTs.ZERO);
+      HybridTs readTs = isBounded ? HybridTs.min(from.readTs(), request.ts()) : from.readTs();
+      long shift = from.readTs().value() - readTs.value();
+      writer.add(
+          new RowGatherer(workspace).take(request.collection().schema(), rows),
+          LongStream.of(rows.timestamps())
+              .map(ts -> Long.compareUnsigned(ts, shift) > 0 ? ts - shift : 1)
+              .toArray());
+      SegmentMeta copy =
+          SegmentMeta.flushed(request.id(), request.location(), path, writer.finish(workspace));
+      // A read of an earlier time must be rejected, because it would miss the deleted rows.
+      return List.of(isBounded ? copy.withDeletesApplied(readTs) : copy);
     }
   }
 }
