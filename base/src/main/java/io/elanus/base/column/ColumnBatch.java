@@ -28,6 +28,12 @@ public record ColumnBatch(int rows, Map<FieldId, Column> columns) {
     return columns.get(id);
   }
 
+  /// Returns whether every row has a value of the field `id`.
+  public boolean isComplete(FieldId id) {
+    Column column = columns.get(id);
+    return column != null && !column.hasNulls();
+  }
+
   /// Copies the rows at `rowIndexes`, in that order, to a new batch on the heap.
   public ColumnBatch take(int[] rowIndexes) {
     Map<FieldId, Column> taken = new TreeMap<>();

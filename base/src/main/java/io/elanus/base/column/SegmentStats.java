@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 /// @param schemaVersion the schema version with which the columns were written, or the last one
 ///   before an embedding function whose outputs are incomplete
 /// @param spreads the value distribution of each timestamp field, used to estimate expired rows
-/// @param backfilledRows the number of rows that have their embeddings while others do not, and
-///   otherwise 0
+/// @param backfilledRows 0 if all rows have their embeddings; otherwise the number that do, or all
+///   if only deleted and expired rows lack theirs
 public record SegmentStats(
     int rows,
     long sizeBytes,

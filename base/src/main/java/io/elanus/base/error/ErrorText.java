@@ -18,6 +18,19 @@ public final class ErrorText {
     return abbreviate(String.valueOf(value), MAX_CHARS);
   }
 
+  /// Returns the public part of a stored error: what failed, and where the details are.
+  public static String withoutDetails(String task) {
+    return task + " failed; the server's log has the details";
+  }
+
+  /// Returns the message of a load's `error` for any user. Loads do not interpret rows, so only the
+  /// message of an unanticipated exception can quote one.
+  public static String ofLoad(DbException error) {
+    return error.code() == ErrorCode.UNEXPECTED
+        ? withoutDetails("the load")
+        : String.valueOf(error.getMessage());
+  }
+
   /// Elides the middle of a text that is longer than `maxChars`. Both ends are kept, because a
   /// message usually explains the error after the input that it quotes.
   public static String abbreviate(String text, int maxChars) {

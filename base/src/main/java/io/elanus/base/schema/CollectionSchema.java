@@ -50,6 +50,19 @@ public record CollectionSchema(
   /// A result-only pseudo-field: the zero-based index of the struct element that a hit refers to.
   public static final FieldSchema ELEMENT = FieldSchema.of(2, "$element", DataType.INT32);
 
+  /// A result-only pseudo-field: the id of a row's partition, or 0 from a QueryNode of a release
+  /// that predates it.
+  public static final FieldSchema PARTITION =
+      new FieldSchema(
+          new FieldId(99),
+          "$partition",
+          "",
+          DataType.INT64,
+          /* elementType= */ null,
+          FieldSchema.Flags.NONE,
+          Map.of(),
+          new FieldSchema.DefaultValue.Integral(0));
+
   /// The name of the JSON field that stores a row's undeclared keys.
   public static final String DYNAMIC_FIELD = "$meta";
 

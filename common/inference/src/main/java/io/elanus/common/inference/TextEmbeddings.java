@@ -18,13 +18,14 @@ import io.elanus.engine.model.LocalModels;
 import io.elanus.wire.status.WireStatus;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntPredicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// Evaluates TextEmbedding functions with remote providers or local models.
@@ -96,8 +97,8 @@ public final class TextEmbeddings implements AutoCloseable {
     return Objects.requireNonNull(schema.field(function.outputs().getFirst()));
   }
 
-  /// Returns `rows` with the output column of each embedding function added, unless it is already
-  /// present.
+  /// Returns `rows` with the output of each embedding function. A row that already has its vector
+  /// keeps it, and its text is not sent to the model.
   public CompletableFuture<ColumnBatch> complete(
       CollectionSchema schema, ColumnBatch rows, Deadline deadline) {
     return complete(
@@ -129,7 +130,7 @@ public final class TextEmbeddings implements AutoCloseable {
       CollectionSchema schema, ColumnBatch rows, FunctionRunner runner) {
     List<FunctionSchema> functions =
         functions(schema).stream()
-            .filter(function -> !rows.columns().containsKey(output(schema, function).id()))
+            .filter(function -> !rows.isComplete(output(schema, function).id()))
             .toList();
     if (functions.isEmpty()) {
       return CompletableFuture.completedFuture(rows);
@@ -139,18 +140,20 @@ public final class TextEmbeddings implements AutoCloseable {
       FieldSchema output = output(schema, function);
       FieldSchema input = Objects.requireNonNull(schema.field(function.inputs().getFirst()));
       Column column = Objects.requireNonNull(rows.columns().get(input.id()));
-      List<String> texts = new ArrayList<>(rows.rows());
-      for (int row = 0; row < rows.rows(); row++) {
-        texts.add(column.stringAt(row));
-      }
-      if (output.isNullable()) {
-        texts.removeIf(String::isEmpty);
-      }
+      Column kept = rows.column(output.id());
+      // A nullable field has null instead of a vector for an empty text.
+      IntPredicate isEmbedded =
+          row ->
+              (kept == null || kept.isNull(row))
+                  && (!output.isNullable() || column.lengthBytesAt(row) > 0);
+      List<String> texts =
+          IntStream.range(0, rows.rows()).filter(isEmbedded).mapToObj(column::stringAt).toList();
       CompletableFuture<List<byte[]>> embedded =
           texts.isEmpty()
               ? CompletableFuture.completedFuture(List.of())
               : runner.run(function, output, texts);
-      columns.put(output.id(), embedded.thenApply(vectors -> column(output, column, vectors)));
+      columns.put(
+          output.id(), embedded.thenApply(vectors -> column(output, rows, isEmbedded, vectors)));
     }
     return Futures.allOf(columns.values())
         .thenApply(_ -> {
@@ -160,14 +163,18 @@ public final class TextEmbeddings implements AutoCloseable {
         });
   }
 
-  /// A nullable field has null instead of a vector for an empty text.
-  private static Column column(FieldSchema field, Column texts, List<byte[]> vectors) {
-    ColumnBuilder out = new ColumnBuilder(field.type(), field.dim(), texts.rows());
-    for (int row = 0, next = 0; row < texts.rows(); row++) {
-      if (field.isNullable() && texts.lengthBytesAt(row) == 0) {
+  /// Merges the `vectors` of the embedded rows with those that `rows` already has.
+  private static Column column(
+      FieldSchema field, ColumnBatch rows, IntPredicate isEmbedded, List<byte[]> vectors) {
+    Column kept = rows.column(field.id());
+    ColumnBuilder out = new ColumnBuilder(field.type(), field.dim(), rows.rows());
+    for (int row = 0, next = 0; row < rows.rows(); row++) {
+      if (isEmbedded.test(row)) {
+        out.addBytes(vectors.get(next++));
+      } else if (kept == null) {
         out.addNull();
       } else {
-        out.addBytes(vectors.get(next++));
+        out.addFrom(kept, row);
       }
     }
     return out.build();

@@ -18,6 +18,7 @@ import java.time.ZoneOffset;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -93,7 +94,7 @@ public final class RowAssembler {
       }
       if (field.flags().functionOutput()) {
         checkFunctionOutputAllowed(schema.functionOf(field), rules);
-        if (field.isNullable() && column.column().hasNulls()) {
+        if (column.column().hasNulls()) {
           throw DbException.invalid(
               "function output field " + name + " cannot be null; omit it to have it computed");
         }
@@ -225,7 +226,7 @@ public final class RowAssembler {
   }
 
   /// Validates and returns the complete batch. Function outputs that are still to be computed are
-  /// omitted.
+  /// omitted or null.
   public ColumnBatch build() {
     checkRequiredFields();
     checkRowCounts();
@@ -243,6 +244,11 @@ public final class RowAssembler {
     return batch;
   }
 
+  /// Returns the supplied column of `field` as [#build] will.
+  public Column completeColumn(FieldSchema field) {
+    return completeColumn(field, Objects.requireNonNull(column(field)));
+  }
+
   /// Replaces the nulls of a supplied column where the field has a default, and validates the
   /// values.
   private Column completeColumn(FieldSchema field, Column input) {
@@ -251,7 +257,7 @@ public final class RowAssembler {
       column = withDefaults(field, column);
     } else if (column.hasNulls() && field.isDynamic()) {
       column = withEmptyObjects(field, column);
-    } else if (column.hasNulls() && !field.isNullable()) {
+    } else if (column.hasNulls() && !field.isNullable() && !field.flags().functionOutput()) {
       throw DbException.invalid(
           "the length of valid_data of field(" + field.name() + ") is wrong", 0, rows);
     }

@@ -102,16 +102,28 @@ public interface DataNodeService {
   /// @param outputs the segments to write; exactly one unless `sortedBy` is set
   /// @param sortedBy the clustering key, or null to keep the input order. Sorted rows are divided
   ///   evenly among the outputs, whose key ranges overlap in at most one value.
+  /// @param flushedTs the tick up to which `deltas` are complete, or null for the outputs'
+  ///   `readTs`. Rows that are deleted or expired by then are not embedded, even if they are kept.
   record Compact(
       CollectionMeta collection,
       List<SegmentMeta> inputs,
       List<DeltaLogMeta> deltas,
       List<Output> outputs,
-      @Nullable FieldId sortedBy) {
+      @Nullable FieldId sortedBy,
+      @Nullable HybridTs flushedTs) {
     public Compact {
       inputs = List.copyOf(inputs);
       deltas = List.copyOf(deltas);
       outputs = List.copyOf(outputs);
+    }
+
+    public Compact(
+        CollectionMeta collection,
+        List<SegmentMeta> inputs,
+        List<DeltaLogMeta> deltas,
+        List<Output> outputs,
+        @Nullable FieldId sortedBy) {
+      this(collection, inputs, deltas, outputs, sortedBy, /* flushedTs= */ null);
     }
 
     /// Creates a task that merges the inputs into one segment.

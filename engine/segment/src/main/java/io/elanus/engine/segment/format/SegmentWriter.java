@@ -48,6 +48,7 @@ public final class SegmentWriter {
   private RowOrder order = RowOrder.AS_ADDED;
   private int rows;
   private long pendingBytes;
+  private int backfilledVersion;
 
   /// Creates a writer for a segment with the fields of `schema` in the directory `path`.
   public SegmentWriter(ObjectStore store, String path, CollectionSchema schema) {
@@ -87,6 +88,12 @@ public final class SegmentWriter {
     timestamps.add(rowTs);
     rows = Math.addExact(rows, batch.rows());
     pendingBytes += batch.sizeBytes();
+  }
+
+  /// Declares that only deleted or expired rows lack the embeddings of the functions of this schema
+  /// version, so that they need no further backfill.
+  public void markBackfilled(int schemaVersion) {
+    backfilledVersion = schemaVersion;
   }
 
   /// Returns the number of rows added so far.
@@ -137,6 +144,7 @@ public final class SegmentWriter {
         channel -> writeFiles(new BlockSink(workspace.cancellable(channel)), needsTimestamps));
     int version = schema.version();
     long unembedded = 0;
+    long pending = 0;
     for (FunctionSchema function : schema.functions()) {
       long count =
           function.needsBackfillOf(0)
@@ -144,8 +152,11 @@ public final class SegmentWriter {
                   .flatMapToInt(batch -> FunctionBackfill.unembeddedRows(batch, schema, function))
                   .count()
               : 0;
-      version = count == 0 ? version : Math.min(version, function.since() - 1);
-      unembedded = Math.max(unembedded, count);
+      unembedded += count;
+      if (count > 0 && function.needsBackfillOf(backfilledVersion)) {
+        version = Math.min(version, function.since() - 1);
+        pending = Math.max(pending, count);
+      }
     }
     SegmentManifest manifest =
         new SegmentManifest(
@@ -165,7 +176,7 @@ public final class SegmentWriter {
         max,
         version,
         timestampQuantiles(),
-        unembedded == 0 ? 0 : (int) (rows - unembedded));
+        unembedded == 0 ? 0 : (int) (rows - pending));
   }
 
   private void writeFiles(BlockSink sink, boolean needsTimestamps) throws IOException {

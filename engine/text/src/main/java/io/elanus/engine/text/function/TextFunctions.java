@@ -2,6 +2,7 @@ package io.elanus.engine.text.function;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.column.Columns;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
@@ -100,7 +101,7 @@ public final class TextFunctions {
     return null;
   }
 
-  /// Returns `rows` with the missing function outputs added. Existing columns are kept.
+  /// Returns `rows` with the missing function outputs added. Existing values are kept.
   ///
   /// @throws io.elanus.base.error.DbException `PARAMETER_TOO_LARGE` if a value exceeds its
   ///   analyzer's expansion limit
@@ -119,11 +120,22 @@ public final class TextFunctions {
     }
     Map<FieldId, Column> columns = new TreeMap<>(rows.columns());
     for (TextFunction function : functions) {
-      if (!columns.containsKey(function.output().id())) {
-        columns.put(function.output().id(), applyInSteps(function, rows, reserve));
+      if (!rows.isComplete(function.output().id())) {
+        columns.merge(
+            function.output().id(),
+            applyInSteps(function, rows, reserve),
+            TextFunctions::fillNulls);
       }
     }
     return new ColumnBatch(rows.rows(), columns);
+  }
+
+  private static Column fillNulls(Column kept, Column computed) {
+    ColumnBuilder out = new ColumnBuilder(kept.type(), kept.dim(), kept.rows());
+    for (int row = 0; row < kept.rows(); row++) {
+      out.addFrom(kept.isNull(row) ? computed : kept, row);
+    }
+    return out.build();
   }
 
   private static void checkExpansion(@Nullable Column texts, Analyzer analyzer) {

@@ -314,7 +314,10 @@ final class CompactionPlanner {
     HybridTs deleteHorizon = deleteHorizon(segment.location().vchannel());
     return mode == Mode.AUTO
         ? hasManyDeletedRows(segment, deleteHorizon) || hasManyExpiredRows(segment, deleteHorizon)
-        : hasDeletedRows(segment, deleteHorizon) || mayHaveExpiredRows(segment, deleteHorizon);
+        : hasDeletedRows(segment, deleteHorizon)
+            || mayHaveExpiredRows(segment, deleteHorizon)
+            // A longer TTL may have brought back rows that a backfill skipped.
+            || segment.stats().backfilledRows() > 0;
   }
 
   /// A rewrite waits while many of the deletes are too recent to apply, since another one would

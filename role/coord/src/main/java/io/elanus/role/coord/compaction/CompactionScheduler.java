@@ -44,6 +44,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -64,6 +65,8 @@ public final class CompactionScheduler {
   private static final Logger log = LoggerFactory.getLogger(CompactionScheduler.class);
   private static final Duration PAUSE_POLL_INTERVAL = Duration.ofMillis(200);
   private static final Duration TIMEOUT = Duration.ofHours(1);
+  private static final Duration FLUSH_POLL_INTERVAL = Duration.ofMillis(20);
+  private static final Duration FLUSH_TIMEOUT = Duration.ofMinutes(5);
   private static final int MAX_TASKS = 10_000;
   static final ExponentialBackoff BACKOFF =
       new ExponentialBackoff(Duration.ofSeconds(5), Duration.ofMinutes(10));
@@ -86,9 +89,8 @@ public final class CompactionScheduler {
     /// during a long pause.
     boolean wasRemovedAsOrphan(String path);
 
-    /// Called at each check while delta logs wait for the collection's growing segments to be
-    /// flushed.
-    void requestFlush(CollectionMeta collection);
+    /// Starts a flush. `callback` receives the tick that the checkpoints will reach.
+    void requestFlush(CollectionMeta collection, Consumer<CallOutcome<HybridTs>> callback);
 
     /// Returns whether finished compactions must wait before they replace their inputs.
     boolean isPaused();
@@ -277,7 +279,7 @@ public final class CompactionScheduler {
       }
     }
     if (deletes.needsFlush()) {
-      observer.requestFlush(collection);
+      observer.requestFlush(collection, _ -> {}); // The next check repeats a failed request.
     }
     if (awaitsRetry || planner.hasDeferredWork() || deletes.hasDeferredWork()) {
       toCheck.add(id);
@@ -499,8 +501,59 @@ public final class CompactionScheduler {
           task.cancellation = new Cancellation();
           ids.next(
               outputCount(task.plan),
-              outputs -> begin(task, node, outputs.stream().map(SegmentId::new).toList()),
+              outputs ->
+                  flushForBackfill(
+                      task, () -> begin(task, node, outputs.stream().map(SegmentId::new).toList())),
               error -> onFailed(task, AttemptTracker.asOutage(error)));
+        });
+  }
+
+  /// Runs `next`, after a flush if the task will embed rows. A DataNode knows only flushed deletes,
+  /// and must not send a deleted row to a model.
+  private void flushForBackfill(Task task, Runnable next) {
+    CollectionMeta collection = catalog.collection(task.plan.collection());
+    CollectionSegments state = segments.of(task.plan.collection());
+    if (collection == null
+        || task.plan.inputs().stream()
+            .map(state::record)
+            .noneMatch(input ->
+                input != null
+                    && collection.schema().needsBackfillOf(input.meta().stats().schemaVersion()))) {
+      next.run();
+      return;
+    }
+    observer.requestFlush(
+        collection,
+        outcome -> {
+          switch (outcome) {
+            case CallOutcome.Success<HybridTs>(var tick) -> awaitFlush(task, tick, next);
+            case CallOutcome.Failure<HybridTs>(var error) ->
+                onFailed(task, AttemptTracker.asOutage(error));
+          }
+        });
+  }
+
+  private void awaitFlush(Task task, HybridTs tick, Runnable next) {
+    BooleanSupplier isFlushed =
+        () ->
+            segments
+                .of(task.plan.collection())
+                .checkpointTick(task.plan.location().vchannel())
+                .isAtLeast(tick);
+    loop.whenComplete(
+        loop.poll(
+            FLUSH_POLL_INTERVAL,
+            FLUSH_TIMEOUT,
+            () -> task.cancellation.isCancelled() || isFlushed.getAsBoolean()),
+        _ -> {
+          if (isFlushed.getAsBoolean()) {
+            next.run();
+          } else {
+            onFailed(
+                task,
+                DbException.withMessageSuffix(
+                    ErrorCode.SERVICE_UNAVAILABLE, "the flush for the backfill has not finished"));
+          }
         });
   }
 
@@ -569,7 +622,13 @@ public final class CompactionScheduler {
       outputs.add(new Compact.Output(id, plan.location().directory(id), plan.readTs()));
     }
     Compact request =
-        new Compact(collection, inputs, List.copyOf(deltas.values()), outputs, plan.sortedBy());
+        new Compact(
+            collection,
+            inputs,
+            List.copyOf(deltas.values()),
+            outputs,
+            plan.sortedBy(),
+            HybridTs.max(plan.readTs(), state.checkpointTick(plan.location().vchannel())));
     loop.callTask(
         "compact into segments " + ids,
         TIMEOUT.multipliedBy(ids.size()),

@@ -306,14 +306,13 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
       return transfer.isCompactionPaused();
     }
 
-    /// The outcome is ignored, because the next check repeats the request.
     @Override
-    public void requestFlush(CollectionMeta collection) {
+    public void requestFlush(CollectionMeta collection, Consumer<CallOutcome<HybridTs>> callback) {
       loop.call(
           "flush collection " + collection.id() + " for a compaction",
           Duration.ofSeconds(10),
-          context -> sealer.seal(context, collection),
-          _ -> {});
+          context -> sealer.seal(context, collection).thenApply(SegmentSealer.Sealed::tick),
+          callback);
     }
   }
 

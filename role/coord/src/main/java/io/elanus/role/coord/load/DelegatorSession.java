@@ -1,6 +1,7 @@
 package io.elanus.role.coord.load;
 
 import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorText;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PartitionId;
@@ -429,13 +430,13 @@ final class DelegatorSession {
 
   private void onFailure(String description, DbException error) {
     failures++;
-    failureReason = String.valueOf(error.getMessage());
+    failureReason = ErrorText.ofLoad(error);
     notBeforeNanos = loop.nanoTime() + backoff.delayAfterFailures(failures).toNanos();
     if (RetryPolicy.isWorthLogging(failures)) {
       log.atWarn()
           .addKeyValue("call", description)
           .addKeyValue("failures", failures)
-          .addKeyValue("reason", failureReason)
+          .addKeyValue("reason", error.getMessage())
           .log("delegator call failed; retrying");
     }
     if (!isWatched()) {

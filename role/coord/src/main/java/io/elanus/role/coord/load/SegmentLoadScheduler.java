@@ -2,6 +2,7 @@ package io.elanus.role.coord.load;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.ErrorText;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
@@ -316,7 +317,7 @@ final class SegmentLoadScheduler {
   @Nullable String failureReason() {
     for (LoadFailure failure : distribution.failures.values()) {
       if (failure.count() > 0) {
-        return String.valueOf(failure.error().getMessage());
+        return ErrorText.ofLoad(failure.error());
       }
     }
     return null;

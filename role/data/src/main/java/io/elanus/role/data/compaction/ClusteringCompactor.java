@@ -287,6 +287,8 @@ final class ClusteringCompactor {
     try (Workspace phase = workspace.phase()) {
       SegmentWriter writer = new SegmentWriter(store, output.path(), schema);
       writer.add(new RowGatherer(phase).take(schema, sources, positions), timestamps);
+      writer.markBackfilled(
+          request.inputs().stream().mapToInt(in -> in.stats().schemaVersion()).min().orElse(0));
       written.add(Compactor.finish(request, output, writer, phase));
     }
   }

@@ -4,12 +4,14 @@ import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.error.DbException;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.FunctionSchema;
 import io.elanus.engine.segment.format.SegmentWriter;
+import io.elanus.engine.segment.memory.FunctionBackfill;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataNodeService.Compact;
 import java.util.List;
-import java.util.function.UnaryOperator;
+import java.util.function.IntPredicate;
 
 /// Rewrites segments without the rows that were deleted or expired up to the request's `readTs`.
 ///
@@ -21,10 +23,16 @@ public final class Compactor {
   private final ObjectStore store;
   private final Workspace workspace;
 
-  private final UnaryOperator<ColumnBatch> backfill;
+  private final Backfill backfill;
+
+  /// Adds missing embeddings.
+  public interface Backfill {
+    /// Returns `rows` with embeddings for some or all of those whose offset is `isLive`.
+    ColumnBatch apply(ColumnBatch rows, IntPredicate isLive);
+  }
 
   /// Creates a compactor whose merges pass the rows of each input through `backfill`.
-  public Compactor(ObjectStore store, Workspace workspace, UnaryOperator<ColumnBatch> backfill) {
+  public Compactor(ObjectStore store, Workspace workspace, Backfill backfill) {
     this.backfill = backfill;
     this.workspace = workspace;
     this.store = store;
@@ -80,12 +88,36 @@ public final class Compactor {
         return List.of();
       }
       inputs.verify();
-      for (LiveRows input : live) {
-        writer.add(
-            backfill.apply(new RowGatherer(workspace).take(schema, input)), input.timestamps());
-      }
+      addBackfilled(request, live, writer);
       return List.of(finish(request, output, writer, workspace));
     }
+  }
+
+  /// Adds the rows to `writer`. Those that are kept only for reads of the past are not embedded.
+  private void addBackfilled(Compact request, List<LiveRows> kept, SegmentWriter writer) {
+    CollectionSchema schema = request.collection().schema();
+    DeadRowFilter current = DeadRowFilter.of(request);
+    if (request.flushedTs() != null && schema.needsBackfillOf(0)) {
+      current = DeadRowFilter.of(request.collection(), request.deltas(), request.flushedTs());
+      current.applyTo(
+          kept.stream().map(LiveRows::segment).toList(),
+          request.inputs().getFirst().location().partitionId(),
+          store,
+          workspace);
+    }
+    int version = schema.version();
+    for (LiveRows input : kept) {
+      IntPredicate isLive = current.liveOffsets(input);
+      ColumnBatch rows = backfill.apply(new RowGatherer(workspace).take(schema, input), isLive);
+      writer.add(rows, input.timestamps());
+      for (FunctionSchema function : schema.functions()) {
+        if (function.needsBackfillOf(0)
+            && FunctionBackfill.unembeddedRows(rows, schema, function).anyMatch(isLive)) {
+          version = Math.min(version, function.since() - 1);
+        }
+      }
+    }
+    writer.markBackfilled(version);
   }
 
   /// Writes the files of one output.

@@ -12,6 +12,7 @@ import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.service.DataNodeService.Compact;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntPredicate;
 import java.util.function.IntToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +50,18 @@ record DeadRowFilter(
         }
       }
     }
+  }
+
+  /// Returns whether a row of a segment that this filter was applied to is neither deleted nor
+  /// expired.
+  boolean isLive(SealedSegment segment, int row) {
+    // A row that was never deleted has the delete time tick 0.
+    return segment.deleteTickAt(row) == 0 && !hasExpired(segment, row);
+  }
+
+  /// Like [#isLive], for offsets into `selection`.
+  IntPredicate liveOffsets(LiveRows selection) {
+    return offset -> isLive(selection.segment(), selection.rows()[offset]);
   }
 
   boolean hasExpired(SealedSegment segment, int row) {

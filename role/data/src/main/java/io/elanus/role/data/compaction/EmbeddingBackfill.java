@@ -26,7 +26,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
-import java.util.function.UnaryOperator;
+import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
 /// Embeds the rows that predate an embedding function while they are compacted (rule C-12). A
@@ -61,8 +61,7 @@ public final class EmbeddingBackfill {
 
   /// Returns a step, which adds embeddings to the rows of each input of a compaction. They are
   /// valid until `workspace` is closed.
-  public UnaryOperator<ColumnBatch> step(
-      CollectionSchema schema, Deadline deadline, Workspace workspace) {
+  public Compactor.Backfill step(CollectionSchema schema, Deadline deadline, Workspace workspace) {
     return new Step(schema, deadline, workspace)::apply;
   }
 
@@ -86,12 +85,13 @@ public final class EmbeddingBackfill {
       this.workspace = workspace;
     }
 
-    ColumnBatch apply(ColumnBatch rows) {
+    ColumnBatch apply(ColumnBatch rows, IntPredicate isLive) {
       Map<FieldId, Column> columns = new TreeMap<>(rows.columns());
       for (FunctionSchema function : schema.functions()) {
         int[] missing =
             function.needsBackfillOf(0)
                 ? FunctionBackfill.unembeddedRows(rows, schema, function)
+                    .filter(isLive)
                     .limit(Math.max(MIN_STEP_ROWS, Math.ceilDiv(rows.rows(), STEPS_PER_SEGMENT)))
                     .toArray()
                 : new int[0];

@@ -36,12 +36,8 @@ final class InputSegments implements AutoCloseable {
   List<LiveRows> live(List<SegmentMeta> metas, DeadRowFilter deadRows) {
     List<SealedSegment> segments = metas.stream().map(this::open).toList();
     deadRows.applyTo(segments, metas.getFirst().location().partitionId(), store, workspace);
-    // A row that was never deleted has the delete time tick 0.
     return segments.stream()
-        .map(segment ->
-            select(
-                segment,
-                row -> segment.deleteTickAt(row) == 0 && !deadRows.hasExpired(segment, row)))
+        .map(segment -> select(segment, row -> deadRows.isLive(segment, row)))
         .toList();
   }
 

@@ -184,7 +184,7 @@ class ClusteringCompactorTest {
           new Compact.Output(
               new SegmentId(90 + i), "segments/1/7/" + (90 + i), new HybridTs(1000)));
     }
-    return new Compactor(store, Workspace.UNTRACKED, rows -> rows)
+    return new Compactor(store, Workspace.UNTRACKED, (rows, _) -> rows)
         .run(new Compact(collection(), inputs, deltas, into, CLUSTERING_KEY));
   }
 
@@ -197,7 +197,7 @@ class ClusteringCompactorTest {
     Compact.Output into =
         new Compact.Output(new SegmentId(90), "segments/1/7/90", new HybridTs(1000));
 
-    new Compactor(store, Workspace.UNTRACKED, rows -> rows)
+    new Compactor(store, Workspace.UNTRACKED, (rows, _) -> rows)
         .run(
             new Compact(
                 collection().withSchema(after),

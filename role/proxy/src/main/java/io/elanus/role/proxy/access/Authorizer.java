@@ -266,6 +266,21 @@ public final class Authorizer {
         });
   }
 
+  /// Returns whether the caller may query the collection `id`. For a dropped one, that requires the
+  /// privilege in all databases.
+  CompletableFuture<Boolean> mayQuery(CallContext context, CollectionId id) {
+    return lookUp(
+            context,
+            () -> optional(collections.byId(context, id).thenApply(CachedCollection::meta)))
+        .thenApply(lookup ->
+            lookup
+                .privileges()
+                .allows(
+                    Operation.QUERY,
+                    lookup.found().map(meta -> meta.owner().databaseName()).orElse(ANY),
+                    lookup.found().map(CollectionMeta::name).orElse(ANY)));
+  }
+
   /// Fails unless [#allows] is true. The denial does not reveal the collection's database.
   CompletableFuture<Void> requireCollectionById(CallContext context, CollectionId id) {
     return allows(context, id)

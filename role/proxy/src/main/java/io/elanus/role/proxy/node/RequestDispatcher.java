@@ -12,6 +12,7 @@ import io.elanus.role.proxy.access.AccessManager;
 import io.elanus.role.proxy.access.AccessRule;
 import io.elanus.role.proxy.access.Authorizer;
 import io.elanus.role.proxy.access.DdlAuthorizer;
+import io.elanus.role.proxy.access.StoredError;
 import io.elanus.role.proxy.api.AnalyzerRequest;
 import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.CollectionTarget;
@@ -342,7 +343,9 @@ final class RequestDispatcher implements ProxyApi {
         .run(
             Operation.LIST_IMPORT_TASKS,
             context,
-            named.and(AccessRule.visibleItems(_ -> database, job -> job.target().collectionId())),
+            StoredError.IMPORT.withheldFromAll(
+                named.and(
+                    AccessRule.visibleItems(_ -> database, job -> job.target().collectionId()))),
             () ->
                 collection.isEmpty()
                     ? imports(
@@ -365,7 +368,10 @@ final class RequestDispatcher implements ProxyApi {
 
   @Override
   public CompletableFuture<ImportStatus> importStatus(CallContext context, long jobId) {
-    return importStatus(context, AccessRule.owner(job -> job.target().collectionId()), jobId);
+    return importStatus(
+        context,
+        StoredError.IMPORT.withheldFrom(AccessRule.owner(job -> job.target().collectionId())),
+        jobId);
   }
 
   private CompletableFuture<ImportStatus> importStatus(
@@ -405,9 +411,11 @@ final class RequestDispatcher implements ProxyApi {
         .run(
             Operation.LIST_RESTORE_SNAPSHOT_JOBS,
             context,
-            named.and(
-                AccessRule.visibleItems(
-                    RestoreStatus::database, restore -> restore.job().target().collectionId())),
+            StoredError.RESTORE.withheldFromAll(
+                named.and(
+                    AccessRule.visibleItems(
+                        RestoreStatus::database,
+                        restore -> restore.job().target().collectionId()))),
             () ->
                 collection.isEmpty()
                     ? restores(context, /* jobId= */ 0, /* collection= */ null)
@@ -433,7 +441,8 @@ final class RequestDispatcher implements ProxyApi {
     return pipeline.run(
         Operation.GET_RESTORE_SNAPSHOT_STATE,
         context,
-        AccessRule.owner(restore -> restore.job().target().collectionId()),
+        StoredError.RESTORE.withheldFrom(
+            AccessRule.owner(restore -> restore.job().target().collectionId())),
         () -> {
           if (jobId <= 0) {
             throw DbException.invalid("restore job id", "above 0", jobId);
@@ -445,11 +454,16 @@ final class RequestDispatcher implements ProxyApi {
   @Override
   public CompletableFuture<DataCoordService.IndexList> describeIndexes(
       CallContext context, String database, String collection, String indexName) {
-    return pipeline.run(
-        Operation.DESCRIBE_INDEX,
-        context,
-        AccessRule.collection(database, collection),
-        () -> collectionLookup.indexes(context, database, collection, indexName));
+    return pipeline
+        .run(
+            Operation.DESCRIBE_INDEX,
+            context,
+            StoredError.INDEX.withheldFromAll(AccessRule.collection(database, collection)),
+            () ->
+                collectionLookup
+                    .indexes(context, database, collection, indexName)
+                    .thenApply(DataCoordService.IndexList::indexes))
+        .thenApply(DataCoordService.IndexList::new);
   }
 
   @Override
@@ -597,7 +611,8 @@ final class RequestDispatcher implements ProxyApi {
     return pipeline.run(
         Operation.GET_COMPACTION_STATE,
         context,
-        AccessRule.owner(DataCoordService.CompactionStatus::collectionId),
+        StoredError.COMPACTION.withheldFrom(
+            AccessRule.owner(DataCoordService.CompactionStatus::collectionId)),
         () ->
             services
                 .data()

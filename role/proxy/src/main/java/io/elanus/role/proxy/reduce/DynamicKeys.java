@@ -6,6 +6,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.work.WorkScope;
+import io.elanus.common.ingest.ExactJson;
 import io.elanus.common.ingest.JsonText;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -13,6 +14,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -36,7 +38,7 @@ public final class DynamicKeys {
         continue;
       }
       WorkScope.checkCancelled();
-      ObjectNode row = object(column.bytesAt(i));
+      ObjectNode row = object(column.bytesAt(i), ExactJson.DOUBLE);
       ObjectNode kept = JsonText.mapper().createObjectNode();
       // Iterates over the smaller of the two key sets.
       for (String key : keys.size() <= row.size() ? keys : new TreeSet<>(row.propertyNames())) {
@@ -50,17 +52,18 @@ public final class DynamicKeys {
     return builder.build();
   }
 
-  /// Returns `stored` with the top-level keys of `update` added or replaced, sorted by key.
+  /// Returns `stored` with the top-level keys of `update` added or replaced, sorted by key. Numbers
+  /// keep their digits.
   public static byte[] merge(byte[] stored, byte[] update) {
     Map<String, JsonNode> merged = new TreeMap<>();
-    object(stored).forEachEntry(merged::put);
-    object(update).forEachEntry(merged::put);
+    object(stored, ExactJson.VERBATIM).forEachEntry(merged::put);
+    object(update, ExactJson.VERBATIM).forEachEntry(merged::put);
     return JsonText.mapper().writeValueAsBytes(merged);
   }
 
-  private static ObjectNode object(byte[] json) {
-    try {
-      if (JsonText.mapper().readTree(json) instanceof ObjectNode object) {
+  private static ObjectNode object(byte[] json, ExactJson numbers) {
+    try (JsonParser parser = JsonText.mapper().createParser(json)) {
+      if (parser.nextToken() != null && numbers.read(parser) instanceof ObjectNode object) {
         return object;
       }
     } catch (JacksonException e) {

@@ -8,7 +8,7 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.common.ingest.RowAssembler;
-import io.elanus.role.proxy.api.ArrayOp;
+import io.elanus.common.ingest.RowPartitioner.RowList;
 import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
@@ -56,9 +56,9 @@ final class KeyedRows {
   /// How the rows are written.
   ///
   /// @param repeats the rows that yield to another row of the request
-  /// @param arrayOps null unless omitted fields keep their stored values
+  /// @param partial null unless omitted fields keep their stored values
   private record Plan(
-      OnConflict onConflict, BitSet repeats, @Nullable Map<String, ArrayOp> arrayOps) {}
+      OnConflict onConflict, BitSet repeats, WriteRequest.@Nullable Upsert partial) {}
 
   KeyedRows(ProxyDeps deps, ShardReader shardReader, WalWriter.Write write, Input input) {
     this.deps = deps;
@@ -101,13 +101,13 @@ final class KeyedRows {
         && (onConflict == OnConflict.ERROR || versionField(onConflict) != null)) {
       throw duplicate(repeats.nextSetBit(0), "is repeated in the request");
     }
-    return write(new Plan(onConflict, repeats, /* arrayOps= */ null));
+    return write(new Plan(onConflict, repeats, /* partial= */ null));
   }
 
   /// Writes rows with distinct keys.
-  CompletableFuture<Void> upsert(WriteRequest.Upsert.Options options) {
+  CompletableFuture<Void> upsert(WriteRequest.Upsert request) {
     return write(
-        new Plan(OnConflict.REPLACE, new BitSet(), options.partial() ? options.arrayOps() : null));
+        new Plan(OnConflict.REPLACE, new BitSet(), request.options().partial() ? request : null));
   }
 
   private @Nullable FieldSchema versionField(OnConflict onConflict) {
@@ -122,13 +122,13 @@ final class KeyedRows {
   }
 
   private CompletableFuture<Void> write(Plan plan) {
-    if (!isConditional(plan) && plan.arrayOps == null) {
+    if (!isConditional(plan) && plan.partial == null) {
       int[] kept = without(IntStream.range(0, keys.size()), plan.repeats);
       return steps
           .completeRows(write.context(), collection, take(write.context(), kept))
           .thenCompose(batch ->
               write.append(
-                  RowRouter.upserts(collection, partition, keys.take(kept), batch),
+                  RowRouter.upserts(collection, partition, keys.take(kept), batch, Map.of()),
                   new WriteProgress.Outcome(0, plan.repeats)));
     }
     long bytes = suppliedBytes();
@@ -274,17 +274,25 @@ final class KeyedRows {
     }
     PrimaryKeys replaced = keys.take(offsets);
     RowAssembler taken = take(context, offsets);
-    CompletableFuture<Void> merged =
-        plan.arrayOps == null
-            ? CompletableFuture.completedFuture(null)
+    CompletableFuture<Map<PartitionId, RowList>> merged =
+        plan.partial == null
+            ? CompletableFuture.completedFuture(Map.of())
             : merger.merge(
-                context, guarantee, collection, partition, taken, replaced, plan.arrayOps);
-    return merged
-        .thenCompose(_ -> steps.completeRows(context, collection, taken))
-        .thenApply(batch ->
-            plan.onConflict == OnConflict.REPLACE || mayHideRows()
-                ? RowRouter.upserts(collection, partition, replaced, batch)
-                : RowRouter.inserts(collection, partition, batch));
+                context,
+                guarantee,
+                new Input(collection, partition, taken, replaced),
+                plan.partial);
+    return merged.thenCompose(partitions ->
+        steps
+            .completeRows(context, collection, taken)
+            .thenApply(batch -> {
+              if (partitions.size() > 1) {
+                context.memory().grow(batch.sizeBytes());
+              }
+              return plan.onConflict == OnConflict.REPLACE || mayHideRows()
+                  ? RowRouter.upserts(collection, partition, replaced, batch, partitions)
+                  : RowRouter.inserts(collection, partition, batch);
+            }));
   }
 
   /// Returns whether a read can miss a row that may reappear: an expired one, or one of a partition

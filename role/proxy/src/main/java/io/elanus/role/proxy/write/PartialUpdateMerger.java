@@ -6,6 +6,7 @@ import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.ErrorText;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.VChannel;
@@ -13,9 +14,11 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
-import io.elanus.common.inference.TextEmbeddings;
+import io.elanus.base.schema.FunctionType;
 import io.elanus.common.ingest.RowAssembler;
+import io.elanus.common.ingest.RowPartitioner.RowList;
 import io.elanus.role.proxy.api.ArrayOp;
+import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.plan.KeyFilter;
@@ -26,17 +29,24 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.status.WireStatus;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 
 /// Completes the rows of a partial upsert: reads the stored rows at a timestamp and fills in the
 /// omitted fields. Dynamic fields are merged key by key, and arrays according to their [ArrayOp]. A
 /// row with a new primary key must supply every required field.
+///
+/// Each row keeps the function outputs whose input is unchanged, and its partition unless the
+/// request names one.
 ///
 /// Thread-safe.
 final class PartialUpdateMerger {
@@ -60,50 +70,155 @@ final class PartialUpdateMerger {
     this.shardReader = shardReader;
   }
 
-  /// Completes `rows` in place from the stored rows with the primary keys `keys`.
-  CompletableFuture<Void> merge(
+  /// Completes the rows of `input` in place from the stored rows.
+  ///
+  /// @return the offsets of the rows of each partition; empty if the request determines it
+  CompletableFuture<Map<PartitionId, RowList>> merge(
       CallContext context,
       ReadRequest.Guarantee guarantee,
-      CachedCollection collection,
-      PartitionId partition,
-      RowAssembler rows,
-      PrimaryKeys keys,
-      Map<String, ArrayOp> ops) {
-
-    List<PartitionId> partitions =
-        collection.partitionKey() == null ? List.of(partition) : List.of();
-    List<FieldId> outputs = new ArrayList<>();
-    for (FieldSchema field : collection.schema().fields()) {
-      boolean isMerged = field.isDynamic() || ops.containsKey(field.name());
-      boolean isMissing = !rows.has(field) && !field.isPrimaryKey();
-      if (field.flags().functionOutput()
-          ? isMissing && !needsRecomputation(collection.schema(), field, rows)
-          : isMissing || isMerged) {
-        outputs.add(field.id());
-      }
-    }
-    String filter = KeyFilter.expression(collection.primaryKey(), keys);
-    Set<VChannel> shards = RowRouter.shardsOf(collection, keys);
-    CompletableFuture<RankedRows> read =
-        collection.writePolicy().spansPartitions()
-            ? shardReader.readRowsOfAllPartitions(
-                context, collection, shards, guarantee, filter, outputs)
-            : shardReader.readRows(
-                context, collection, shards, partitions, guarantee, filter, outputs);
-    return read.exceptionallyCompose(failure ->
+      KeyedRows.Input input,
+      WriteRequest.Upsert request) {
+    CachedCollection collection = input.collection();
+    Map<String, ArrayOp> ops = request.options().arrayOps();
+    List<FieldId> outputs = fieldsToRead(collection.schema(), input.rows(), ops);
+    boolean keepsPartition = request.partition().isEmpty() && collection.partitionKey() == null;
+    return read(context, guarantee, input, outputs, keepsPartition)
+        .exceptionallyCompose(failure ->
             CompletableFuture.failedFuture(
                 WireStatus.classify(failure).inContext("failed to query")))
         .thenCompose(stored -> {
-          long bytes = mergeBytes(collection.schema(), outputs, rows, stored);
+          long bytes = mergeBytes(collection.schema(), outputs, input.rows(), stored);
           long more = Math.max(0, bytes - reservedBytes.getAndAccumulate(bytes, Math::max));
           return deps.withMemory(
               requestContext,
               collection,
               more,
               () -> {
-                fill(collection, outputs, rows, keys, ops, stored);
-                return CompletableFuture.completedFuture(null);
+                // The offset in `stored` of each primary key. New keys are absent.
+                Map<Object, Integer> rowOf = new HashMap<>();
+                for (int i = 0; i < stored.keys().size(); i++) {
+                  rowOf.put(stored.keys().keyAt(i), i);
+                }
+                fill(input, outputs, ops, rowOf, stored);
+                if (!keepsPartition) {
+                  return CompletableFuture.completedFuture(Map.of());
+                }
+                return collection.writePolicy().spansPartitions()
+                    ? CompletableFuture.completedFuture(partitionsOf(input, rowOf, stored))
+                    : rejectKeysOfOtherPartitions(context, guarantee, input, rowOf)
+                        .thenApply(_ -> Map.of());
               });
+        });
+  }
+
+  private static List<FieldId> fieldsToRead(
+      CollectionSchema schema, RowAssembler rows, Map<String, ArrayOp> ops) {
+    Set<FieldId> ids = new TreeSet<>();
+    for (FieldSchema field : schema.fields()) {
+      FunctionSchema function = schema.functionOf(field);
+      if (function == null) {
+        if (rows.has(field)
+            ? field.isDynamic() || ops.containsKey(field.name())
+            : !field.isPrimaryKey()) {
+          ids.add(field.id());
+        }
+      } else if (!rows.has(field) && function.type() != FunctionType.BM25) {
+        // Clients can supply all outputs but those of BM25, which are simply recomputed.
+        ids.addAll(List.of(field.id(), inputOf(schema, function).id()));
+      }
+    }
+    return List.copyOf(ids);
+  }
+
+  private static FieldSchema inputOf(CollectionSchema schema, FunctionSchema function) {
+    return Objects.requireNonNull(schema.field(function.inputs().getFirst()));
+  }
+
+  private CompletableFuture<RankedRows> read(
+      CallContext context,
+      ReadRequest.Guarantee guarantee,
+      KeyedRows.Input input,
+      List<FieldId> outputs,
+      boolean keepsPartition) {
+    CachedCollection collection = input.collection();
+    String filter = KeyFilter.expression(collection.primaryKey(), input.keys());
+    Set<VChannel> shards = RowRouter.shardsOf(collection, input.keys());
+    if (!collection.writePolicy().spansPartitions()) {
+      List<PartitionId> partitions =
+          collection.partitionKey() == null ? List.of(input.partition()) : List.of();
+      return shardReader.readRows(
+          context, collection, shards, partitions, guarantee, filter, outputs);
+    }
+    List<FieldId> all = new ArrayList<>(outputs);
+    if (keepsPartition) {
+      all.add(CollectionSchema.PARTITION.id());
+    }
+    // A delegator of the previous release does not know the pseudo-field.
+    return shardReader
+        .readRowsOfAllPartitions(context, collection, shards, guarantee, filter, all)
+        .exceptionallyCompose(failure ->
+            keepsPartition && WireStatus.classify(failure).code() == ErrorCode.FIELD_NOT_FOUND
+                ? read(context, guarantee, input, outputs, /* keepsPartition= */ false)
+                : CompletableFuture.failedFuture(failure));
+  }
+
+  /// Groups the rows by the partition of their stored row. New ones go to the default partition.
+  private static Map<PartitionId, RowList> partitionsOf(
+      KeyedRows.Input input, Map<Object, Integer> rowOf, RankedRows stored) {
+    Column ids =
+        stored.has(CollectionSchema.PARTITION) ? stored.column(CollectionSchema.PARTITION) : null;
+    Map<PartitionId, RowList> groups = new TreeMap<>();
+    for (int i = 0; i < input.keys().size(); i++) {
+      Integer row = rowOf.get(input.keys().keyAt(i));
+      long id = row == null || ids == null ? 0 : ids.longAt(row);
+      if (row != null && id == 0 && input.collection().meta().partitions().size() > 1) {
+        throw DbException.withMessageSuffix(
+            ErrorCode.SERVICE_UNAVAILABLE,
+            "a partial update must name its partition until all nodes have been upgraded");
+      }
+      groups
+          .computeIfAbsent(id == 0 ? input.partition() : new PartitionId(id), _ -> new RowList())
+          .add(i);
+    }
+    return groups;
+  }
+
+  /// Without unique keys, a request that names no partition addresses the default one. A new row
+  /// there would hide the values of a row that has the same key in another partition.
+  private CompletableFuture<Void> rejectKeysOfOtherPartitions(
+      CallContext context,
+      ReadRequest.Guarantee guarantee,
+      KeyedRows.Input input,
+      Map<Object, Integer> rowOf) {
+    CachedCollection collection = input.collection();
+    if (rowOf.size() == input.keys().size() || collection.meta().partitions().size() == 1) {
+      return CompletableFuture.completedFuture(null);
+    }
+    PrimaryKeys absent =
+        input
+            .keys()
+            .take(
+                IntStream.range(0, input.keys().size())
+                    .filter(i -> !rowOf.containsKey(input.keys().keyAt(i)))
+                    .toArray());
+    return shardReader
+        .readRowsOfAllPartitions(
+            context,
+            collection,
+            RowRouter.shardsOf(collection, absent),
+            guarantee,
+            KeyFilter.expression(collection.primaryKey(), absent),
+            List.of())
+        .exceptionally(failure -> {
+          throw WireStatus.classify(failure)
+              .inContext("failed to query the other partitions, since the request names none");
+        })
+        .thenAccept(found -> {
+          if (found.keys().size() > 0) {
+            throw DbException.invalid(
+                "primary key %s is not in the default partition; name its partition to update it"
+                    .formatted(ErrorText.abbreviate(found.keys().keyAt(0).toString(), 256)));
+          }
         });
   }
 
@@ -123,35 +238,26 @@ final class PartialUpdateMerger {
     return BUFFER_GROWTH * bytes + size.copiedBytes();
   }
 
-  /// An embedding is kept unless its input is updated, because the client may have supplied the
-  /// vector itself. Other function outputs are always recomputed.
-  private static boolean needsRecomputation(
-      CollectionSchema schema, FieldSchema output, RowAssembler rows) {
-    FunctionSchema function = TextEmbeddings.functionOf(schema, output);
-    return function == null
-        || rows.has(Objects.requireNonNull(schema.field(function.inputs().getFirst())));
-  }
-
-  /// Merges the `stored` values of `fields` into `rows`. If any key is new or not backfilled yet,
-  /// function outputs are left out, so that they are computed for all rows.
+  /// Merges the `stored` values of `fields` into the rows of `input`.
   private static void fill(
-      CachedCollection collection,
+      KeyedRows.Input input,
       List<FieldId> fields,
-      RowAssembler rows,
-      PrimaryKeys keys,
       Map<String, ArrayOp> ops,
+      Map<Object, Integer> rowOf,
       RankedRows stored) {
+    CollectionSchema schema = input.collection().schema();
+    RowAssembler rows = input.rows();
+    PrimaryKeys keys = input.keys();
     rows.allowStoredDynamicKeys();
-    // The offset in `stored` of each primary key. New keys are absent.
-    Map<Object, Integer> rowOf = new HashMap<>();
-    for (int i = 0; i < stored.keys().size(); i++) {
-      rowOf.put(stored.keys().keyAt(i), i);
+    // The outputs come first, while `rows` has only the inputs that the request supplied.
+    for (FieldSchema field : schema.fields()) {
+      FunctionSchema function = schema.functionOf(field);
+      if (function != null && fields.contains(field.id())) {
+        rows.put(field, keepOutputs(field, inputOf(schema, function), input, rowOf, stored));
+      }
     }
-    boolean hasNew = rowOf.size() < keys.size();
-    for (FieldSchema field : collection.schema().fields()) {
-      if (!fields.contains(field.id())
-          || (field.flags().functionOutput()
-              && (hasNew || (field.isNullable() && stored.column(field).hasNulls())))) {
+    for (FieldSchema field : schema.fields()) {
+      if (!fields.contains(field.id())) {
         continue;
       }
       Column supplied = rows.column(field);
@@ -164,6 +270,32 @@ final class PartialUpdateMerger {
         rows.put(field, mergeArrays(field, op, supplied, keys, rowOf, stored.column(field)));
       }
     }
+  }
+
+  /// Returns the stored `output` of each row whose `text` is unchanged, and null where it must be
+  /// computed.
+  private static Column keepOutputs(
+      FieldSchema output,
+      FieldSchema text,
+      KeyedRows.Input input,
+      Map<Object, Integer> rowOf,
+      RankedRows stored) {
+    Column outputs = stored.column(output);
+    Column after = input.rows().has(text) ? input.rows().completeColumn(text) : null;
+    Column before = after == null ? null : stored.column(text);
+    ColumnBuilder builder = new ColumnBuilder(output.type(), output.dim(), input.keys().size());
+    for (int i = 0; i < input.keys().size(); i++) {
+      Integer row = rowOf.get(input.keys().keyAt(i));
+      if (row == null
+          || (after != null
+              && before != null
+              && !Arrays.equals(after.bytesAt(i), before.bytesAt(row)))) {
+        builder.addNull();
+      } else {
+        builder.addFrom(outputs, row);
+      }
+    }
+    return builder.build();
   }
 
   private static Column copyStored(

@@ -33,10 +33,18 @@ final class RowRouter {
   static Map<VChannel, List<Message>> inserts(
       CachedCollection collection, PartitionId partition, ColumnBatch rows) {
     Map<VChannel, List<Message>> messages = new TreeMap<>();
+    addInserts(messages, collection, partition, rows);
+    return messages;
+  }
+
+  private static void addInserts(
+      Map<VChannel, List<Message>> messages,
+      CachedCollection collection,
+      PartitionId partition,
+      ColumnBatch rows) {
     for (RowPartitioner.Group group : collection.partitioner().split(rows, partition)) {
       addInserts(messages, group.vchannel(), collection, group.partition(), group.rows());
     }
-    return messages;
   }
 
   private static void addInserts(
@@ -77,19 +85,30 @@ final class RowRouter {
   }
 
   /// Returns the messages that replace the rows of `oldKeys` with `batch`.
+  ///
+  /// @param keptPartitions the offsets of the rows of each partition; empty if all go to
+  ///   `partition`
   static Map<VChannel, List<Message>> upserts(
-      CachedCollection collection, PartitionId partition, PrimaryKeys oldKeys, ColumnBatch batch) {
+      CachedCollection collection,
+      PartitionId partition,
+      PrimaryKeys oldKeys,
+      ColumnBatch batch,
+      Map<PartitionId, RowPartitioner.RowList> keptPartitions) {
     // The upsert may change a row's partition key, so the old row can be in any partition.
     PartitionId deleteFrom =
         collection.partitionKey() == null && !collection.writePolicy().spansPartitions()
             ? partition
             : Message.Delete.ALL_PARTITIONS;
-    Map<VChannel, List<Message>> messages = new TreeMap<>();
-    deletes(collection, deleteFrom, oldKeys)
-        .forEach((channel, deletes) -> messages.put(channel, new ArrayList<>(deletes)));
-    inserts(collection, partition, batch)
-        .forEach((channel, inserts) ->
-            messages.computeIfAbsent(channel, c -> new ArrayList<>()).addAll(inserts));
+    Map<VChannel, List<Message>> messages = deletes(collection, deleteFrom, oldKeys);
+    if (keptPartitions.isEmpty()) {
+      addInserts(messages, collection, partition, batch);
+    }
+    keptPartitions.forEach((kept, rows) ->
+        addInserts(
+            messages,
+            collection,
+            kept,
+            keptPartitions.size() == 1 ? batch : batch.take(rows.toArray())));
     return messages;
   }
 

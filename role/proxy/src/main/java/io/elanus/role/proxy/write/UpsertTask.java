@@ -93,7 +93,7 @@ public final class UpsertTask {
             deps, shardReader, write, new KeyedRows.Input(collection, partition, rows, keys));
     if (!key.isAutoId()) {
       return keyed
-          .upsert(request.options())
+          .upsert(request)
           .thenApply(_ -> write.progress().toResponse(keys, /* isUpsert= */ true));
     }
     // With auto ids, the client's keys only select the rows to delete.
@@ -109,7 +109,7 @@ public final class UpsertTask {
       generated = WriteSteps.generateKeys(write, collection, rows);
     }
     return generated
-        .thenCompose(_ -> keyed.upsert(request.options()))
+        .thenCompose(_ -> keyed.upsert(request))
         .thenApply(_ ->
             write
                 .progress()

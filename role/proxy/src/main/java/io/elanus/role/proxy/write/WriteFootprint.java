@@ -1,5 +1,6 @@
 package io.elanus.role.proxy.write;
 
+import io.elanus.base.column.Column;
 import io.elanus.base.column.Columns;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.schema.CollectionSchema;
@@ -47,8 +48,9 @@ record WriteFootprint(long bytes, long functionBytes) {
             + 2L * Columns.OVERHEAD_BYTES * Math.min(groups, count) * (2 + schema.fields().size());
     long functionBytes = 0;
     for (FieldSchema field : schema.fields()) {
-      FunctionSchema function = rows.has(field) ? null : schema.functionOf(field);
-      if (function == null) {
+      FunctionSchema function = schema.functionOf(field);
+      Column kept = function == null ? null : rows.column(field);
+      if (function == null || (kept != null && !kept.hasNulls())) {
         long size = rows.completeBytes(field);
         bytes += size * (routingCopies + (rows.isFilledIn(field) ? 1 : 0));
         if (field.isPrimaryKey() || field.flags().partitionKey()) {

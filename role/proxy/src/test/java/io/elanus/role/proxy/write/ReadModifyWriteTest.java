@@ -78,7 +78,7 @@ final class ReadModifyWriteTest {
         new WriteRequest.Upsert(
             "default",
             "c",
-            "",
+            "_default",
             columns,
             keys.length,
             new WriteRequest.Upsert.Options(/* schemaTimestamp= */ 0, /* partial= */ true, ops));

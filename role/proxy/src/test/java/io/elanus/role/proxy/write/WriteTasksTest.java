@@ -87,7 +87,7 @@ class WriteTasksTest {
     return new WriteRequest.Upsert(
         "default",
         "c",
-        "",
+        partial ? "_default" : "",
         List.of(columns),
         rows,
         new WriteRequest.Upsert.Options(/* schemaTimestamp= */ 0, partial, Map.of()));
@@ -645,7 +645,8 @@ class WriteTasksTest {
                   Map.of(
                       FakeCluster.VECTOR_ID, vector.build(),
                       FakeCluster.NUMBER_ID, number.build(),
-                      FakeCluster.DYNAMIC_ID, json("{\"a\":1,\"b\":2}").column())),
+                      FakeCluster.DYNAMIC_ID,
+                          json("{\"a\":0.123456789012345678901,\"b\":2}").column())),
               FakeCluster.cost(request));
         };
 
@@ -660,7 +661,8 @@ class WriteTasksTest {
     Message.Insert inserted = cluster.bodies(Message.Insert.class).get(0);
     assertThat(column(inserted, FakeCluster.VECTOR_ID).floatVectorAt(0)).containsExactly(7, 8);
     assertThat(column(inserted, FakeCluster.NUMBER_ID).longAt(0)).isEqualTo(9);
-    assertThat(column(inserted, FakeCluster.DYNAMIC_ID).stringAt(0)).isEqualTo("{\"a\":1,\"b\":3}");
+    assertThat(column(inserted, FakeCluster.DYNAMIC_ID).stringAt(0))
+        .isEqualTo("{\"a\":0.123456789012345678901,\"b\":3}");
   }
 
   @Test

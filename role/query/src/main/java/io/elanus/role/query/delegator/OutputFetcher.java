@@ -6,7 +6,10 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.NodeId;
+import io.elanus.base.id.PartitionId;
+import io.elanus.base.id.SegmentId;
 import io.elanus.base.loop.Futures;
+import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.work.Execution;
 import io.elanus.base.work.WorkCounts;
@@ -18,6 +21,7 @@ import io.elanus.wire.service.QueryNodeService.FetchRows;
 import io.elanus.wire.service.QueryNodeService.FetchedRows;
 import io.elanus.wire.service.QueryNodeService.RowRef;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -60,8 +64,14 @@ final class OutputFetcher {
     }
     Execution execution = read.execution();
     List<OutputMaterializer.RowSource> rowSources = new ArrayList<>(local.size() + remote.size());
+    Map<SegmentId, PartitionId> partitions = new HashMap<>();
+    if (fields.contains(CollectionSchema.PARTITION)) {
+      read.view().local().forEach(segment -> partitions.put(segment.id(), segment.partition()));
+    }
     for (SegmentTarget target : local) {
-      rowSources.add(OutputMaterializer.RowSource.of(target.segment()));
+      OutputMaterializer.RowSource source = OutputMaterializer.RowSource.of(target.segment());
+      PartitionId partition = partitions.get(target.id());
+      rowSources.add(partition == null ? source : source.inPartition(partition));
     }
     if (remote.isEmpty()) {
       return execution

@@ -440,7 +440,9 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
       rows[i] = request.rows()[i].offset();
     }
     List<OutputMaterializer.RowSource> rowSources = new ArrayList<>();
-    acquired.forEach(segment -> rowSources.add(OutputMaterializer.RowSource.of(segment.segment())));
+    for (LoadedSegment each : acquired) {
+      rowSources.add(OutputMaterializer.RowSource.of(each.segment()).inPartition(each.partition()));
+    }
     List<FieldSchema> fields = acquired.isEmpty() ? List.of() : request.fields();
     return new OutputMaterializer(fields, sources, rows, rowSources, request.limit());
   }

@@ -7,6 +7,7 @@ import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
+import io.elanus.base.id.PartitionId;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /// Gathers the output fields of merged rows from several sources. The fields are measured first, so
@@ -28,8 +30,12 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Not thread-safe.
 public final class OutputMaterializer {
-  private static final FieldSchema TIMESTAMP =
-      FieldSchema.of(CollectionSchema.TIMESTAMP.value(), "Timestamp", DataType.INT64);
+  private static final Map<FieldId, FieldSchema> SYSTEM_FIELDS =
+      Map.of(
+          CollectionSchema.TIMESTAMP,
+          FieldSchema.of(CollectionSchema.TIMESTAMP.value(), "Timestamp", DataType.INT64),
+          CollectionSchema.PARTITION.id(),
+          CollectionSchema.PARTITION);
 
   private final List<FieldSchema> fields;
   private final int[] sources;
@@ -67,10 +73,10 @@ public final class OutputMaterializer {
     this.sizeBytes = total;
   }
 
-  private record Timestamps(Segment segment) implements FieldReader {
+  private record SystemField(IntToLongFunction values) implements FieldReader {
     @Override
     public void copy(int row, ColumnBuilder to) {
-      to.addInteger(segment.rowTsAt(row));
+      to.addInteger(values.applyAsLong(row));
     }
 
     @Override
@@ -88,18 +94,26 @@ public final class OutputMaterializer {
     static RowSource of(Segment segment) {
       return field ->
           field.id().equals(CollectionSchema.TIMESTAMP)
-              ? new Timestamps(segment)
+              ? new SystemField(segment::rowTsAt)
               : segment.reader(field);
+    }
+
+    /// Returns a source that also reads [CollectionSchema#PARTITION].
+    default RowSource inPartition(PartitionId partition) {
+      return field ->
+          field.id().equals(CollectionSchema.PARTITION.id())
+              ? new SystemField(_ -> partition.value())
+              : reader(field);
     }
   }
 
-  /// Resolves field ids, including the row timestamp system field.
+  /// Resolves field ids, including those of the row timestamp and the partition.
   ///
   /// @throws DbException `FIELD_NOT_FOUND` if an id is unknown
   public static List<FieldSchema> fields(CollectionSchema schema, List<FieldId> ids) {
     List<FieldSchema> fields = new ArrayList<>(ids.size());
     for (FieldId id : ids) {
-      FieldSchema field = id.equals(CollectionSchema.TIMESTAMP) ? TIMESTAMP : schema.field(id);
+      FieldSchema field = SYSTEM_FIELDS.getOrDefault(id, schema.field(id));
       if (field == null) {
         throw DbException.withFields(ErrorCode.FIELD_NOT_FOUND, "field", id);
       }

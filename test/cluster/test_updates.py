@@ -1,0 +1,215 @@
+"""What partial updates and backfills leave unchanged or unsent, and who sees the errors of background tasks."""
+import datetime
+import http.server
+import itertools
+import json
+import os
+import threading
+
+import pytest
+
+from harness import CallFailed, rest
+from harness.process import wait_for
+from harness.server import standalone
+
+LONG = bool(os.environ.get("LONG"))
+OWN_OUTPUTS = {"collection.function.allowInsertNonBM25FunctionOutputs": "true"}
+NAMES = (f"c{i}" for i in itertools.count())
+
+
+@pytest.fixture(scope="module")
+def server(tmp_path_factory):
+    settings = ["elanus.model.allowedEndpoints=http://127.0.0.1:*", "dataCoord.compaction.checkDelay=1s"]
+    with standalone(tmp_path_factory.mktemp("server"), *settings, token="root:Milvus") as running:
+        yield running
+
+
+@pytest.fixture
+def model():
+    """A model that embeds a text as its length and 1, records it in `texts`, and quotes it in an error if it is a secret."""
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):
+            texts = json.loads(self.rfile.read(int(self.headers["Content-Length"])))["inputs"]
+            service.texts += [text for text in texts if text != "check"]
+            self.send_response(422 if "secret" in texts else 200)
+            self.end_headers()
+            self.wfile.write(json.dumps(texts if "secret" in texts else [[len(text), 1] for text in texts]).encode())
+
+        def log_message(self, *_):
+            pass
+
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler) as service:
+        service.texts = []
+        threading.Thread(target=service.serve_forever, args=[0.01], daemon=True).start()
+        yield service
+        service.shutdown()
+
+
+def field(name, kind, nullable=False, **params):
+    return {"fieldName": name, "dataType": kind, "nullable": nullable, "elementTypeParams": params}
+
+
+def embedding(model, source, output):
+    return {"name": output, "type": "TextEmbedding", "inputFieldNames": [source], "outputFieldNames": [output],
+            "params": {"provider": "TEI", "endpoint": f"http://127.0.0.1:{model.server_port}"}}
+
+
+TEXT, VECTOR = field("text", "VarChar", max_length=9), field("v", "FloatVector", True, dim=2)
+
+
+class Collection:
+    def __init__(self, server, fields, functions=(), properties=None, indexes=()):
+        self.server, self.name = server, next(NAMES)
+        key = field("id", "Int64") | {"isPrimary": True}
+        indexes = [{"fieldName": each["fieldName"], "metricType": "L2", "indexType": "FLAT"}
+                   for each in fields if each["dataType"] == "FloatVector"] + list(indexes)
+        self("collections/create", schema={"fields": [key, field("n", "Int32", True), *fields], "functions": functions},
+             indexParams=indexes, consistencyLevel="Strong", params={"shardsNum": 2})
+        if properties:
+            self("collections/alter_properties", properties=properties)
+
+    def __call__(self, route, **body):
+        return self.server.rest(route, collectionName=self.name, **body)
+
+    def update(self, *rows, **options):
+        self("entities/upsert", data=rows, partialUpdate=True, **options)
+
+    def values(self, name, **options):
+        return {int(row["id"]): row.get(name) for row in self("entities/query", filter="id >= 0", outputFields=[name], **options)}
+
+    def add_embedding(self, model):
+        self("collections/fields/add", schema=field("new", "FloatVector", True, dim=2))
+        self("collections/add_function", function=embedding(model, "text", "new"))
+        self("indexes/create", indexParams=[{"fieldName": "new", "indexName": "new", "metricType": "L2"}])
+
+    def index_state(self):
+        return self("indexes/describe", indexName="new")[0]["indexState"]
+
+    def compact(self, **options):
+        """Returns a finished job. While an automatic compaction has the segments, none starts."""
+        def start():
+            job_id = int(self("collections/compact", **options)["compactionID"])
+            return job_id > 0 and {"jobID": job_id}
+
+        job = wait_for("the start", start)
+        wait_for("the compaction", lambda: self("collections/get_compaction_state", **job)["state"] == "Completed")
+        return job
+
+
+@pytest.mark.parametrize("nullable", [False, True])
+def test_an_update_embeds_only_new_and_changed_texts(server, model, nullable):
+    fields = [TEXT, field("v", "FloatVector", nullable, dim=2), field("title", "VarChar", max_length=9) | {"defaultValue": "none"},
+              field("w", "FloatVector", True, dim=2)]
+    notes = Collection(server, fields, [embedding(model, "text", "v"), embedding(model, "title", "w")], OWN_OUTPUTS)
+    notes("entities/insert", data=[{"id": 1, "text": "a", "v": [7, 7], "w": [8, 8]}])
+    notes("entities/insert", data=[{"id": 2, "text": "bb", "title": ""}, {"id": 3, "text": "ccc", "title": "t"}])
+    model.texts.clear()
+
+    notes.update(*({"id": key, "n": 1} for key in (1, 2, 3)))
+    notes.update({"id": 1, "title": None}, {"id": 2, "title": ""})
+    assert model.texts == []
+    notes.update({"id": 4, "text": "dddd"}, {"id": 3, "text": "c"}, {"id": 2, "text": "bb"}, {"id": 1, "text": "a"})
+    assert sorted(model.texts) == ["c", "dddd", "none"]
+    notes.update({"id": 3, "title": ""}, {"id": 2, "title": "two"})
+    assert notes.values("v") == {1: [7, 7], 2: [2, 1], 3: [1, 1], 4: [4, 1]}
+    assert notes.values("w") == {1: [8, 8], 2: [3, 1], 3: None, 4: [4, 1]}
+
+
+def test_an_update_keeps_a_supplied_signature(server):
+    min_hash = {"name": "f", "type": "MinHash", "inputFieldNames": ["text"], "outputFieldNames": ["hash"], "params": {"num_hashes": 1}}
+    notes = Collection(server, [TEXT, field("hash", "BinaryVector", dim=32)], [min_hash], OWN_OUTPUTS,
+                       [{"fieldName": "hash", "metricType": "MHJACCARD", "indexType": "MINHASH_LSH"}])
+    notes("entities/insert", data=[{"id": key, "text": "a b c", "hash": "AQIDBA=="} for key in (1, 2)])
+    notes("entities/insert", data=[{"id": 3, "text": "d e f"}])
+    before = notes.values("hash")
+    notes.update({"id": 1, "n": 1})
+    notes.update({"id": 1, "text": "a b c"}, {"id": 2, "text": "d e f"}, {"id": 4, "text": "d e f"})
+    assert notes.values("hash") == {1: before[1], 2: before[3], 3: before[3], 4: before[3]}
+
+
+@pytest.mark.parametrize("policy", [{"elanus.insert.onConflict": "replace"}, {"elanus.upsert.versionField": "version"}])
+def test_an_update_moves_a_row_only_to_a_partition_that_it_names(server, policy):
+    def partitions():
+        return {name: notes.values("n", partitionNames=[name]) for name in ("_default", "a", "b")}
+
+    tags = field("tags", "Array", True, max_capacity=9) | {"elementDataType": "Int32"}
+    notes = Collection(server, [VECTOR, field("version", "Int64"), tags], properties=policy)
+    for name, keys in ("a", [1, 2]), ("b", [3, 4]):
+        notes("collections/flush")
+        notes("partitions/create", partitionName=name)
+        notes("entities/insert", partitionName=name, data=[{"id": key, "version": 1} for key in keys])
+    notes.update(*({"id": key, "n": key, "version": 2} for key in (5, 4, 3, 2, 1)))
+    notes.update({"id": 1, "tags": [1], "version": 3}, fieldOps=[{"fieldName": "tags", "op": "ARRAY_APPEND"}])
+    assert partitions() == {"_default": {5: 5}, "a": {1: 1, 2: 2}, "b": {3: 3, 4: 4}}
+    notes.update({"id": 1, "version": 4}, partitionName="b")
+    notes.update({"id": 2, "version": 4}, partitionName="_default")
+    assert partitions() == {"_default": {2: 2, 5: 5}, "a": {}, "b": {1: 1, 3: 3, 4: 4}}
+
+
+def test_an_update_does_not_hide_a_row_of_another_partition(server):
+    notes = Collection(server, [VECTOR])
+    notes("partitions/create", partitionName="a")
+    notes("entities/insert", partitionName="a", data=[{"id": 1, "v": [1, 1]}])
+    with pytest.raises(CallFailed, match="1100: primary key 1 is not in the default partition"):
+        notes.update({"id": 2, "n": 1}, {"id": 1, "n": 1})
+    notes.update({"id": 2, "n": 1})
+    assert notes.values("v") == {1: [1, 1], 2: None}
+    notes("partitions/release", partitionNames=["a"])
+    with pytest.raises(CallFailed, match="partition not loaded"):
+        notes.update({"id": 1, "n": 1})
+    notes.update({"id": 2, "n": 2})
+
+
+def test_a_backfill_embeds_no_deleted_replaced_or_expired_row(server, model):
+    notes = Collection(server, [TEXT, VECTOR, field("until", "Timestamptz", True), field("group", "Int32") | {"isClusteringKey": True}],
+                       properties={"elanus.history.seconds": "3600", "ttl_field": "until"})
+    expiry = (datetime.datetime.now(datetime.UTC) - datetime.timedelta(minutes=1)).isoformat()
+    notes("entities/insert", data=[{"id": key, "text": text, "group": 1, "until": expiry if text == "expired" else None}
+                                   for key, text in enumerate(["kept", "deleted", "replaced", "expired", "unflushed"])])
+    notes("entities/delete", filter="id == 1")
+    notes.update({"id": 2, "text": "new"})
+    notes("collections/flush")
+    notes("entities/delete", filter="id == 4")
+    notes.add_embedding(model)
+    wait_for("the backfill", lambda: notes.index_state() == "Finished")
+    assert sorted(model.texts) == ["kept", "new"]
+
+    for options in {}, {"isClustering": True}:
+        notes.compact(**options)
+        assert notes.index_state() == "Finished"
+    assert sorted(model.texts) == ["kept", "new"]
+    assert sorted(int(hit["id"]) for hit in notes("entities/search", annsField="new", data=["query"])) == [0, 2]
+
+    notes("collections/drop_properties", propertyKeys=["ttl_field"])
+    wait_for("the row that came back", lambda: notes.compact() and notes.values("new") == {0: [4, 1], 2: [3, 1], 3: [7, 1]})
+
+
+def test_only_readers_see_the_details_of_stored_errors(server, model):
+    def call(route, **body):
+        return str(rest.call(server.uri, route, body, {"Authorization": "Bearer operator:Secret12"}))
+
+    notes = Collection(server, [TEXT, VECTOR])
+    named = {"collectionName": notes.name}
+    server.rest("users/create", userName="operator", password="Secret12")
+    server.rest("roles/create", roleName="operators")
+    server.rest("users/grant_role", userName="operator", roleName="operators")
+    for privilege in "Import", "Compaction":
+        notes("roles/grant_privilege_v2", dbName="default", roleName="operators", privilege=privilege)
+    job = server.import_job(notes.name, "bad.jsonl", b'{"id": "secret", "text": ""}')
+    notes("entities/insert", data=[{"id": 1, "text": "secret"}])
+    notes("collections/flush")
+    notes.add_embedding(model)
+    calls = {"jobs/import/describe": {"jobId": job["jobId"]}, "jobs/import/list": named, "collections/get_compaction_state": notes.compact()}
+    if LONG:  # An index fails after the backoff of several compactions.
+        wait_for("the failure", lambda: notes.index_state() == "Failed", 120)
+        calls["indexes/describe"] = named | {"indexName": "new"}
+
+    for route, body in calls.items():
+        assert "secret" not in call(route, **body) and "failed; the server's log" in call(route, **body)
+    notes("roles/grant_privilege_v2", dbName="default", roleName="operators", privilege="Query")
+    for route, body in calls.items():
+        assert "secret" in call(route, **body)
+
+    notes("entities/delete", filter="id == 1")  # Not flushed.
+    notes("collections/compact")
+    wait_for("the backfill", lambda: notes.index_state() == "Finished", 30)
