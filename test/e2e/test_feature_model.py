@@ -124,7 +124,6 @@ class Group:
 
     def migration(self):
         target = self.start("migrated")
-        self.each(lambda collection: collection.call("collections/flush"))
         target.run("migrate", "--from", self.server.uri, "--merge-duplicates", *(f"--collection={each.name}" for each in self.collections))
         self.each(lambda collection: collection.verify_copy(target, has_older_versions=False))
         target.kill()

@@ -11,6 +11,7 @@ import io.elanus.cli.client.RowScanner;
 import io.elanus.cli.terminal.Progress;
 import io.elanus.cli.terminal.Terminal;
 import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.meta.WritePolicy;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.BitSet;
@@ -209,6 +210,9 @@ final class Migration {
     }
     RowScanner copies = new RowScanner(target, definition);
     FieldSchema key = definition.schema().primaryKey();
+    // An upsert would generate new keys, or apply the version rule.
+    boolean canUpsert =
+        !key.isAutoId() && !definition.properties().containsKey(WritePolicy.VERSION_FIELD);
     for (String partition : definition.scanUnits()) {
       for (Page page = originals.next(partition, /* after= */ null, "");
           page != null;
@@ -216,8 +220,7 @@ final class Migration {
         BitSet superseded = originals.newestOf(page, "");
         superseded.andNot(copies.newestOf(page, ""));
         Page rows = page.take(superseded);
-        if (rows.rows() > 0 && key.isAutoId()) {
-          // An upsert would generate new keys.
+        if (rows.rows() > 0 && !canUpsert) {
           target.delete(
               partition,
               Page.keyFilter(key.name(), superseded.stream().mapToObj(page::key).toList()));

@@ -147,13 +147,17 @@ public record CollectionDefinition(
     return PropertyKeys.ttlMs(properties()) > 0 || properties().containsKey(PropertyKeys.TTL_FIELD);
   }
 
-  /// Returns the properties that let a copy keep generated keys and computed vectors.
+  /// Returns the properties that let a copy keep generated keys, computed vectors and the
+  /// duplicates that predate a rule for conflicts.
   public Map<String, String> copyProperties() {
     Map<String, String> needed = new TreeMap<>();
     storedFields().stream()
         .map(this::propertyToSupply)
         .filter(Objects::nonNull)
         .forEach(property -> needed.put(property, "true"));
+    if (properties().containsKey(WritePolicy.ON_CONFLICT)) {
+      needed.put(WritePolicy.ON_CONFLICT, "allow");
+    }
     return needed;
   }
 

@@ -94,7 +94,8 @@ public final class RowAssembler {
       }
       if (field.flags().functionOutput()) {
         checkFunctionOutputAllowed(schema.functionOf(field), rules);
-        if (column.column().hasNulls()) {
+        // In a nullable field, null is what a read returns for an empty text, so a copy has it.
+        if (!field.isNullable() && column.column().hasNulls()) {
           throw DbException.invalid(
               "function output field " + name + " cannot be null; omit it to have it computed");
         }
