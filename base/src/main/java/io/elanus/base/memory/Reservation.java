@@ -20,6 +20,8 @@ public final class Reservation implements AutoCloseable {
   public static final Reservation UNTRACKED =
       MemoryBudget.unlimited().pool(MemoryUse.REQUESTS).open("the request");
 
+  private static final long MIN_CREDIT_BYTES = 1 << 20;
+
   private final MemoryPool pool;
   private final MemoryRegion region;
   private final String purpose;
@@ -27,6 +29,9 @@ public final class Reservation implements AutoCloseable {
   private long heldBytes;
   private boolean closed;
   private MemoryShare share;
+
+  /// The size up to which a reservation [for a retry][#openForRetry] may overdraw the pool, or 0.
+  private long creditBytes;
 
   /// The number of pending calls of [#growWhenFree].
   private int waits;
@@ -42,6 +47,16 @@ public final class Reservation implements AutoCloseable {
 
   public MemoryPool pool() {
     return pool;
+  }
+
+  /// Opens a reservation for repeating work that this one was granted memory for. It never waits:
+  /// it overdraws the pool by up to this one's size, and beyond that takes only what is free.
+  public Reservation openForRetry() {
+    Reservation retry = pool.open(purpose);
+    synchronized (region) {
+      retry.creditBytes = heldBytes + MIN_CREDIT_BYTES;
+    }
+    return retry;
   }
 
   /// Returns the bytes held.
@@ -93,7 +108,8 @@ public final class Reservation implements AutoCloseable {
   public boolean tryGrow(long bytes) {
     Invariant.check(bytes >= 0, "a reservation cannot grow by a negative size");
     synchronized (region) {
-      boolean granted = !closed && (bytes == 0 || pool.fits(this, bytes));
+      boolean granted =
+          !closed && (bytes == 0 || bytes <= creditBytes - heldBytes || pool.fits(this, bytes));
       if (granted) {
         add(bytes);
       }
@@ -122,12 +138,12 @@ public final class Reservation implements AutoCloseable {
   public CompletableFuture<Void> growWhenFree(long bytes, Cancellation cancellation) {
     Waiter waiter;
     synchronized (region) {
-      if ((pool.waiters() == 0 || bytes <= 0 || pool.isSmall(heldBytes + bytes))
+      if ((pool.waiters() == 0 || creditBytes > 0 || bytes <= 0 || pool.isSmall(heldBytes + bytes))
           && tryGrow(bytes)) {
         return CompletableFuture.completedFuture(null);
       }
       waiter = new Waiter(this, bytes, new CompletableFuture<>());
-      if (closed || pool.canNeverFit(this, bytes) || !pool.enqueue(waiter)) {
+      if (closed || creditBytes > 0 || pool.canNeverFit(this, bytes) || !pool.enqueue(waiter)) {
         return CompletableFuture.failedFuture(rejection(bytes));
       }
     }

@@ -115,6 +115,11 @@ public final class Workspace implements AutoCloseable {
     heapBytes.addAndGet(bytes);
   }
 
+  /// Returns the heap reservation of the whole task. The caller must return what it adds.
+  public Reservation heap() {
+    return heap;
+  }
+
   /// Releases heap that was reserved through this workspace.
   public void releaseHeap(long bytes) {
     heapBytes.addAndGet(-bytes);

@@ -2,6 +2,7 @@ package io.elanus.base.work;
 
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.loop.Tasks;
+import io.elanus.base.memory.MemoryPool;
 import io.elanus.base.memory.Reservation;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -18,11 +19,11 @@ import java.util.function.ToLongFunction;
 public final class Execution {
   /// An execution may use this many bytes without reserving them, so that small reads never take
   /// the memory pool's lock.
-  private static final long ALLOWANCE_BYTES = 64 << 10;
+  static final long ALLOWANCE_BYTES = 64 << 10;
 
   /// Up to this size, a running step overdraws an exhausted pool instead of failing, so that large
   /// requests cannot deny small ones their scratch space. Other requests wait until it is repaid.
-  private static final long OVERDRAFT_BYTES = 1 << 20;
+  static final long OVERDRAFT_BYTES = 1 << 20;
 
   private static final CompletableFuture<Void> GRANTED = CompletableFuture.completedFuture(null);
 
@@ -49,6 +50,10 @@ public final class Execution {
 
   public FairPool pool() {
     return pool;
+  }
+
+  MemoryPool memoryPool() {
+    return memory.pool();
   }
 
   public Cancellation cancellation() {

@@ -4,22 +4,42 @@ import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.memory.DiskWait;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.MemoryPool;
+import io.elanus.base.memory.MemoryUse;
+import io.elanus.base.memory.Workspace;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/// Gives the code on a thread access to the [Execution] that it runs for, so that scans, filters
-/// and column builders can poll for cancellation, reserve memory and count their work without a
-/// parameter through every layer. Outside a scope all methods do nothing.
+/// Gives the code on a thread access to the [Execution] or task that it runs for, so that scans,
+/// filters and column builders can poll for cancellation, reserve memory and count their work
+/// without a parameter through every layer.
+///
+/// Every scope charges what is reserved in it to a memory pool. Closing it releases those bytes,
+/// except that an execution keeps them. Outside a scope all methods do nothing, so code whose
+/// allocations are not reserved in advance opens one.
 ///
 /// A scope is confined to the thread that opened it and is closed with try-with-resources.
 public final class WorkScope implements AutoCloseable {
   private static final ThreadLocal<@Nullable WorkScope> CURRENT = new ThreadLocal<>();
   private static final long LOCK_POLL_MS = 10;
 
+  /// Bounds the scopes that are opened on a thread that works for no request or task. It is as
+  /// large as the pool of tasks under the default budget, which is 60 % of the heap.
+  private static final MemoryPool UNOWNED =
+      new MemoryBudget(Runtime.getRuntime().maxMemory() / 5 * 3, /* offHeapBytes= */ 0)
+          .pool(MemoryUse.TASKS);
+
   private final @Nullable Execution execution;
   private final Cancellation cancellation;
   private final @Nullable WorkScope outer;
+  private final MemoryPool pool;
+
+  /// Charges bytes to `pool`, or releases them if they are negative.
+  private final LongConsumer account;
+
   private final boolean temporary;
   private long bytes;
 
@@ -33,11 +53,14 @@ public final class WorkScope implements AutoCloseable {
   private WorkScope(
       @Nullable Execution execution,
       Cancellation cancellation,
-      @Nullable WorkScope outer,
+      MemoryPool pool,
+      LongConsumer account,
       boolean temporary) {
+    this.pool = pool;
+    this.account = account;
     this.execution = execution;
     this.cancellation = cancellation;
-    this.outer = outer;
+    this.outer = CURRENT.get();
     this.temporary = temporary;
     this.step = outer != null && outer.execution == execution ? outer.step : this;
     this.diskReadBytesAtStart =
@@ -50,27 +73,54 @@ public final class WorkScope implements AutoCloseable {
   }
 
   static WorkScope of(Execution execution) {
-    return new WorkScope(execution, execution.cancellation(), CURRENT.get(), /* temporary= */ false)
+    return new WorkScope(
+            execution,
+            execution.cancellation(),
+            execution.memoryPool(),
+            execution::charge,
+            /* temporary= */ false)
         .bind();
+  }
+
+  /// Opens a scope that is charged to a background task and cancelled with it.
+  public static WorkScope of(Workspace task) {
+    return metered(task.cancellation(), task.heap().pool(), new HeapAccount(task.heap()));
+  }
+
+  /// Opens a scope for work that draws on memory which the caller has reserved in advance.
+  ///
+  /// @param meter receives each reservation, and each release as a negative size. It must reserve
+  ///   any excess in `pool` or throw.
+  public static WorkScope metered(Cancellation cancellation, MemoryPool pool, LongConsumer meter) {
+    return new WorkScope(null, cancellation, pool, meter, /* temporary= */ true).bind();
   }
 
   /// Opens a scope for short-lived allocations: closing it releases what was reserved inside.
   public static WorkScope temporary() {
     WorkScope outer = CURRENT.get();
-    return new WorkScope(
-            outer == null ? null : outer.execution, cancellation(), outer, /* temporary= */ true)
-        .bind();
+    return outer == null
+        ? detached()
+        : new WorkScope(
+                outer.execution,
+                outer.cancellation,
+                outer.pool,
+                outer.account,
+                /* temporary= */ true)
+            .bind();
   }
 
-  /// Opens a scope outside any execution, for building shared state that must not fail with the
-  /// request that happens to need it first.
+  /// Opens a scope outside any execution, for building shared state that must not be cancelled with
+  /// the request that happens to need it first.
   public static WorkScope detached() {
     return cancelledBy(Cancellation.NONE);
   }
 
-  /// Opens a scope outside any execution, which reserves nothing but can be cancelled.
+  /// Opens a scope outside any execution, with a reservation of its own in the pool of the
+  /// enclosing scope.
   public static WorkScope cancelledBy(Cancellation cancellation) {
-    return new WorkScope(null, cancellation, CURRENT.get(), /* temporary= */ false).bind();
+    WorkScope outer = CURRENT.get();
+    MemoryPool pool = outer == null ? UNOWNED : outer.pool;
+    return metered(cancellation, pool, new HeapAccount(pool.open("shared work")));
   }
 
   /// Returns the cancellation of the current scope, for loops to poll.
@@ -117,13 +167,12 @@ public final class WorkScope implements AutoCloseable {
 
   /// Reserves heap memory that the caller is about to allocate.
   ///
-  /// @throws io.elanus.base.error.DbException if the memory is not free or the execution was
-  ///   cancelled
+  /// @throws io.elanus.base.error.DbException if the memory is not free or the scope was cancelled
   public static void reserve(long bytes) {
     WorkScope scope = CURRENT.get();
-    if (scope != null && scope.execution != null) {
-      scope.execution.cancellation().check();
-      scope.execution.charge(bytes);
+    if (scope != null) {
+      scope.cancellation.check();
+      scope.account.accept(bytes);
       scope.bytes += bytes;
     }
   }
@@ -164,8 +213,8 @@ public final class WorkScope implements AutoCloseable {
   }
 
   private void releaseOwn(long released) {
-    if (execution != null && released > 0) {
-      execution.charge(-released);
+    if (released > 0) {
+      account.accept(-released);
       bytes -= released;
     }
   }

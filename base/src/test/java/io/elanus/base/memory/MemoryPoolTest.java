@@ -49,6 +49,18 @@ class MemoryPoolTest {
   }
 
   @Test
+  void retryOverdrawsByWhatItsRequestHoldsAndNeverWaits() {
+    Reservation request = holding(10);
+    holding(requests.availableBytes() / MB);
+
+    try (Reservation retry = request.openForRetry()) {
+      assertThat(await(retry, 10)).isCompleted();
+      assertThat(errorOf(await(retry, 10)).code()).isEqualTo(ErrorCode.RATE_LIMIT);
+      assertThat(retry.bytes()).isEqualTo(10 * MB);
+    }
+  }
+
+  @Test
   void loneOwnerGetsAllButAReserve() {
     fill("ann", MB);
     assertThat(requests.reservedBytes()).isEqualTo(62 * MB);

@@ -233,9 +233,9 @@ public final class DataNode implements DataNodeService, AutoCloseable {
     metrics.onStarted();
     try (var _ = context.cancellation().onCancel(cancellation::cancel);
         var _ = stopping.onCancel(cancellation::cancel);
-        var _ = WorkScope.cancelledBy(cancellation);
         Workspace workspace =
-            Workspace.open(memory, "the task '" + context.requestId() + "'", cancellation)) {
+            Workspace.open(memory, "the task '" + context.requestId() + "'", cancellation);
+        var _ = WorkScope.of(workspace)) {
       workspace.checkCancelled();
       value = task.apply(workspace);
     } catch (DbException e) {

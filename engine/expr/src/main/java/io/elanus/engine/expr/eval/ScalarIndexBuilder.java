@@ -8,6 +8,7 @@ import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.IndexParamKeys;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.index.NGrams;
 import io.elanus.engine.expr.index.ScalarIndex;
 import io.elanus.engine.expr.index.ScalarIndex.Kind;
@@ -126,7 +127,9 @@ public final class ScalarIndexBuilder {
   private static void forEachValue(Column column, RowBytes to) {
     for (int row = 0; row < column.rows(); row++) {
       if (!column.isNull(row)) {
+        WorkScope.reserve(column.lengthBytesAt(row));
         to.accept(row, column.bytesAt(row));
+        WorkScope.release(column.lengthBytesAt(row));
       }
     }
   }

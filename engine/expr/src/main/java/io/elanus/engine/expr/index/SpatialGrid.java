@@ -47,7 +47,7 @@ public final class SpatialGrid {
       Envelope box =
           column.isNull(row)
               ? new Envelope()
-              : Geometries.readWkb(column.bytesAt(row)).getEnvelopeInternal();
+              : Geometries.boundsOf(column.data(column.offsetAt(row), column.lengthBytesAt(row)));
       columnBounds.expandToInclude(box);
       bounds.setAtIndex(ValueLayout.JAVA_DOUBLE, 4L * row, box.getMinX());
       bounds.setAtIndex(ValueLayout.JAVA_DOUBLE, 4L * row + 1, box.getMaxX());

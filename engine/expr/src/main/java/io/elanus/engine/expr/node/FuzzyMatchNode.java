@@ -1,14 +1,14 @@
 package io.elanus.engine.expr.node;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.text.analyzer.Analyzer;
 import io.elanus.engine.text.analyzer.FieldAnalyzer;
+import io.elanus.engine.text.analyzer.TextValues;
 import io.elanus.engine.text.token.Token;
-import java.util.LinkedHashSet;
+import java.lang.foreign.MemorySegment;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
@@ -20,6 +20,9 @@ import java.util.Set;
 ///
 /// Immutable.
 public final class FuzzyMatchNode extends StringNodes.VariableWidthNode {
+  /// Bounds the set that keeps the repeated terms of a row from being compared again.
+  private static final int MAX_SEEN_TERMS = 4096;
+
   private final Analyzer analyzer;
   private final List<int[]> terms;
   private final int maxEdits;
@@ -38,17 +41,27 @@ public final class FuzzyMatchNode extends StringNodes.VariableWidthNode {
 
   @Override
   boolean test(byte[] bytes, int from, int to) {
-    Set<String> stored = new LinkedHashSet<>();
-    analyzer.tokenizeStored(
-        new String(bytes, from, to - from, UTF_8), token -> stored.add(token.term()));
-    for (String token : stored) {
-      int[] term = codePoints(token);
-      WorkScope.checkCancelled();
-      for (int[] queryTerm : terms) {
-        if (Math.abs(term.length - queryTerm.length) <= maxEdits
-            && editDistance(term, queryTerm) <= maxEdits) {
-          return true;
-        }
+    Set<String> seen = new HashSet<>();
+    boolean[] found = {false};
+    try (var _ = WorkScope.temporary()) {
+      analyzer.tokenizeStored(
+          TextValues.decode(MemorySegment.ofArray(bytes).asSlice(from, to - from)),
+          token -> {
+            if (seen.size() == MAX_SEEN_TERMS) {
+              seen.clear();
+            }
+            found[0] = found[0] || (seen.add(token.term()) && matches(codePoints(token.term())));
+          });
+    }
+    return found[0];
+  }
+
+  private boolean matches(int[] term) {
+    WorkScope.checkCancelled();
+    for (int[] queryTerm : terms) {
+      if (Math.abs(term.length - queryTerm.length) <= maxEdits
+          && editDistance(term, queryTerm) <= maxEdits) {
+        return true;
       }
     }
     return false;

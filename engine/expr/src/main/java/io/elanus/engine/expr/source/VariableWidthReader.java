@@ -1,6 +1,7 @@
 package io.elanus.engine.expr.source;
 
 import io.elanus.base.column.Column;
+import io.elanus.base.work.WorkScope;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
@@ -66,7 +67,9 @@ public final class VariableWidthReader {
   private void fill(int start, int end) {
     int byteCount = Math.max(end - start, Math.min(READ_AHEAD_BYTES, offsets[rows] - start));
     if (byteCount > window.length) {
-      window = new byte[Math.max(byteCount, 2 * window.length)];
+      int capacity = Math.max(byteCount, 2 * window.length);
+      WorkScope.reserve(capacity - window.length);
+      window = new byte[capacity];
     }
     MemorySegment.copy(
         column.data(start, byteCount), ValueLayout.JAVA_BYTE, 0, window, 0, byteCount);

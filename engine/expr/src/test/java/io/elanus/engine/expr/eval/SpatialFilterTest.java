@@ -6,12 +6,17 @@ import io.elanus.base.schema.DataType;
 import io.elanus.engine.expr.TestTable;
 import io.elanus.engine.expr.tree.Expr;
 import io.elanus.engine.expr.tree.FilterFormatter;
+import io.elanus.engine.expr.tree.Geometries;
+import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.locationtech.jts.geom.Geometry;
+import org.locationtech.jts.io.ByteOrderValues;
+import org.locationtech.jts.io.WKBWriter;
 
 /// Tests the `st_*` predicates. Each case is a filter and the ids of the matching rows.
 final class SpatialFilterTest {
@@ -54,6 +59,24 @@ final class SpatialFilterTest {
 
     assertThat(table().select(expr)).isEqualTo(ids);
     assertThat(table().parse(FilterFormatter.of(expr))).isEqualTo(expr);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "POINT EMPTY",
+        "POLYGON EMPTY",
+        "POINT Z (1 2 3)",
+        "MULTILINESTRING Z ((1 2 30, -4 5 60), (7 -8 90, 0 0 0))",
+        "GEOMETRYCOLLECTION (POINT EMPTY, LINESTRING EMPTY, MULTIPOINT ((9 -1), (2 2)),"
+            + " MULTIPOLYGON (((0 0, 4 0, 4 4, 0 0), (2 1, 3 1, 3 2, 2 1))), POINT Z (-5 7 100))"
+      })
+  void boundsOfStoredGeometryMatchItsEnvelope(String wkt) {
+    Geometry geometry = Geometries.readWkt(wkt);
+    byte[] wkb = new WKBWriter(3, ByteOrderValues.LITTLE_ENDIAN).write(geometry);
+
+    Object bounds = Geometries.boundsOf(MemorySegment.ofArray(wkb));
+    assertThat(bounds).isEqualTo(geometry.getEnvelopeInternal());
   }
 
   @Test

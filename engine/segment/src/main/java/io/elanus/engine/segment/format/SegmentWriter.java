@@ -13,6 +13,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.time.HybridTs;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.segment.format.SegmentManifest.FileEntry;
 import io.elanus.engine.segment.memory.DefaultColumns;
 import io.elanus.engine.segment.memory.FunctionBackfill;
@@ -84,7 +85,7 @@ public final class SegmentWriter {
     if (batch.rows() == 0) {
       return;
     }
-    batches.add(FunctionBackfill.complete(batch, schema));
+    batches.add(batch);
     timestamps.add(rowTs);
     rows = Math.addExact(rows, batch.rows());
     pendingBytes += batch.sizeBytes();
@@ -114,8 +115,10 @@ public final class SegmentWriter {
 
   /// Like [#finish()], cancellable and with temporary buffers in `task`.
   public SegmentStats finish(Workspace task) {
-    try (Workspace scratch = task.phase()) {
+    try (Workspace scratch = task.phase();
+        var _ = WorkScope.of(scratch)) {
       workspace = scratch;
+      batches.replaceAll(batch -> FunctionBackfill.complete(batch, schema, scratch));
       if (sortKey != null) {
         order =
             RowOrder.sortedBy(
@@ -181,7 +184,9 @@ public final class SegmentWriter {
 
   private void writeFiles(BlockSink sink, boolean needsTimestamps) throws IOException {
     for (FieldSchema field : schema.fields()) {
-      files.add(writeField(sink, field));
+      try (var _ = WorkScope.temporary()) {
+        files.add(writeField(sink, field));
+      }
     }
     if (batches.stream()
         .anyMatch(batch -> batch.column(CollectionSchema.SOURCE_TIME.id()) != null)) {

@@ -7,9 +7,11 @@ import io.elanus.base.memory.PagedMemory;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.segment.format.SegmentManifest.FileEntry;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.text.analyzer.FieldAnalyzer;
+import io.elanus.engine.text.analyzer.TextValues;
 import io.elanus.engine.text.terms.PackedTerms;
 import io.elanus.engine.text.terms.TermIndexWriter;
 import java.io.IOException;
@@ -54,9 +56,12 @@ public final class TermFile {
       ObjectStore store, String key, FieldSchema field, Column column, Workspace task) {
     TermIndexWriter writer =
         new TermIndexWriter(FieldAnalyzer.of(field).defaultAnalyzer(), task.arena());
+    task.reserveHeap(TermIndexWriter.HEAP_BYTES);
     for (int row = 0; row < column.rows(); row++) {
       task.checkCancelled();
-      writer.add(column.isNull(row) ? null : column.stringAt(row));
+      try (var _ = WorkScope.temporary()) {
+        writer.add(column.isNull(row) ? null : TextValues.read(column, row));
+      }
     }
     List<PackedTerms> blocks = writer.finish();
     AtomicLong sizeBytes = new AtomicLong();

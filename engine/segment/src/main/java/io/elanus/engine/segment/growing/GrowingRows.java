@@ -1,8 +1,11 @@
 package io.elanus.engine.segment.growing;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.time.HybridTs;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.segment.memory.FunctionBackfill;
 import java.util.function.BiConsumer;
 
@@ -11,6 +14,8 @@ import java.util.function.BiConsumer;
 ///
 /// Not thread-safe.
 public final class GrowingRows implements AutoCloseable {
+  private static final int BACKFILL_ROWS = 64;
+
   private final GrowingRowStore store;
   private final CollectionSchema schema;
   private final GrowingChunks chunks;
@@ -34,10 +39,24 @@ public final class GrowingRows implements AutoCloseable {
   /// Appends a batch. Missing fields get their function output, their default or null.
   ///
   /// @param sourceTimeMs the value of [CollectionSchema#SOURCE_TIME]
-  /// @throws io.elanus.base.error.DbException if both memory and the spill disk are full; the same
-  ///   batch can then be appended again
+  /// @throws io.elanus.base.error.DbException if both memory and the spill disk are full, or there
+  ///   is no heap for missing fields; the same batch can then be appended again
   public void append(ColumnBatch batch, HybridTs ts, long sourceTimeMs) {
-    chunks.write(FunctionBackfill.complete(batch, schema), ts.value(), sourceTimeMs, rows);
+    if (schema.fields().stream().allMatch(field -> batch.column(field.id()) != null)) {
+      chunks.write(batch, ts.value(), sourceTimeMs, rows);
+    } else {
+      try (Workspace task = Workspace.open(store.budget(), "a backfill", Cancellation.NONE);
+          var _ = WorkScope.of(task)) {
+        ColumnBatch complete = FunctionBackfill.complete(batch, schema, task);
+        // Defaults can be long, and are built on the heap.
+        for (int from = 0; from < batch.rows(); from += BACKFILL_ROWS) {
+          try (var _ = WorkScope.temporary()) {
+            ColumnBatch part = complete.slice(from, Math.min(batch.rows(), from + BACKFILL_ROWS));
+            chunks.write(part, ts.value(), sourceTimeMs, rows + from);
+          }
+        }
+      }
+    }
     rows += batch.rows();
   }
 

@@ -3,7 +3,9 @@ package io.elanus.engine.segment.memory;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.Columns;
 import io.elanus.base.id.FieldId;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
@@ -27,10 +29,11 @@ import org.jspecify.annotations.Nullable;
 /// column is computed on first use and cached off-heap.
 ///
 /// Thread-safe: readers of a column that is being computed block until it is complete. If the
-/// reader that computes it is cancelled, the next one continues where it stopped.
+/// reader that computes it is cancelled or out of memory, the next one continues where it stopped.
 public final class FunctionBackfill {
-  /// Bounds the number of output rows that are on the heap at a time.
+  // A batch, whose output is on the heap, ends at either limit on its input.
   private static final int BATCH_ROWS = 64;
+  private static final int BATCH_BYTES = 128 << 10;
 
   private final Function<TextFunction, List<ColumnBatch>> rows;
   private final Map<FieldId, TextFunction> functions = new ConcurrentHashMap<>();
@@ -75,15 +78,14 @@ public final class FunctionBackfill {
     return missing;
   }
 
-  /// Returns `rows` with any missing function outputs computed on the heap.
-  public static ColumnBatch complete(ColumnBatch rows, CollectionSchema schema) {
-    List<TextFunction> missing = missing(schema, id -> rows.column(id) != null);
-    if (missing.isEmpty()) {
-      return rows;
-    }
+  /// Returns `rows` with any missing function outputs, which are valid until `task` is closed.
+  public static ColumnBatch complete(ColumnBatch rows, CollectionSchema schema, Workspace task) {
+    FunctionBackfill backfill =
+        new FunctionBackfill(_ -> List.of(rows), task.arena(), task.cancellation());
+    backfill.register(schema, id -> rows.column(id) != null);
     Map<FieldId, Column> columns = new TreeMap<>(rows.columns());
-    for (TextFunction function : missing) {
-      columns.put(function.output().id(), function.apply(inputs(function, rows), 0, rows.rows()));
+    for (FieldId id : backfill.fields()) {
+      columns.put(id, Objects.requireNonNull(backfill.column(id)).view(rows.rows()));
     }
     return new ColumnBatch(rows.rows(), columns);
   }
@@ -130,10 +132,7 @@ public final class FunctionBackfill {
     }
     GrowingColumn complete = columns.get(id);
     if (complete == null) {
-      // The column is shared, so its memory is not charged to the request that first needs it.
-      try (var _ = WorkScope.cancelledBy(WorkScope.cancellation())) {
-        complete = computations.computeIfAbsent(id, _ -> new Computation(function)).finish();
-      }
+      complete = computations.computeIfAbsent(id, _ -> new Computation(function)).finish();
       columns.put(id, complete);
     }
     return complete;
@@ -160,15 +159,27 @@ public final class FunctionBackfill {
           cancellation.check();
           WorkScope.checkCancelled();
           int from = position - firstRow;
-          append(batch.slice(from, Math.min(batch.rows(), from + BATCH_ROWS)), count);
+          try (var _ = WorkScope.temporary()) {
+            append(batch.slice(from, endOfBatch(batch, from)), count);
+          }
         }
         firstRow += batch.rows();
       }
       return column;
     }
 
+    private int endOfBatch(ColumnBatch batch, int from) {
+      Column texts = batch.column(function.input().id());
+      int to = Math.min(batch.rows(), from + BATCH_ROWS);
+      while (texts != null && to > from + 1 && Columns.dataBytes(texts, from, to) > BATCH_BYTES) {
+        to--;
+      }
+      return to;
+    }
+
     private void append(ColumnBatch batch, int totalRows) {
-      Column output = function.apply(inputs(function, batch), 0, batch.rows());
+      Column output =
+          function.apply(inputs(function, batch), 0, batch.rows(), /* isStored= */ true);
       GrowingColumn.Capacity required = column.required(output, 0, batch.rows(), position);
       if (!column.hasRoomFor(required)) {
         // Extrapolating from few rows could reserve far too much.

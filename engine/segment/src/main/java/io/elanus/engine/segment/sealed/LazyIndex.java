@@ -39,8 +39,8 @@ public final class LazyIndex<T> {
   }
 
   /// Returns the index, or null if it is unreadable. The first call blocks while it opens the
-  /// index. If it fails with IO_FAILED or is cancelled while it waits for the object store, which
-  /// says nothing about the index, the next one tries again.
+  /// index. If it fails with IO_FAILED or RATE_LIMIT, or is cancelled while it waits for the object
+  /// store, which says nothing about the index, the next one tries again.
   public @Nullable T get() {
     if (!attempted) {
       WorkScope.lock(lock);
@@ -61,7 +61,7 @@ public final class LazyIndex<T> {
       index = opener.get();
     } catch (DbException e) {
       WorkScope.waitCancellation().check();
-      if (e.code() == ErrorCode.IO_FAILED) {
+      if (e.code() == ErrorCode.IO_FAILED || e.code() == ErrorCode.RATE_LIMIT) {
         throw e;
       }
       onFailure.accept(e);

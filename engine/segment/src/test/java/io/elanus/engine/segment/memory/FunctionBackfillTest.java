@@ -1,6 +1,7 @@
 package io.elanus.engine.segment.memory;
 
 import static java.util.Objects.requireNonNull;
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,6 +11,8 @@ import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
@@ -31,8 +34,10 @@ import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.engine.text.analyzer.TermId;
 import io.elanus.engine.text.function.TextFunctions;
 import java.lang.foreign.ValueLayout;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /// Tests reading function outputs from segments that predate the function.
@@ -162,6 +167,64 @@ class FunctionBackfillTest {
   void computesMissingOutputsOnWrite() {
     assertHasOutputs(growing(NEW));
     assertHasOutputs(stored(NEW, rows()));
+  }
+
+  /// Writes `count` copies of `text` without the functions' outputs, with 8 MB of heap for tasks.
+  private SealedSegment writtenInSmallHeap(CollectionSchema schema, int count, String text) {
+    ColumnBuilder keys = new ColumnBuilder(DataType.INT64, 0, count);
+    ColumnBuilder strings = new ColumnBuilder(DataType.VARCHAR, 0, count);
+    for (int i = 0; i < count; i++) {
+      keys.addInteger(i);
+      strings.addString(text);
+    }
+    MemoryBudget budget = new MemoryBudget(/* heapBytes= */ 16 << 20, /* offHeapBytes= */ 1 << 30);
+    try (Workspace task = Workspace.open(budget, "a flush", Cancellation.NONE);
+        var _ = WorkScope.of(task)) {
+      SegmentWriter writer = new SegmentWriter(store, "segments/1", schema);
+      writer.add(
+          new ColumnBatch(count, Map.of(KEY.id(), keys.build(), TEXT.id(), strings.build())), TICK);
+      writer.finish(task);
+    }
+    assertThat(budget.reservedBytes()).isZero();
+    return SealedSegment.open(store, "segments/1");
+  }
+
+  private static long termCount(Segment segment) {
+    TermStatistics statistics = new TermStatistics(new int[0]);
+    segment.collectTermStatistics(TERMS.id(), segment.select(TICK, null), statistics);
+    segment.release();
+    return statistics.sumTotalTermFreq();
+  }
+
+  @Test
+  void heapDoesNotGrowWithTheTermsOfText() {
+    SealedSegment segment = writtenInSmallHeap(NEW, 1, "a b c ".repeat(300_000));
+
+    Column sameShingles =
+        requireNonNull(new TextFunctions(NEW).of(SIGNATURE))
+            .encodeQueries(List.of("a b c a b"), "");
+    assertThat(signatures(segment.columns()))
+        .isEqualTo(sameShingles.data().toArray(ValueLayout.JAVA_BYTE));
+    assertThat(requireNonNull(segment.column(TERMS.id())).lengthBytesAt(0)).isEqualTo(3 * 8);
+    assertThat(termCount(segment)).isEqualTo(900_000);
+  }
+
+  @Test
+  void heapDoesNotGrowWithTheRowsOfSegment() {
+    String text = IntStream.range(0, 1000).mapToObj(Integer::toString).collect(joining(" "));
+
+    assertThat(termCount(writtenInSmallHeap(NEW, 1200, text))).isEqualTo(1_200_000);
+  }
+
+  @Test
+  void storedTextBeyondTheExpansionLimitIsCutOff() {
+    String filters = Collections.nCopies(9, "{'type':'synonym','synonyms':['a,b,c,d']}").toString();
+    String params = "{'tokenizer':'standard','filter':" + filters + "}";
+    FieldSchema text = TEXT.withTypeParams(Map.of("analyzer_params", params.replace('\'', '"')));
+    CollectionSchema schema =
+        NEW.nextVersion(List.of(KEY, text, TERMS, SIGNATURE), List.of(), NEW.functions());
+
+    assertThat(termCount(writtenInSmallHeap(schema, 1, "a"))).isBetween(1L, 20_000L);
   }
 
   @Test

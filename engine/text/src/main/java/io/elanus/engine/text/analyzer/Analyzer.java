@@ -18,7 +18,7 @@ public final class Analyzer implements Tokenizer {
   /// The heap size of a retained token, excluding its characters.
   private static final int TOKEN_BYTES = 80;
 
-  /// The working memory of a tokenizer per input character.
+  /// The working memory of a tokenizer per character of a piece.
   public static final int WORKING_BYTES = 32;
 
   /// A filter may emit this many characters per character of the text, plus [#EXTRA_CHARS].
@@ -51,7 +51,7 @@ public final class Analyzer implements Tokenizer {
   /// @throws DbException `PARAMETER_TOO_LARGE` if a filter exceeds the expansion limit
   @Override
   public void tokenize(String text, Consumer<Token> out) {
-    long workingBytes = (long) WORKING_BYTES * text.length();
+    long workingBytes = (long) WORKING_BYTES * Math.min(text.length(), MAX_PIECE_CHARS);
     WorkScope.reserve(workingBytes);
     tokenizeReserved(text, out);
     WorkScope.release(workingBytes);
@@ -63,7 +63,17 @@ public final class Analyzer implements Tokenizer {
     for (TokenFilter filter : filters.reversed()) {
       chain = filter.wrap(filter.canExpand() ? bounded(text, chain) : chain);
     }
-    tokenizer.tokenize(text, chain);
+    tokenizer.tokenize(text, text.length() > MAX_PIECE_CHARS ? truncating(chain) : chain);
+  }
+
+  /// Bounds the length of terms, because a filter needs many times a term's size.
+  private static Consumer<Token> truncating(Consumer<Token> next) {
+    return token -> {
+      String term = token.term();
+      int end = Math.min(term.length(), MAX_PIECE_CHARS);
+      boolean splitsPair = end < term.length() && Character.isLowSurrogate(term.charAt(end));
+      next.accept(token.withTerm(term.substring(0, splitsPair ? end - 1 : end)));
+    };
   }
 
   /// Returns an equivalent analyzer whose memory, including that of its files, can be reclaimed.
@@ -124,6 +134,7 @@ public final class Analyzer implements Tokenizer {
   /// Returns the tokens of `text`, with offsets in UTF-8 bytes as reported to clients.
   public List<Token> tokensWithByteOffsets(String text) {
     List<Token> tokens = tokens(text);
+    WorkScope.reserve((long) Integer.BYTES * text.length());
     int[] bytes = new int[text.length() + 1];
     int offset = 0;
     for (int i = 0; i < text.length(); i++) {
@@ -135,6 +146,7 @@ public final class Analyzer implements Tokenizer {
     bytes[text.length()] = offset;
     tokens.replaceAll(t ->
         new Token(t.term(), bytes[t.start()], bytes[t.end()], t.position(), t.positionLength()));
+    WorkScope.release((long) Integer.BYTES * text.length());
     return tokens;
   }
 }

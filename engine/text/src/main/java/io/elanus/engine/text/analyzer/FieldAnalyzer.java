@@ -7,6 +7,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.TypeParamKeys;
+import io.elanus.base.work.WorkScope;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -64,9 +65,12 @@ public final class FieldAnalyzer {
   /// @throws DbException `PARAMETER_INVALID`, `PARAMETER_TOO_LARGE` or `UNIMPLEMENTED` if it cannot
   ///   be built
   public static FieldAnalyzer of(FieldSchema field) {
-    return field.files().isEmpty()
-        ? IN_USE.get(field.typeParams(), _ -> build(field))
-        : build(field);
+    // What is built can be reclaimed, so it is reserved only while it is built.
+    try (var _ = WorkScope.temporary()) {
+      return field.files().isEmpty()
+          ? IN_USE.get(field.typeParams(), _ -> build(field))
+          : build(field);
+    }
   }
 
   private static FieldAnalyzer build(FieldSchema field) {
@@ -130,7 +134,9 @@ public final class FieldAnalyzer {
   ///
   /// @throws DbException `PARAMETER_INVALID` if a resource is unknown or malformed
   public void loadFiles() {
-    files().forEach(file -> file.loader().run());
+    try (var _ = WorkScope.temporary()) {
+      files().forEach(file -> file.loader().run());
+    }
   }
 
   /// Returns the name of the field that selects the analyzer, or null if there is only one

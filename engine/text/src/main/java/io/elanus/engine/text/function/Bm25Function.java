@@ -7,8 +7,10 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.text.analyzer.Analyzer;
 import io.elanus.engine.text.analyzer.FieldAnalyzer;
+import io.elanus.engine.text.analyzer.TextValues;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -37,15 +39,22 @@ public final class Bm25Function extends TextFunction {
   }
 
   @Override
-  public Column apply(ColumnBatch rows, int from, int to) {
+  public Column apply(ColumnBatch rows, int from, int to, boolean isStored) {
     Column texts = Objects.requireNonNull(rows.column(input().id()));
     Column names = analyzerNames == null ? null : rows.column(analyzerNames.id());
     TermCounter counter = new TermCounter();
     ColumnBuilder out = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, /* dim= */ 0, to - from);
     for (int row = from; row < to; row++) {
-      String text = texts.isNull(row) ? "" : texts.stringAt(row);
       String name = names == null || names.isNull(row) ? "" : names.stringAt(row);
-      out.addBytes(counter.count(text, analyzer.named(name)));
+      Analyzer named = analyzer.named(name);
+      byte[] terms;
+      try (var _ = WorkScope.temporary()) {
+        terms =
+            counter.count(TextValues.read(texts, row), isStored ? named::tokenizeStored : named);
+      }
+      WorkScope.reserve(terms.length);
+      out.addBytes(terms);
+      WorkScope.release(terms.length);
     }
     return out.build();
   }

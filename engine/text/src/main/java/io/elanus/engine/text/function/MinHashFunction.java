@@ -6,8 +6,11 @@ import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FunctionSchema;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.text.analyzer.Analyzer;
 import io.elanus.engine.text.analyzer.FieldAnalyzer;
+import java.lang.foreign.MemorySegment;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
 
@@ -41,12 +44,13 @@ public final class MinHashFunction extends TextFunction {
   }
 
   @Override
-  public Column apply(ColumnBatch rows, int from, int to) {
+  public Column apply(ColumnBatch rows, int from, int to, boolean isStored) {
     Column texts = Objects.requireNonNull(rows.column(input().id()));
-    MinHasher hasher = new MinHasher(params, analyzer, factors, offsets);
+    MinHasher hasher =
+        new MinHasher(params, isStored ? analyzer::tokenizeStored : analyzer, factors, offsets);
     ColumnBuilder out = new ColumnBuilder(DataType.BINARY_VECTOR, output().dim(), to - from);
     for (int row = from; row < to; row++) {
-      out.addBytes(hasher.signature(texts.isNull(row) ? "" : texts.stringAt(row)));
+      out.addBytes(hasher.signature(texts.data(texts.offsetAt(row), texts.lengthBytesAt(row))));
     }
     return out.build();
   }
@@ -57,7 +61,11 @@ public final class MinHashFunction extends TextFunction {
     MinHasher hasher = new MinHasher(params, analyzer, factors, offsets);
     ColumnBuilder out = new ColumnBuilder(DataType.BINARY_VECTOR, output().dim(), texts.size());
     for (String text : texts) {
-      out.addBytes(hasher.signature(text));
+      try (var _ = WorkScope.temporary()) {
+        WorkScope.reserve(3L * text.length()); // A character takes up to 3 bytes in UTF-8.
+        out.addBytes(
+            hasher.signature(MemorySegment.ofArray(text.getBytes(StandardCharsets.UTF_8))));
+      }
     }
     return out.build();
   }

@@ -4,7 +4,10 @@ import com.dynatrace.hash4j.hashing.Hasher64;
 import com.dynatrace.hash4j.hashing.Hashing;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.work.WorkScope;
-import io.elanus.engine.text.analyzer.Analyzer;
+import io.elanus.engine.text.analyzer.TextValues;
+import io.elanus.engine.text.token.Tokenizer;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
@@ -24,27 +27,33 @@ final class MinHasher {
   /// The hash behind `hash_function=xxhash64`. Despite that name, Milvus uses 64-bit XXH3.
   static final Hasher64 XXH3 = Hashing.xxh3_64();
 
+  private static final int BATCH_SHINGLES = 256;
+
   private final MinHashFunctionParams params;
-  private final Analyzer analyzer;
+  private final Tokenizer analyzer;
   private final long[] factors;
   private final long[] offsets;
   private final MessageDigest sha1;
   private final Cancellation cancellation = WorkScope.cancellation();
 
-  /// The concatenated UTF-8 terms of the current input; `ends` holds their end offsets.
+  /// The latest UTF-8 terms of the current input, concatenated; `ends` holds their end offsets.
   private byte[] terms = new byte[256];
 
   private int[] ends = new int[64];
   private int count;
 
-  /// The hash of each shingle of the current input.
-  private long[] hashes = new long[64];
+  /// The hashes of the shingles that are not yet included in `minimums`.
+  private final long[] hashes = new long[BATCH_SHINGLES];
 
-  MinHasher(MinHashFunctionParams params, Analyzer analyzer, long[] factors, long[] offsets) {
+  private int shingles;
+  private final long[] minimums;
+
+  MinHasher(MinHashFunctionParams params, Tokenizer analyzer, long[] factors, long[] offsets) {
     this.params = params;
     this.analyzer = analyzer;
     this.factors = factors;
     this.offsets = offsets;
+    this.minimums = new long[factors.length];
     try {
       this.sha1 = MessageDigest.getInstance("SHA-1");
     } catch (NoSuchAlgorithmException e) {
@@ -53,19 +62,34 @@ final class MinHasher {
   }
 
   /// Returns the signature as a BINARY_VECTOR value with little-endian components.
-  byte[] signature(String text) {
-    int shingles = params.isByteLevel() ? hashBytes(text) : hashTerms(text);
+  byte[] signature(MemorySegment utf8) {
+    Arrays.fill(minimums, 0xFFFFFFFFL);
+    try (var _ = WorkScope.temporary()) {
+      if (params.isByteLevel()) {
+        WorkScope.reserve(utf8.byteSize());
+        hashBytes(utf8.toArray(ValueLayout.JAVA_BYTE));
+      } else {
+        hashTerms(TextValues.decode(utf8));
+      }
+    }
+    updateMinimums();
     ByteBuffer out = ByteBuffer.allocate(4 * factors.length).order(ByteOrder.LITTLE_ENDIAN);
-    for (int i = 0; i < factors.length; i++) {
-      cancellation.check();
-      out.putInt(minHash(factors[i], offsets[i], shingles));
+    for (long minimum : minimums) {
+      out.putInt((int) minimum);
     }
     return out.array();
   }
 
-  /// Returns one component of the signature. Because 2^61 is 1 modulo [#PRIME], adding the top
+  private void updateMinimums() {
+    for (int i = 0; i < factors.length; i++) {
+      minimums[i] = Math.min(minimums[i], minHash(factors[i], offsets[i]));
+    }
+    shingles = 0;
+  }
+
+  /// Returns one component for the current batch. Because 2^61 is 1 modulo [#PRIME], adding the top
   /// three bits to the low 61 reduces a value without a division.
-  private int minHash(long factor, long offset, int shingles) {
+  private long minHash(long factor, long offset) {
     long min = 0xFFFFFFFFL;
     for (int i = 0; i < shingles; i++) {
       long value = factor * hashes[i] + offset;
@@ -73,37 +97,37 @@ final class MinHasher {
       value = value >= PRIME ? value - PRIME : value;
       min = Math.min(min, value & 0xFFFFFFFFL);
     }
-    return (int) min;
+    return min;
   }
 
-  /// Hashes the byte shingles and returns their count. An input shorter than a shingle counts as
-  /// one.
-  private int hashBytes(String text) {
-    byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+  /// Hashes the byte shingles. An input shorter than a shingle counts as one.
+  private void hashBytes(byte[] bytes) {
     int length = Math.min(params.shingleSize(), bytes.length);
-    int shingles = bytes.length == 0 ? 0 : bytes.length - length + 1;
-    ensureHashes(shingles);
-    for (int i = 0; i < shingles; i++) {
-      hashes[i] = hash(bytes, i, length);
+    for (int i = 0; length > 0 && i + length <= bytes.length; i++) {
+      addShingle(bytes, i, length);
     }
-    return shingles;
   }
 
   /// Like [#hashBytes], but for shingles of terms.
-  private int hashTerms(String text) {
+  private void hashTerms(String text) {
     count = 0;
     analyzer.tokenize(text, token -> add(token.term().getBytes(StandardCharsets.UTF_8)));
-    int length = Math.min(params.shingleSize(), count);
-    int shingles = count == 0 ? 0 : count - length + 1;
-    ensureHashes(shingles);
-    for (int i = 0; i < shingles; i++) {
-      int from = i == 0 ? 0 : ends[i - 1];
-      hashes[i] = hash(terms, from, ends[i + length - 1] - from);
+    if (count > 0 && count < params.shingleSize()) {
+      addShingle(terms, 0, ends[count - 1]);
     }
-    return shingles;
   }
 
   private void add(byte[] term) {
+    int size = params.shingleSize();
+    if (count / 2 >= size) {
+      // Drops the first half, which no further shingle includes.
+      int dropped = ends[size - 1];
+      System.arraycopy(terms, dropped, terms, 0, ends[count - 1] - dropped);
+      count -= size;
+      for (int i = 0; i < count; i++) {
+        ends[i] = ends[size + i] - dropped;
+      }
+    }
     int from = count == 0 ? 0 : ends[count - 1];
     int end = from + term.length;
     if (end > terms.length) {
@@ -116,13 +140,16 @@ final class MinHasher {
     }
     System.arraycopy(term, 0, terms, from, term.length);
     ends[count++] = end;
+    if (count >= size) {
+      int start = count == size ? 0 : ends[count - size - 1];
+      addShingle(terms, start, end - start);
+    }
   }
 
-  private void ensureHashes(int shingles) {
-    if (shingles > hashes.length) {
-      int capacity = Math.max(shingles, 2 * hashes.length);
-      WorkScope.reserve((long) Long.BYTES * (capacity - hashes.length));
-      hashes = new long[capacity];
+  private void addShingle(byte[] bytes, int from, int length) {
+    hashes[shingles++] = hash(bytes, from, length);
+    if (shingles == BATCH_SHINGLES) {
+      updateMinimums();
     }
   }
 

@@ -1,8 +1,8 @@
 package io.elanus.engine.text.function;
 
 import io.elanus.base.work.WorkScope;
-import io.elanus.engine.text.analyzer.Analyzer;
 import io.elanus.engine.text.analyzer.TermId;
+import io.elanus.engine.text.token.Tokenizer;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
@@ -13,34 +13,63 @@ import java.util.Arrays;
 final class TermCounter {
   private static final int ENTRY_BYTES = 8;
 
-  private int[] terms = new int[64];
+  /// Bounds `pending`, so that memory grows with the distinct terms of a text and not its length.
+  private static final int MAX_PENDING = 1 << 18;
+
+  /// The term ids that are not yet counted in `row`. Their sign bits are flipped, so that a signed
+  /// sort gives unsigned order.
+  private int[] pending = new int[64];
+
   private int count;
+  private ByteBuffer row = ByteBuffer.allocate(0);
 
   /// Returns a SPARSE_FLOAT_VECTOR value, which is empty if the text has no terms.
-  byte[] count(String text, Analyzer analyzer) {
-    count = 0;
+  byte[] count(String text, Tokenizer analyzer) {
     analyzer.tokenize(text, token -> add((int) TermId.of(token.term())));
-    Arrays.sort(terms, 0, count);
-    ByteBuffer row = ByteBuffer.allocate(ENTRY_BYTES * count).order(ByteOrder.LITTLE_ENDIAN);
-    int from = 0;
-    while (from < count) {
-      int to = from + 1;
-      while (to < count && terms[to] == terms[from]) {
-        to++;
-      }
-      row.putInt(terms[from] ^ Integer.MIN_VALUE).putFloat(to - from);
-      from = to;
-    }
-    return Arrays.copyOf(row.array(), row.position());
+    mergePending();
+    WorkScope.reserve(row.limit());
+    byte[] value = Arrays.copyOf(row.array(), row.limit());
+    WorkScope.release(row.capacity() + value.length);
+    row = ByteBuffer.allocate(0);
+    return value;
   }
 
-  /// Adds a term id with its sign bit flipped, so that a signed sort gives unsigned order.
   private void add(int term) {
-    if (count == terms.length) {
-      // Also covers the row, which has an entry per term until duplicates are merged.
-      WorkScope.reserve((long) (Integer.BYTES + ENTRY_BYTES) * count);
-      terms = Arrays.copyOf(terms, 2 * count);
+    if (count == MAX_PENDING) {
+      mergePending();
+    } else if (count == pending.length) {
+      WorkScope.reserve((long) Integer.BYTES * count);
+      pending = Arrays.copyOf(pending, 2 * count);
     }
-    terms[count++] = term ^ Integer.MIN_VALUE;
+    pending[count++] = term ^ Integer.MIN_VALUE;
+  }
+
+  private void mergePending() {
+    Arrays.sort(pending, 0, count);
+    int capacity = row.limit();
+    for (int i = 0; i < count; i++) {
+      capacity += i == 0 || pending[i] != pending[i - 1] ? ENTRY_BYTES : 0;
+    }
+    WorkScope.reserve(capacity);
+    ByteBuffer merged = ByteBuffer.allocate(capacity).order(ByteOrder.LITTLE_ENDIAN);
+    int next = 0;
+    while (next < count || row.hasRemaining()) {
+      int counted =
+          row.hasRemaining() ? row.getInt(row.position()) ^ Integer.MIN_VALUE : Integer.MAX_VALUE;
+      int term = next < count ? Math.min(counted, pending[next]) : counted;
+      float frequency = 0;
+      if (row.hasRemaining() && term == counted) {
+        row.getInt();
+        frequency = row.getFloat();
+      }
+      int first = next;
+      while (next < count && pending[next] == term) {
+        next++;
+      }
+      merged.putInt(term ^ Integer.MIN_VALUE).putFloat(frequency + (next - first));
+    }
+    WorkScope.release(row.capacity());
+    row = merged.flip();
+    count = 0;
   }
 }

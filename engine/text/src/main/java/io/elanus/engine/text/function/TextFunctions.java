@@ -10,8 +10,12 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.text.analyzer.Analyzer;
 import io.elanus.engine.text.analyzer.FieldAnalyzer;
+import io.elanus.engine.text.analyzer.TextValues;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -59,9 +63,9 @@ public final class TextFunctions {
     };
   }
 
-  /// Returns the heap that analyzing the longest TEXT value of a write takes. Writes reserve it
-  /// even if only text match will analyze the value, so that the server stores no value that it
-  /// lacks the memory to search. VARCHAR values are too short to matter.
+  /// Returns the heap that a write reserves for analyzing its longest value. It does so even if
+  /// only text match will analyze the value, and for the whole length, so that the server stores no
+  /// value that it lacks the memory to index and search.
   ///
   /// @param columns returns the written values of a field, or null if there are none
   public static long workingBytes(
@@ -69,14 +73,27 @@ public final class TextFunctions {
     int longestChars = 0;
     for (FieldSchema field : schema.fields()) {
       Column texts =
-          field.type() == DataType.TEXT && isAnalyzed(field, schema) ? columns.apply(field) : null;
+          field.type().isString() && isAnalyzed(field, schema) ? columns.apply(field) : null;
       for (int row = 0; texts != null && row < texts.rows(); row++) {
         if (!texts.isNull(row) && texts.lengthBytesAt(row) > longestChars) {
-          longestChars = Math.max(longestChars, texts.stringAt(row).length());
+          // A VARCHAR value is too short for the difference between bytes and characters to matter.
+          int chars =
+              field.type() == DataType.TEXT ? codePoints(texts, row) : texts.lengthBytesAt(row);
+          longestChars = Math.max(longestChars, chars);
         }
       }
     }
     return (long) Analyzer.WORKING_BYTES * longestChars;
+  }
+
+  /// Counts without decoding, since nothing is reserved yet.
+  private static int codePoints(Column texts, int row) {
+    MemorySegment utf8 = texts.data(texts.offsetAt(row), texts.lengthBytesAt(row));
+    int count = 0;
+    for (long i = 0; i < utf8.byteSize(); i++) {
+      count += (utf8.get(ValueLayout.JAVA_BYTE, i) & 0xc0) == 0x80 ? 0 : 1;
+    }
+    return count;
   }
 
   private static boolean isAnalyzed(FieldSchema field, CollectionSchema schema) {
@@ -141,7 +158,9 @@ public final class TextFunctions {
   private static void checkExpansion(@Nullable Column texts, Analyzer analyzer) {
     for (int row = 0; texts != null && row < texts.rows(); row++) {
       if (!texts.isNull(row)) {
-        analyzer.tokenize(texts.stringAt(row), _ -> {});
+        try (var _ = WorkScope.temporary()) {
+          analyzer.tokenize(TextValues.read(texts, row), _ -> {});
+        }
       }
     }
   }
@@ -151,10 +170,14 @@ public final class TextFunctions {
     List<Column> parts = new ArrayList<>();
     int from = 0;
     do {
-      Column part = function.apply(rows, from, Math.min(rows.rows(), from + STEP_ROWS));
-      // Each part exists twice: on its own and in the final column.
-      reserve.accept(2 * part.sizeBytes() + Columns.OVERHEAD_BYTES);
-      parts.add(Columns.concat(List.of(part), Columns.HEAP)); // Drops the builder's spare capacity.
+      try (var _ = WorkScope.temporary()) {
+        Column part =
+            function.apply(
+                rows, from, Math.min(rows.rows(), from + STEP_ROWS), /* isStored= */ false);
+        // Each part exists twice: on its own and in the final column.
+        reserve.accept(2 * part.sizeBytes() + Columns.OVERHEAD_BYTES);
+        parts.add(Columns.concat(List.of(part), Columns.HEAP)); // Drops the spare capacity.
+      }
       from += STEP_ROWS;
     } while (from < rows.rows());
     return Columns.concat(parts, Columns.HEAP);

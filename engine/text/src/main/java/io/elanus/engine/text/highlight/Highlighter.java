@@ -2,7 +2,6 @@ package io.elanus.engine.text.highlight;
 
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.text.analyzer.Analyzer;
-import io.elanus.engine.text.token.Token;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -11,6 +10,8 @@ import java.util.Set;
 /// Extracts fragments around the matching terms of a text and wraps each match in tags. Successive
 /// matches within a fragment cycle through the tag lists, which must not be empty.
 public record Highlighter(List<String> preTags, List<String> postTags, FragmentOptions options) {
+  private static final long SPAN_BYTES = 32;
+
   /// Fragment boundaries, in code points.
   ///
   /// @param size the fragment length, extended if a match crosses its end
@@ -23,14 +24,19 @@ public record Highlighter(List<String> preTags, List<String> postTags, FragmentO
     postTags = List.copyOf(postTags);
   }
 
-  /// A half-open range of code points.
+  /// A half-open range of code points, or of characters until they are converted.
   private record Span(int from, int to) {}
 
   /// Returns the highlighted fragments in text order, or an empty list if nothing matches.
   ///
   /// @param terms the analyzed query terms
   public List<String> fragments(String text, Analyzer analyzer, Set<String> terms) {
-    List<Span> matches = findMatches(text, analyzer, terms);
+    List<Span> matches;
+    try (var _ = WorkScope.temporary()) {
+      matches = findMatches(text, analyzer, terms);
+    }
+    long workingBytes = (long) Integer.BYTES * text.length() + SPAN_BYTES * matches.size();
+    WorkScope.reserve(workingBytes);
     int[] codePoints = text.codePoints().toArray();
     List<String> fragments = new ArrayList<>();
     int first = 0;
@@ -45,25 +51,27 @@ public record Highlighter(List<String> preTags, List<String> postTags, FragmentO
       fragments.add(format(codePoints, new Span(start, end), matches.subList(first, last)));
       first = last;
     }
+    WorkScope.release(workingBytes);
     return fragments;
   }
 
   /// Returns the ranges of the matching tokens, with adjacent and overlapping ones merged.
   private static List<Span> findMatches(String text, Analyzer analyzer, Set<String> terms) {
-    List<Token> found = new ArrayList<>();
+    List<Span> found = new ArrayList<>();
     analyzer.tokenize(
         text,
         token -> {
           if (terms.contains(token.term())) {
-            found.add(token);
+            WorkScope.reserve(2 * SPAN_BYTES);
+            found.add(new Span(token.start(), token.end()));
           }
         });
-    found.sort(Comparator.comparingInt(Token::start).thenComparingInt(Token::end));
+    found.sort(Comparator.comparingInt(Span::from).thenComparingInt(Span::to));
     List<Span> matches = new ArrayList<>();
-    for (Token token : found) {
+    for (Span chars : found) {
       WorkScope.checkCancelled();
-      int from = text.codePointCount(0, token.start());
-      int to = text.codePointCount(0, token.end());
+      int from = text.codePointCount(0, chars.from);
+      int to = text.codePointCount(0, chars.to);
       if (!matches.isEmpty() && from <= matches.getLast().to) {
         Span joined = matches.removeLast();
         matches.add(new Span(joined.from, Math.max(joined.to, to)));

@@ -1,7 +1,7 @@
 package io.elanus.engine.text.jieba;
 
+import io.elanus.engine.text.token.PiecewiseTokenizer;
 import io.elanus.engine.text.token.Token;
-import io.elanus.engine.text.token.Tokenizer;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /// positions count code points.
 ///
 /// Thread-safe. Dictionaries are loaded on first use.
-public final class JiebaTokenizer implements Tokenizer {
+public final class JiebaTokenizer extends PiecewiseTokenizer {
   private final Dictionaries dictionaries;
   private final boolean searchMode;
   private final boolean useHmm;
@@ -67,7 +67,7 @@ public final class JiebaTokenizer implements Tokenizer {
   }
 
   @Override
-  public void tokenize(String text, Consumer<Token> out) {
+  protected void tokenizePiece(String text, Consumer<Token> out) {
     int[] characters = text.codePoints().toArray();
     int[] offsets = new int[characters.length + 1];
     for (int i = 0; i < characters.length; i++) {

@@ -31,6 +31,9 @@ public final class MorphTokenizer implements Tokenizer {
   /// The heap size of a morpheme, including its token, term and tag.
   private static final long WORD_BYTES = 176;
 
+  /// The number of morphemes from which a batch ends at the next one that separates compounds.
+  private static final int BATCH_WORDS = 1024;
+
   private final Language language;
   private final List<MorphemeFilter> filters;
 
@@ -41,16 +44,34 @@ public final class MorphTokenizer implements Tokenizer {
 
   @Override
   public void tokenize(String text, Consumer<Token> out) {
-    List<Morpheme> words = words(text);
-    long reservedBytes = WORD_BYTES * words.size();
+    List<Morpheme> batch = new ArrayList<>();
+    segment(
+        text,
+        word -> {
+          WorkScope.reserve(WORD_BYTES);
+          batch.add(word);
+          // A word that is neither removed nor joined with a copy of itself is part of no compound.
+          if (word.token().end() - batch.getFirst().token().start() > MAX_PIECE_CHARS
+              || (batch.size() >= BATCH_WORDS && filter(List.of(word, word)).size() == 2)) {
+            drain(batch, out);
+          }
+        });
+    drain(batch, out);
+  }
+
+  private void drain(List<Morpheme> batch, Consumer<Token> out) {
+    filter(batch).forEach(word -> out.accept(word.token()));
+    WorkScope.release(WORD_BYTES * batch.size());
+    batch.clear();
+  }
+
+  private List<Morpheme> filter(List<Morpheme> words) {
+    List<Morpheme> filtered = words;
     for (MorphemeFilter filter : filters) {
       WorkScope.checkCancelled();
-      words = filter.apply(words);
+      filtered = filter.apply(filtered);
     }
-    for (Morpheme word : words) {
-      out.accept(word.token());
-    }
-    WorkScope.release(reservedBytes);
+    return filtered;
   }
 
   private org.apache.lucene.analysis.Tokenizer open() {
@@ -70,30 +91,26 @@ public final class MorphTokenizer implements Tokenizer {
     };
   }
 
-  /// Segments `text`, reserving [#WORD_BYTES] per morpheme for the caller to release.
-  private List<Morpheme> words(String text) {
-    List<Morpheme> words = new ArrayList<>();
+  private void segment(String text, Consumer<Morpheme> out) {
     try (var stream = open()) {
       stream.setReader(new StringReader(text));
       var term = stream.getAttribute(CharTermAttribute.class);
       var offsets = stream.getAttribute(OffsetAttribute.class);
       stream.reset();
-      while (stream.incrementToken()) {
-        WorkScope.reserve(WORD_BYTES);
+      for (int position = 0; stream.incrementToken(); position++) {
         Token token =
             new Token(
                 term.toString(),
                 offsets.startOffset(),
                 offsets.endOffset(),
-                words.size(),
+                position,
                 /* positionLength= */ 1);
-        words.add(new Morpheme(token, tag(stream)));
+        out.accept(new Morpheme(token, tag(stream)));
       }
       stream.end();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    return words;
   }
 
   /// Returns the part of speech of the current token, in the notation of [Morpheme].

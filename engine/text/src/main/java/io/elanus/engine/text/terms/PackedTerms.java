@@ -61,13 +61,17 @@ public record PackedTerms(MemorySegment terms, MemorySegment starts, PagedMemory
     return null;
   }
 
-  /// Merges *runs*: partial postings of one block that cover disjoint, ascending row ranges.
+  /// Merges *runs*: partial postings of one block that cover ascending row ranges. A row may
+  /// continue or start again in the next run.
   static PackedTerms merge(List<PackedTerms> runs, SegmentAllocator allocator) {
     record Head(long term, int run, int index) {}
     Builder out =
         new Builder(
             runs.stream().mapToLong(PackedTerms::count).sum(),
-            runs.stream().mapToLong(run -> run.postings.unverified().byteSize()).sum(),
+            // If a row starts again, a term's first position can take more bytes as a difference.
+            runs.stream()
+                .mapToLong(run -> run.postings.unverified().byteSize() + 4L * run.count())
+                .sum(),
             allocator);
     PriorityQueue<Head> heads =
         new PriorityQueue<>(Comparator.comparingLong(Head::term).thenComparingInt(Head::run));

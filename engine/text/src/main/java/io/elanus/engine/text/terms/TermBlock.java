@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class TermBlock {
   static final int ROWS = 4096;
 
-  private static final int MAX_BUFFERED_BYTES = 2 << 20;
+  static final int MAX_BUFFERED_BYTES = 4 << 20;
   private static final int MAX_IDLE_BYTES = 64 << 10;
 
   /// The estimated heap per buffered term: its map entry, boxed hash and [PositionPostings].
@@ -33,7 +33,8 @@ final class TermBlock {
 
   private final SegmentAllocator allocator;
 
-  /// The flushed buffers. A row is never split between runs, so each can be matched on its own.
+  /// The flushed buffers. Each has all postings of its rows, so it can be matched on its own. One
+  /// may also have the start of a row whose analysis failed and was repeated.
   private final List<PackedTerms> runs = new ArrayList<>();
 
   private Map<Long, PositionPostings> buffer = new HashMap<>();
@@ -55,17 +56,24 @@ final class TermBlock {
   }
 
   void add(int row, String text, Analyzer analyzer) {
-    if (bufferedBytes() > MAX_BUFFERED_BYTES) {
+    if (bufferedBytes() > MAX_BUFFERED_BYTES / 2) {
       flushRun();
     }
+    int firstRun = runs.size();
     analyzer.tokenizeStored(
         text,
         token -> {
+          if (bufferedBytes() > MAX_BUFFERED_BYTES) {
+            flushRun();
+          }
           buffer
               .computeIfAbsent(TermQuery.hash(token.term()), t -> new PositionPostings())
               .add(row, token.position());
           bufferedPositions++;
         });
+    if (runs.size() > firstRun) {
+      mergeRuns(firstRun); // The row did not fit in the buffer.
+    }
   }
 
   /// Returns the approximate heap size of the buffered postings.
@@ -97,13 +105,19 @@ final class TermBlock {
 
   /// Merges all postings into one run and returns it. No rows may be added afterwards.
   PackedTerms pack() {
+    return mergeRuns(0);
+  }
+
+  /// Replaces the buffer and the runs from `first` on with one run, and returns it.
+  private PackedTerms mergeRuns(int first) {
     if (!buffer.isEmpty()) {
       flushRun();
     }
-    PackedTerms packed = runs.size() == 1 ? runs.getFirst() : PackedTerms.merge(runs, allocator);
-    runs.clear();
-    runs.add(packed);
-    return packed;
+    List<PackedTerms> last = runs.subList(first, runs.size());
+    PackedTerms merged = last.size() == 1 ? last.getFirst() : PackedTerms.merge(last, allocator);
+    last.clear();
+    runs.add(merged);
+    return merged;
   }
 
   long sizeBytes() {

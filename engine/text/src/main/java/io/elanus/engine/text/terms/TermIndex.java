@@ -2,8 +2,10 @@ package io.elanus.engine.text.terms;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.column.Columns;
+import io.elanus.base.error.DbException;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.text.analyzer.Analyzer;
+import io.elanus.engine.text.analyzer.TextValues;
 import java.lang.foreign.SegmentAllocator;
 import java.util.Arrays;
 import java.util.Objects;
@@ -81,13 +83,13 @@ public final class TermIndex {
       }
       synchronized (this) {
         boolean grows = rows < upTo;
-        while (rows < upTo) {
-          WorkScope.checkCancelled();
-          int row = firstRow + rows;
-          if (!column.isNull(row)) {
-            block.add(rows, column.stringAt(row), analyzer);
+        try {
+          for (; rows < upTo; rows++) {
+            add(block, rows, column, firstRow + rows, analyzer);
           }
-          rows++;
+        } catch (DbException e) {
+          block.trim(); // The buffer outlives the failed query.
+          throw e;
         }
         if (rows == capacity && !full) {
           block.pack();
@@ -136,19 +138,32 @@ public final class TermIndex {
       long[] mask,
       long[] out) {
     long[] found = new long[(rows + 63) >>> 6];
-    TermBlock block = new TermBlock(Columns.HEAP);
+    SegmentAllocator heap =
+        (bytes, alignment) -> {
+          WorkScope.reserve(bytes);
+          return Columns.HEAP.allocate(bytes, alignment);
+        };
+    TermBlock block = new TermBlock(heap);
     for (int row = 0; row < rows; row++) {
-      if ((mask[row >> 6] >>> row & 1) != 0 && !column.isNull(from + row)) {
-        WorkScope.checkCancelled();
-        block.add(row, column.stringAt(from + row), analyzer);
+      if ((mask[row >> 6] >>> row & 1) != 0) {
+        add(block, row, column, from + row, analyzer);
       }
-      if (block.bufferedBytes() > MAX_UNINDEXED_BUFFER_BYTES) {
+      if (block.sizeBytes() > MAX_UNINDEXED_BUFFER_BYTES) {
         block.match(query, found);
-        block = new TermBlock(Columns.HEAP);
+        block = new TermBlock(heap);
       }
     }
     block.match(query, found);
     System.arraycopy(found, 0, out, 0, found.length);
+  }
+
+  private static void add(TermBlock block, int offset, Column column, int row, Analyzer analyzer) {
+    WorkScope.checkCancelled();
+    if (!column.isNull(row)) {
+      try (var _ = WorkScope.temporary()) {
+        block.add(offset, TextValues.read(column, row), analyzer);
+      }
+    }
   }
 
   /// Returns the size of the postings built in memory. Stored postings are not counted.

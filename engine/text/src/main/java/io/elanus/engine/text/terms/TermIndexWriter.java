@@ -10,6 +10,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Not thread-safe.
 public final class TermIndexWriter {
+  /// The heap that a writer needs besides the text and the working memory of the analyzer.
+  public static final long HEAP_BYTES = TermBlock.MAX_BUFFERED_BYTES;
+
   private final Analyzer analyzer;
   private final List<PackedTerms> blocks = new ArrayList<>();
   private final SegmentAllocator allocator;

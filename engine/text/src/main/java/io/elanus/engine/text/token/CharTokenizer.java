@@ -37,16 +37,19 @@ public final class CharTokenizer implements Tokenizer {
       if (isTokenChar.test(c)) {
         start = start < 0 ? offset : start;
       } else if (start >= 0) {
-        out.accept(
-            new Token(
-                text.substring(start, offset), start, offset, position++, /* positionLength= */ 1));
+        out.accept(token(text, start, offset, position++));
         start = -1;
       }
       offset += Character.charCount(c);
     }
     if (start >= 0) {
-      out.accept(
-          new Token(text.substring(start), start, offset, position, /* positionLength= */ 1));
+      out.accept(token(text, start, offset, position));
     }
+  }
+
+  /// Copies no more of a long term than the analyzer needs to truncate it.
+  private static Token token(String text, int start, int end, int position) {
+    String term = text.substring(start, Math.min(end, start + MAX_PIECE_CHARS + 1));
+    return new Token(term, start, end, position, /* positionLength= */ 1);
   }
 }

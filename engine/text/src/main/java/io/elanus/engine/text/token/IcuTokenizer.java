@@ -9,13 +9,13 @@ import java.util.function.Consumer;
 /// points.
 ///
 /// Thread-safe. The rules are loaded on first use, and each call clones the iterator.
-public final class IcuTokenizer implements Tokenizer {
+public final class IcuTokenizer extends PiecewiseTokenizer {
   private static final class Rules {
     static final BreakIterator WORDS = BreakIterator.getWordInstance(ULocale.ROOT);
   }
 
   @Override
-  public void tokenize(String text, Consumer<Token> out) {
+  protected void tokenizePiece(String text, Consumer<Token> out) {
     BreakIterator breaks = (BreakIterator) Rules.WORDS.clone();
     breaks.setText(text);
     int position = 0;

@@ -7,6 +7,10 @@ import java.util.function.Consumer;
 /// Thread-safe.
 @FunctionalInterface
 public interface Tokenizer {
+  /// The length up to which a text, such as any VARCHAR value, is analyzed as a whole. Working
+  /// memory does not grow beyond it, and longer terms are truncated to it.
+  int MAX_PIECE_CHARS = 1 << 16;
+
   /// Passes the tokens of `text` to `out` on the calling thread. Positions ascend, except among
   /// overlapping tokens.
   void tokenize(String text, Consumer<Token> out);

@@ -1,5 +1,6 @@
 package io.elanus.engine.text.terms;
 
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.column.Column;
@@ -13,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -188,6 +190,26 @@ class TermIndexTest {
 
       assertThat(inRuns).isEqualTo(expected);
       assertThat(merged).isEqualTo(expected);
+    }
+  }
+
+  @Test
+  void matchesAcrossRowThatExceedsTheBuffer() {
+    String text = IntStream.range(0, 100_000).mapToObj(i -> "a w" + i).collect(joining(" "));
+    TermBlock block = new TermBlock(Columns.HEAP);
+    block.add(0, "a w0", ANALYZER);
+    block.add(1, text, ANALYZER);
+    assertThat(block.bufferedBytes()).isLessThan(5 << 20);
+    block.add(2, "w99999", ANALYZER);
+
+    for (TermQuery query :
+        List.of(
+            TermQuery.atLeast(ANALYZER, "w0 w99999", 2),
+            TermQuery.phrase(ANALYZER, "w0 w99999", 200_000),
+            TermQuery.phrase(ANALYZER, "w99998 a w99999", 0))) {
+      long[] found = new long[1];
+      block.match(query, found);
+      assertThat(found).containsExactly(0b010);
     }
   }
 

@@ -3,6 +3,7 @@ package io.elanus.role.data.bulkimport;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.work.WorkScope;
 
 /// Reserves heap for the batch of rows being read, decides when the batch is full, and checks for
 /// cancellation. Readers call [#add] before they allocate.
@@ -31,6 +32,9 @@ final class BatchMemory {
 
   private long batchBytes;
   private long scratchBytes;
+
+  /// The bytes reserved in the scope of [#enter].
+  private long builtBytes;
 
   /// The heap currently reserved in the workspace, which later batches reuse.
   private long reservedBytes;
@@ -77,7 +81,26 @@ final class BatchMemory {
   void add(long bytes) {
     workspace.checkCancelled();
     batchBytes += bytes;
-    long missing = COPIES * (batchBytes + scratchBytes) - reservedBytes;
+    reserveMissing(0);
+  }
+
+  /// Opens a scope for converting the batch, which draws on the memory reserved for its copies.
+  WorkScope enter() {
+    return WorkScope.metered(
+        workspace.cancellation(),
+        workspace.heap().pool(),
+        bytes -> {
+          if (bytes > 0) {
+            reserveMissing(bytes);
+          }
+          builtBytes += bytes;
+        });
+  }
+
+  private void reserveMissing(long moreBuiltBytes) {
+    long parsedBytes = batchBytes + scratchBytes;
+    long missing =
+        Math.max(COPIES * parsedBytes, parsedBytes + builtBytes + moreBuiltBytes) - reservedBytes;
     if (missing > 0) {
       long step = Math.max(missing, STEP_BYTES);
       workspace.reserveHeap(step);

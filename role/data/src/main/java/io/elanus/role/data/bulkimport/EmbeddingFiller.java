@@ -9,6 +9,7 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
 import io.elanus.base.time.Deadline;
+import io.elanus.base.work.WorkScope;
 import io.elanus.wire.status.WireStatus;
 import java.util.List;
 import java.util.Objects;
@@ -58,7 +59,9 @@ record EmbeddingFiller(
     int maxRows = (int) Math.max(1, BatchMemory.BATCH_BYTES / rowBytes);
     for (int from = 0; from < rows.rows(); from += maxRows) {
       int to = Math.min(rows.rows(), from + maxRows);
-      out.accept(embed(rows.take(IntStream.range(from, to).toArray()), rowOffset + from));
+      try (var _ = WorkScope.temporary()) {
+        out.accept(embed(rows.take(IntStream.range(from, to).toArray()), rowOffset + from));
+      }
     }
   }
 

@@ -8,6 +8,7 @@ import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.PropertyKeys;
+import io.elanus.base.work.WorkScope;
 import io.elanus.common.ingest.CsvOptions;
 import io.elanus.common.ingest.ImportFileFormat;
 import io.elanus.common.ingest.JsonRows;
@@ -122,6 +123,12 @@ final class ImportBatchReader implements AutoCloseable {
   /// @param firstKey the auto-generated key of the file's first row; later rows count up from it
   @Nullable ColumnBatch next(long firstKey) {
     memory.beginBatch();
+    try (var _ = memory.enter()) {
+      return read(firstKey);
+    }
+  }
+
+  private @Nullable ColumnBatch read(long firstKey) {
     List<JsonNode> batch;
     try {
       batch = source.next();
@@ -138,6 +145,7 @@ final class ImportBatchReader implements AutoCloseable {
     try {
       columns = assemble(batch, firstKey + rows);
     } catch (DbException e) {
+      rethrowUnlessInvalid(e);
       throw locateInvalidRow(batch, e);
     }
     rows += batch.size();
@@ -194,12 +202,21 @@ final class ImportBatchReader implements AutoCloseable {
     }
   }
 
+  /// Rethrows a cancellation or a lack of memory, which says nothing about the file.
+  private void rethrowUnlessInvalid(DbException error) {
+    memory.workspace().checkCancelled();
+    if (error.code() == ErrorCode.RATE_LIMIT || error.code() == ErrorCode.MEMORY_LIMIT_EXCEEDED) {
+      throw error;
+    }
+  }
+
   /// Revalidates a failed batch row by row and returns the error of the first invalid row.
   private DbException locateInvalidRow(List<JsonNode> batch, DbException batchError) {
     for (int i = 0; i < batch.size(); i++) {
-      try {
+      try (var _ = WorkScope.temporary()) {
         assemble(List.of(batch.get(i)), /* firstKey= */ 0);
       } catch (DbException e) {
+        rethrowUnlessInvalid(e);
         return invalidFile("row " + (rows + i + 1) + ": " + e.getMessage()).causedBy(e);
       }
     }

@@ -6,6 +6,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.work.WorkScope;
 import io.elanus.common.ingest.RowPartitioner;
 import io.elanus.engine.segment.format.SegmentWriter;
 import io.elanus.engine.storage.object.ObjectStore;
@@ -43,9 +44,6 @@ final class ImportSegmentWriter implements AutoCloseable {
 
   ImportSegmentWriter(
       ObjectStore store, ImportFile request, FileImporter.Limits limits, Workspace workspace) {
-    // One chunk is on the heap at a time. Its column builders grow by doubling, so the old and the
-    // new arrays together take up to three times its size.
-    workspace.reserveHeap(3L * StagedRows.CHUNK_BYTES);
     this.store = store;
     this.request = request;
     this.limits = limits;
@@ -112,13 +110,15 @@ final class ImportSegmentWriter implements AutoCloseable {
     try (Workspace segment = workspace.phase()) {
       long heapBytes = 0;
       do {
-        ColumnBatch chunk = staged.poll(group, maxBytes - writer.pendingBytes());
-        long writerBytes =
-            (long) WRITER_BYTES_PER_ROW * chunk.rows()
-                + RowPartitioner.column(chunk, schema.primaryKey()).sizeBytes();
-        segment.reserveHeap(writerBytes);
-        heapBytes += writerBytes + StagedRows.overheadBytes(chunk);
-        writer.add(StagedRows.copy(chunk, segment), request.output().ts());
+        try (var _ = WorkScope.temporary()) {
+          ColumnBatch chunk = staged.poll(group, maxBytes - writer.pendingBytes());
+          long writerBytes =
+              (long) WRITER_BYTES_PER_ROW * chunk.rows()
+                  + RowPartitioner.column(chunk, schema.primaryKey()).sizeBytes();
+          segment.reserveHeap(writerBytes);
+          heapBytes += writerBytes + StagedRows.overheadBytes(chunk);
+          writer.add(StagedRows.copy(chunk, segment), request.output().ts());
+        }
       } while (staged.hasRows(group)
           && writer.pendingBytes() < maxBytes
           && heapBytes < limits.heapBytes());

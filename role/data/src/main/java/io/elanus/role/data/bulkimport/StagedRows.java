@@ -25,7 +25,7 @@ final class StagedRows implements AutoCloseable {
   private static final long END = -1;
 
   /// Rows are gathered into chunks of about this size.
-  static final int CHUNK_BYTES = 512 << 10;
+  private static final int CHUNK_BYTES = 512 << 10;
 
   /// For each row, `next` refers to the following row of its group: batch index and row index in
   /// the two halves of a long.

@@ -12,6 +12,7 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.time.Deadline;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.segment.memory.FunctionBackfill;
 import io.elanus.role.data.bulkimport.ImportEmbedder;
 import io.elanus.wire.status.WireStatus;
@@ -35,7 +36,10 @@ import java.util.stream.IntStream;
 ///
 /// Thread-safe. A step blocks its thread.
 public final class EmbeddingBackfill {
+  // A batch ends at either limit.
   private static final int BATCH_ROWS = 32;
+  private static final int BATCH_BYTES = 2 << 20;
+
   private static final int MIN_STEP_ROWS = 2048;
 
   /// Bounds the write amplification, because each step rewrites its segment.
@@ -115,24 +119,22 @@ public final class EmbeddingBackfill {
       BitSet present = new BitSet();
       Column embedded = null;
       long size = 0;
-      for (int row = 0, next = 0; row < rows.rows(); row++) {
+      for (int row = 0, next = 0, first = 0, last = 0; row < rows.rows(); row++) {
         MemorySegment vector =
             stored == null || stored.isNull(row)
                 ? null
                 : stored.data(width * stored.ordinalAt(row), width);
         if (next < missing.length && missing[next] == row) {
-          if (next % BATCH_ROWS == 0) {
+          if (next == last) {
+            first = next;
+            last = endOfBatch(inputOf(rows, function), missing, first);
             embedded =
                 end.hasPassed(threads.clock())
                     ? null
-                    : embed(
-                            rows,
-                            function,
-                            Arrays.copyOfRange(
-                                missing, next, Math.min(missing.length, next + BATCH_ROWS)))
+                    : embed(rows, function, Arrays.copyOfRange(missing, first, last))
                         .column(output.id());
           }
-          vector = embedded == null ? null : embedded.data(width * (next % BATCH_ROWS), width);
+          vector = embedded == null ? null : embedded.data(width * (next - first), width);
           next++;
         }
         if (vector != null) {
@@ -150,12 +152,30 @@ public final class EmbeddingBackfill {
           present.cardinality() == rows.rows() ? null : MemorySegment.ofArray(validity));
     }
 
+    private Column inputOf(ColumnBatch rows, FunctionSchema function) {
+      FieldSchema input = Objects.requireNonNull(schema.field(function.inputs().getFirst()));
+      return Objects.requireNonNull(rows.column(input.id()));
+    }
+
+    private static int endOfBatch(Column texts, int[] rows, int from) {
+      int to = from + 1;
+      long bytes = texts.lengthBytesAt(rows[from]);
+      for (; to < Math.min(rows.length, from + BATCH_ROWS); to++) {
+        bytes += texts.lengthBytesAt(rows[to]);
+        if (bytes > BATCH_BYTES) {
+          break;
+        }
+      }
+      return to;
+    }
+
     private ColumnBatch embed(ColumnBatch rows, FunctionSchema function, int[] offsets) {
       FieldId input = Objects.requireNonNull(schema.field(function.inputs().getFirst())).id();
       Column texts = Objects.requireNonNull(rows.column(input));
-      try (Workspace phase = workspace.phase()) {
-        // A text exists as a column, as a string and in the request to the model.
-        phase.reserveHeap(4 * IntStream.of(offsets).mapToLong(texts::lengthBytesAt).sum());
+      try (Workspace phase = workspace.phase();
+          var _ = WorkScope.temporary()) {
+        // Besides its column, a text exists as a string and in the request to the model.
+        phase.reserveHeap(3 * IntStream.of(offsets).mapToLong(texts::lengthBytesAt).sum());
         Duration delay = reserve(offsets.length);
         if (delay.compareTo(MIN_PAUSE) >= 0) {
           await(Scheduler.on(threads, Runnable::run).delay(delay));

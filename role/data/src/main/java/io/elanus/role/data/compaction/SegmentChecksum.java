@@ -1,6 +1,7 @@
 package io.elanus.role.data.compaction;
 
 import io.elanus.base.column.Column;
+import io.elanus.base.memory.BlockChecksums;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.storage.object.ObjectStore;
@@ -66,7 +67,7 @@ public final class SegmentChecksum {
               + 1);
     }
     crc.reset();
-    crc.update(column.data().asSlice(offset, length).toArray(ValueLayout.JAVA_BYTE));
+    BlockChecksums.update(crc, column.data().asSlice(offset, length));
     return length << Integer.SIZE | crc.getValue();
   }
 

@@ -3,7 +3,6 @@ package io.elanus.role.proxy.context;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
-import io.elanus.base.memory.Reservation;
 import io.elanus.base.work.FairPool;
 import io.elanus.common.inference.InferenceRuntime;
 import io.elanus.role.proxy.cache.CachedCollection;
@@ -110,18 +109,6 @@ public record ProxyDeps(
             },
             task -> conversionPool.execute(collection.id(), context.cancellation(), task))
         .thenCompose(Function.identity());
-  }
-
-  /// Runs `step`, which reserves its own memory, in a scope through which it sees the request's
-  /// cancellation.
-  public <T> T runCancellable(CallContext context, CachedCollection collection, Supplier<T> step) {
-    try (var _ =
-        context
-            .withMemory(Reservation.UNTRACKED)
-            .execution(conversionPool, collection.id())
-            .enter()) {
-      return step.get();
-    }
   }
 
   /// Runs `work` once the request has reserved the `bytes` that it allocates. It runs on the

@@ -10,6 +10,7 @@ import io.elanus.base.work.WorkScope;
 import io.elanus.common.ingest.JsonText;
 import io.elanus.engine.text.analyzer.Analyzer;
 import io.elanus.engine.text.analyzer.FieldAnalyzer;
+import io.elanus.engine.text.analyzer.TextValues;
 import io.elanus.engine.text.function.Bm25Function;
 import io.elanus.engine.text.highlight.Highlighter;
 import io.elanus.engine.text.token.Token;
@@ -254,9 +255,7 @@ final class HighlightPlan {
           String name = names == null || names.isNull(row) ? "" : names.stringAt(row);
           fragments.add(
               highlighter.fragments(
-                  values.isNull(row) ? "" : values.stringAt(row),
-                  highlighted.analyzer.named(name),
-                  terms));
+                  TextValues.read(values, row), highlighted.analyzer.named(name), terms));
         }
       }
       out.add(new SearchResponse.Highlight(highlighted.field.name(), fragments));

@@ -72,15 +72,15 @@ final class ReadModifyWrite {
     pending.removeIf(write.progress()::isCommitted);
     return pending.isEmpty()
         ? CompletableFuture.completedFuture(null)
-        : attempt(collection, pending, step, /* attempt= */ 1);
+        : attempt(write.context(), collection, pending, step, /* attempt= */ 1);
   }
 
   private CompletableFuture<Void> attempt(
-      CachedCollection collection, Set<VChannel> shards, Step step, int attempt) {
-    // A retry reuses what the first attempt reserved for the same keys. It must not wait for more,
-    // because the requests that hold the rest may be waiting for its lock.
-    CallContext context =
-        attempt == 1 ? write.context() : write.context().withMemory(Reservation.UNTRACKED);
+      CallContext context,
+      CachedCollection collection,
+      Set<VChannel> shards,
+      Step step,
+      int attempt) {
     long startNanos = retry.clock().nanoTime();
     return retry
         .onStaleSnapshot(() -> prepare(context, collection, shards, step))
@@ -131,8 +131,11 @@ final class ReadModifyWrite {
         || attempt == MAX_ATTEMPTS) {
       return CompletableFuture.failedFuture(failure);
     }
-    return attempt(collection, Set.of(shard), step, attempt + 1)
+    // A retry must not wait for memory, because those who hold it may be waiting for its lock.
+    Reservation memory = write.context().memory().openForRetry();
+    return attempt(write.context().withMemory(memory), collection, Set.of(shard), step, attempt + 1)
         .whenComplete((_, retryFailure) -> {
+          memory.close();
           // Retries nest, so only the outermost one unlocks.
           if (retryFailure != null && attempt == 1) {
             write.unlockKeys(shard);

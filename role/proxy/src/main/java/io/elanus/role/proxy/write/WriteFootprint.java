@@ -20,7 +20,8 @@ import java.util.function.LongConsumer;
 /// Estimates the heap that a write allocates in the proxy in addition to its parsed request.
 ///
 /// @param bytes for defaults, nulls, embeddings, keys, and the copies made by routing
-/// @param functionBytes for BM25 and MinHash outputs, which reserve more if they turn out larger
+/// @param functionBytes for analyzers and for BM25 and MinHash outputs, which reserve more if they
+///   turn out larger
 record WriteFootprint(long bytes, long functionBytes) {
   /// Heap per row for its shard, partition and index, in lists that grow by doubling.
   private static final int ROUTING_BYTES = 20;
@@ -72,7 +73,7 @@ record WriteFootprint(long bytes, long functionBytes) {
         functionBytes += 2 * output;
       }
     }
-    bytes += TextFunctions.workingBytes(schema, rows::column);
+    functionBytes += TextFunctions.workingBytes(schema, rows::column);
     return new WriteFootprint(bytes, functionBytes);
   }
 
@@ -113,11 +114,11 @@ record WriteFootprint(long bytes, long functionBytes) {
     return bytes + functionBytes;
   }
 
-  /// Returns a callback that uses up `functionBytes`, then grows the request's reservation.
+  /// Returns a callback that uses up `functionBytes`, then grows the request's reservation. A
+  /// negative size returns bytes for reuse.
   LongConsumer functionMeter(CallContext context) {
     long[] prepaid = {functionBytes};
     return needed -> {
-      context.cancellation().check();
       if (needed > prepaid[0]) {
         context.memory().grow(needed - prepaid[0]);
       }

@@ -7,6 +7,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.work.WorkScope;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.common.ingest.RowAssembler;
 import io.elanus.common.ingest.RowPartitioner;
@@ -21,6 +22,7 @@ import io.elanus.wire.status.WireStatus;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
 /// The steps that inserts, upserts and deletes share: resolving the schema and the partition,
@@ -185,14 +187,16 @@ public final class WriteSteps {
       CachedCollection collection,
       ColumnBatch rows,
       WriteFootprint footprint) {
-    Supplier<ColumnBatch> complete =
-        () -> collection.functions().complete(rows, footprint.functionMeter(context));
+    LongConsumer meter = footprint.functionMeter(context);
     return deps.runInlineOrOnPool(
         context,
         collection,
         /* bytes= */ 0,
-        () ->
-            CompletableFuture.completedFuture(deps.runCancellable(context, collection, complete)));
+        () -> {
+          try (var _ = WorkScope.metered(context.cancellation(), context.memory().pool(), meter)) {
+            return CompletableFuture.completedFuture(collection.functions().complete(rows, meter));
+          }
+        });
   }
 
   static PrimaryKeys keysOf(CachedCollection collection, ColumnBatch rows) {

@@ -50,10 +50,11 @@ class AnalyzerTaskTest {
   }
 
   @Test
-  void reservesTheWordsThatAMorphologicalTokenizerBuffers() {
+  void morphologicalTokenizerDoesNotBufferAllWords() {
     String params = "{'tokenizer':{'type':'lindera','dict_kind':'ipadic'},'filter':['cncharonly']}";
 
-    assertThatThrownBy(() -> tokens(params.replace('\'', '"'), List.of("a!".repeat(900_000))))
-        .hasMessageContaining(MemoryBudget.SETTING);
+    // Buffering them would take more than the pool's limit.
+    assertThat(tokens(params.replace('\'', '"'), List.of("a!".repeat(250_000))))
+        .containsExactly(List.of());
   }
 }

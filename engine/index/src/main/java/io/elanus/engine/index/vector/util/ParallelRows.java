@@ -3,6 +3,7 @@ package io.elanus.engine.index.vector.util;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Tasks;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.BuildContext;
 import java.util.concurrent.Phaser;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -67,7 +68,7 @@ public final class ParallelRows {
       running.arriveAndDeregister();
       return;
     }
-    try {
+    try (var _ = WorkScope.of(context.workspace())) {
       work(factory);
     } finally {
       running.arriveAndDeregister();
@@ -75,7 +76,7 @@ public final class ParallelRows {
   }
 
   private void work(WorkerFactory factory) {
-    try {
+    try (var _ = WorkScope.temporary()) {
       Worker worker = factory.create();
       for (int from = next.getAndAdd(BATCH_ROWS); from < to; from = next.getAndAdd(BATCH_ROWS)) {
 
