@@ -14,8 +14,13 @@ public final class MemoryBudget {
   /// The setting that sizes the budget, for error messages.
   public static final String SETTING = "elanus.memory.budgetMb";
 
+  /// More would only keep requests that are never repeated.
+  private static final long MAX_REQUEST_CACHE_BYTES = 32 << 20;
+
   private final Map<MemoryUse, MemoryPool> pools = new EnumMap<>(MemoryUse.class);
   private final MappingBudget mappings;
+  private final SharedCache requestCache;
+  private final SharedCache segmentCache;
   private volatile Path spillDirectory = Path.of(System.getProperty("java.io.tmpdir"));
 
   /// Creates a budget that does not limit memory mappings.
@@ -28,6 +33,8 @@ public final class MemoryBudget {
   /// @param maxMappings the number of files that may be memory-mapped at a time
   public MemoryBudget(long heapBytes, long offHeapBytes, int maxMappings) {
     this.mappings = new MappingBudget(maxMappings);
+    this.requestCache = new SharedCache(Math.min(heapBytes / 16, MAX_REQUEST_CACHE_BYTES));
+    this.segmentCache = new SharedCache(heapBytes / 10);
     MemoryRegion heap = new MemoryRegion(heapBytes);
     MemoryRegion offHeap = new MemoryRegion(offHeapBytes);
     for (MemoryUse use : MemoryUse.values()) {
@@ -42,6 +49,17 @@ public final class MemoryBudget {
 
   public MemoryPool pool(MemoryUse use) {
     return Objects.requireNonNull(pools.get(use));
+  }
+
+  /// Returns the cache for what is derived from the text of requests, such as compiled filters.
+  public SharedCache requestCache() {
+    return requestCache;
+  }
+
+  /// Returns the cache for what reads compute from segments. It is separate, so that a stream of
+  /// distinct requests does not evict what takes a scan to rebuild.
+  public SharedCache segmentCache() {
+    return segmentCache;
   }
 
   public MappingBudget mappings() {

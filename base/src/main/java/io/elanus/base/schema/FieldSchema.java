@@ -116,6 +116,13 @@ public record FieldSchema(
     return flags.nullable();
   }
 
+  /// Estimates the heap that this definition keeps alive.
+  public long heapBytes() {
+    int defaultChars = defaultValue instanceof DefaultValue.Text(String text) ? text.length() : 0;
+    return 2L * (name.length() + description.length() + defaultChars)
+        + SharedStrings.heapBytes(typeParams);
+  }
+
   /// Returns the vector dimension, or 0 if the field has none.
   public int dim() {
     String dim = typeParams.get(TypeParamKeys.DIM);

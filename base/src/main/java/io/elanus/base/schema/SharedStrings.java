@@ -9,10 +9,21 @@ import java.util.TreeMap;
 public final class SharedStrings {
   private static final int MIN_CHARS = 64;
 
+  /// The entry of a map and its two strings, without their characters.
+  private static final int ENTRY_BYTES = 136;
+
   private SharedStrings() {}
 
   static String of(String value) {
     return value != null && value.length() >= MIN_CHARS ? value.intern() : value;
+  }
+
+  /// Estimates the heap of a map of parameters whose strings are not shared.
+  public static long heapBytes(Map<String, String> params) {
+    return params.entrySet().stream()
+        .mapToLong(
+            param -> ENTRY_BYTES + 2L * (param.getKey().length() + param.getValue().length()))
+        .sum();
   }
 
   /// Returns an unmodifiable, sorted copy of `params` whose long strings are shared.

@@ -185,6 +185,12 @@ public final class WorkScope implements AutoCloseable {
     }
   }
 
+  /// Returns the bytes that were reserved in the current scope and not released.
+  public static long reservedBytes() {
+    WorkScope scope = CURRENT.get();
+    return scope == null ? 0 : scope.bytes;
+  }
+
   /// Adds to [WorkCounts#scannedCandidates]. Call it once per batch rather than per row.
   public static void countScanned(long candidates) {
     WorkScope scope = CURRENT.get();

@@ -212,7 +212,7 @@ public final class ClusterProcess implements AutoCloseable {
     boolean isRemote =
         roles.contains(Role.QUERY_NODE) && cachedObjects() instanceof CachedObjectStore;
     FairPool pool = host.newSearchPool(isRemote);
-    FilterCache filters = new FilterCache(settings.workers().query().filterCacheSize());
+    FilterCache filters = new FilterCache(host.memory().requestCache());
     HitWindowCache windows = HitWindowCache.of(host.memory());
     QueryMetrics metrics = new QueryMetrics(host.metrics());
     if (roles.contains(Role.QUERY_NODE)) {

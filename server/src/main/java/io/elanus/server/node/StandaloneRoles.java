@@ -93,7 +93,7 @@ public final class StandaloneRoles implements AutoCloseable {
     streamingRegistry.add(NODE, wal);
 
     FairPool searchPool = host.newSearchPool(/* remoteSegments= */ false);
-    FilterCache filters = new FilterCache(settings.workers().query().filterCacheSize());
+    FilterCache filters = new FilterCache(growingRows.budget().requestCache());
     HitWindowCache windows = HitWindowCache.of(growingRows.budget());
     QueryMetrics queryMetrics = new QueryMetrics(host.metrics());
     SegmentLoader loader =

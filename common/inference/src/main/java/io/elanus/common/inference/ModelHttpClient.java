@@ -9,6 +9,7 @@ import io.elanus.base.time.Deadline;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.Timers;
 import io.elanus.common.ingest.JsonHeapEstimator;
+import io.elanus.wire.codec.BoundedJsonFactory;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -34,7 +35,7 @@ import tools.jackson.databind.json.JsonMapper;
 ///
 /// Thread-safe.
 final class ModelHttpClient implements AutoCloseable {
-  static final JsonMapper JSON = JsonMapper.builder().build();
+  static final JsonMapper JSON = JsonMapper.builder(new BoundedJsonFactory()).build();
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final long MAX_RESPONSE_BYTES = 32L << 20;
 

@@ -1,6 +1,8 @@
 package io.elanus.common.ingest;
 
+import io.elanus.base.memory.Renewed;
 import io.elanus.base.schema.CollectionSchema;
+import io.elanus.wire.codec.BoundedJsonFactory;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -15,10 +17,10 @@ import tools.jackson.databind.json.JsonMapper;
 /// Validates and parses client-supplied JSON: field values, dynamic fields and parameter objects.
 public final class JsonText {
   /// Stored JSON must be UTF-8; charset detection would also accept UTF-16 and byte order marks.
-  private static final JsonFactory FACTORY =
-      JsonFactory.builder().disable(JsonFactory.Feature.CHARSET_DETECTION).build();
+  private static final Renewed<JsonFactory> FACTORY =
+      new Renewed<>(JsonFactory.builder().disable(JsonFactory.Feature.CHARSET_DETECTION)::build);
 
-  private static final JsonMapper MAPPER = JsonMapper.builder().build();
+  private static final JsonMapper MAPPER = JsonMapper.builder(new BoundedJsonFactory()).build();
 
   private JsonText() {}
 
@@ -26,7 +28,8 @@ public final class JsonText {
   ///
   /// @return the error message, or null if the value is valid
   public static @Nullable String findValueError(byte[] json) {
-    try (JsonParser parser = FACTORY.createParser(ObjectReadContext.empty(), json)) {
+    try (JsonParser parser =
+        FACTORY.forInput(json.length).createParser(ObjectReadContext.empty(), json)) {
       JsonToken first = parser.nextToken();
       if (first == null) {
         return "empty";
@@ -76,7 +79,8 @@ public final class JsonText {
     if (json.length == 2 && json[0] == '{' && json[1] == '}') {
       return null;
     }
-    try (JsonParser parser = FACTORY.createParser(ObjectReadContext.empty(), json)) {
+    try (JsonParser parser =
+        FACTORY.forInput(json.length).createParser(ObjectReadContext.empty(), json)) {
       if (parser.nextToken() != JsonToken.START_OBJECT) {
         return "invalid dynamic field data, only json map is supported";
       }

@@ -2,18 +2,21 @@ package io.elanus.engine.segment;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.column.Column;
+import io.elanus.base.memory.SharedCache;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.eval.GroupKey;
 import io.elanus.engine.index.vector.RowSet;
+import io.elanus.engine.segment.memory.SegmentArena;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.ObjIntConsumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /// Maps each row of a segment to the ordinal of its group. Rows are immutable, so the mapping is
 /// computed once and extended as the segment grows.
@@ -31,6 +34,10 @@ public final class GroupOrdinals {
 
   private final Segment segment;
   private final GroupKey key;
+  private final Cache cache;
+
+  /// The heap of the key, the dictionary and the rows.
+  private volatile long heapBytes;
 
   @GuardedBy("this")
   private final Map<Object, Integer> dictionary = new HashMap<>();
@@ -45,9 +52,11 @@ public final class GroupOrdinals {
   @GuardedBy("this")
   private long dictionaryBytes;
 
-  private GroupOrdinals(Segment segment, GroupKey key) {
+  private GroupOrdinals(Segment segment, GroupKey key, Cache cache) {
+    this.cache = cache;
     this.segment = segment;
     this.key = key;
+    this.heapBytes = key.heapBytes();
   }
 
   /// Returns the rows of `selection` whose group is in `values` or, with `exclude`, is not.
@@ -131,8 +140,23 @@ public final class GroupOrdinals {
 
   @GuardedBy("this")
   private void loadUpTo(int bound) {
+    if (loadedRows >= bound) {
+      return;
+    }
+    try {
+      load(bound);
+    } finally { // A cancelled read leaves rows behind too.
+      heapBytes = key.heapBytes() + dictionaryBytes + (long) Integer.BYTES * groups.length;
+      cache.keep(this);
+    }
+  }
+
+  @GuardedBy("this")
+  private void load(int bound) {
     if (groups.length < bound) {
-      groups = Arrays.copyOf(groups, Math.max(bound, Math.min(segment.rows(), 2 * groups.length)));
+      int length = Math.max(bound, Math.min(segment.rows(), 2 * groups.length));
+      WorkScope.reserve((long) Integer.BYTES * length);
+      groups = Arrays.copyOf(groups, length);
     }
     while (loadedRows < bound) {
       int[] rows = new int[Math.min(BATCH_ROWS, bound - loadedRows)];
@@ -161,20 +185,37 @@ public final class GroupOrdinals {
   public static final class Cache {
     private static final int MAX_ENTRIES = 2;
 
-    @GuardedBy("this")
-    private final Map<GroupKey, GroupOrdinals> byKey =
-        new LinkedHashMap<>(4, 0.75f, /* accessOrder= */ true);
+    /// The list is immutable, and has the most recently used ordinals first.
+    private final SharedCache.Key<List<GroupOrdinals>> slot = new SharedCache.Key<>() {};
+
+    private final SharedCache shared;
+
+    public Cache(SegmentArena arena) {
+      this.shared = arena.cacheFor(slot);
+    }
+
+    private Stream<GroupOrdinals> recent() {
+      return Objects.requireNonNullElse(shared.get(slot), List.<GroupOrdinals>of()).stream();
+    }
 
     /// Returns the cached ordinals for `key`, creating them if necessary.
     public synchronized GroupOrdinals of(Segment segment, GroupKey key) {
       // Disable strict casts: rows outside a search's selection must not make it fail.
       GroupKey lenient =
           new GroupKey(key.field(), key.path(), key.jsonType(), /* strict= */ false, key.others());
-      GroupOrdinals groups = byKey.computeIfAbsent(lenient, k -> new GroupOrdinals(segment, k));
-      if (byKey.size() > MAX_ENTRIES) {
-        byKey.remove(byKey.keySet().iterator().next());
-      }
+      GroupOrdinals groups =
+          recent()
+              .filter(each -> each.key.equals(lenient))
+              .findAny()
+              .orElseGet(() -> new GroupOrdinals(segment, lenient, this));
+      keep(groups);
       return groups;
+    }
+
+    private synchronized void keep(GroupOrdinals used) {
+      List<GroupOrdinals> kept =
+          Stream.concat(Stream.of(used), recent()).distinct().limit(MAX_ENTRIES).toList();
+      shared.put(slot, kept, kept.stream().mapToLong(each -> each.heapBytes).sum());
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.elanus.frontend.grpc.service;
 
+import io.elanus.wire.codec.BoundedJsonFactory;
 import io.elanus.wire.proto.milvus.DummyRequest;
 import io.elanus.wire.proto.milvus.DummyResponse;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
@@ -16,7 +17,7 @@ import tools.jackson.databind.json.JsonMapper;
 ///
 /// Thread-safe.
 final class DummyCalls {
-  private static final JsonMapper JSON = JsonMapper.builder().build();
+  private static final JsonMapper JSON = JsonMapper.builder(new BoundedJsonFactory()).build();
 
   private final DataCalls data;
 

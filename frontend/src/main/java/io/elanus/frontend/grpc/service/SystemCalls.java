@@ -5,6 +5,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.frontend.grpc.ProxyInfo;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
 import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.wire.codec.BoundedJsonFactory;
 import io.elanus.wire.proto.common.ServerInfo;
 import io.elanus.wire.proto.common.StateCode;
 import io.elanus.wire.proto.milvus.*;
@@ -30,7 +31,7 @@ import tools.jackson.databind.json.JsonMapper;
 /// Thread-safe.
 
 final class SystemCalls {
-  private static final JsonMapper JSON = JsonMapper.builder().build();
+  private static final JsonMapper JSON = JsonMapper.builder(new BoundedJsonFactory()).build();
 
   private final ProxyApi proxy;
 

@@ -1,5 +1,6 @@
 package io.elanus.frontend.rest.convert;
 
+import io.elanus.wire.codec.BoundedJsonFactory;
 import java.util.Collection;
 import java.util.Map;
 import java.util.function.Function;
@@ -14,7 +15,7 @@ import tools.jackson.databind.node.ObjectNode;
 /// Thread-safe.
 public final class RestJson {
   /// Parses request bodies and serializes responses.
-  public static final JsonMapper JSON = JsonMapper.builder().build();
+  public static final JsonMapper JSON = JsonMapper.builder(new BoundedJsonFactory()).build();
 
   /// Creates the nodes of response bodies.
   public static final JsonNodeFactory NODES = JsonNodeFactory.instance;

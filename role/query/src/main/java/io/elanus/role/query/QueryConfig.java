@@ -20,12 +20,4 @@ public record QueryConfig(
             defaultValue = "10240",
             unit = "reads",
             doc = "Maximum number of reads per shard that wait for their guarantee timestamp.")
-        int waitingReads,
-    @Key(
-            value = "queryNode.cache.filterCount",
-            min = "0",
-            defaultValue = "4096",
-            unit = "filters",
-            doc =
-                "Capacity of the compiled filter cache. A long filter counts as one entry per 64 characters.")
-        int filterCacheSize) {}
+        int waitingReads) {}

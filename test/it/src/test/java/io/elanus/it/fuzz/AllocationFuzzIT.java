@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -56,6 +57,9 @@ class AllocationFuzzIT {
 
   /// Covers the classes and bounded caches that the server fills on first use.
   private static final long MAX_RETAINED_BYTES = 40 << 20;
+
+  /// Covers what one series of similar requests fills, apart from the caches that are weighed.
+  private static final long MAX_RESIDUE_BYTES = 5 << 20;
 
   private static FuzzFindings findings;
   private static StandaloneNode node;
@@ -153,6 +157,27 @@ class AllocationFuzzIT {
           check("request " + i, client.amplified(values, MAX_REQUEST_BYTES), TIMEOUT) ? 1 : 0;
     }
     System.out.println("AllocationFuzzIT: " + successes + " of " + REQUESTS + " succeeded");
+  }
+
+  @Test
+  void finishedRequestsLeaveNoMoreHeapThanIsAccountedFor() {
+    // Recall is sampled from the first search on that uses the index.
+    assertThat(succeeds(Residue.search("").build())).isTrue();
+    SoftAssertions softly = new SoftAssertions();
+    HeapMonitor.Sample before = heap.sample();
+    for (Residue residue : Residue.values()) {
+      for (int i = 0; i < Scale.of(1, 10) * residue.requests; i++) {
+        FuzzRequest request = residue.request(client, i);
+        assertThat(request.send("", Duration.ofMinutes(1)).join()).as("%s", residue).isTrue();
+      }
+      HeapMonitor.Sample after = heap.sample();
+      softly
+          .assertThat(after.unreservedBytes() - before.unreservedBytes())
+          .as("bytes left by %s:%n%s", residue, after.evidence())
+          .isLessThan(MAX_RESIDUE_BYTES);
+      before = after;
+    }
+    softly.assertAll();
   }
 
   @Test

@@ -30,7 +30,7 @@ final class HeapMonitor {
   private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(30);
   private static final long POLL_NANOS = 500_000;
 
-  /// The live heap beyond the reservations.
+  /// The live heap beyond the reservations and the weights of the caches.
   ///
   /// @param evidence the classes that take the most space, and what the server's threads are doing
   record Sample(long unreservedBytes, String evidence) {}
@@ -86,9 +86,11 @@ final class HeapMonitor {
 
   private long reservedBytes() {
     return Arrays.stream(MemoryUse.values())
-        .filter(MemoryUse::isOnHeap)
-        .mapToLong(use -> budget.pool(use).reservedBytes())
-        .sum();
+            .filter(MemoryUse::isOnHeap)
+            .mapToLong(use -> budget.pool(use).reservedBytes())
+            .sum()
+        + budget.requestCache().sizeBytes()
+        + budget.segmentCache().sizeBytes();
   }
 
   private static String histogram() {

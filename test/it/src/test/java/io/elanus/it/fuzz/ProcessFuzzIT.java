@@ -21,6 +21,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -30,9 +32,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Sends concurrent amplified requests to a server process with a budget of 512 MB, half of them
-/// without a valid login. The process must not exit or log an error, and every search of another
-/// user must succeed.
+/// Sends concurrent amplified requests to a server process with a heap of 256 MB, half of them
+/// without a valid login, while a [BackgroundFuzzer] runs. The process must not exit or log an
+/// error, and every search of another user must succeed. It is then killed, and must recover.
 ///
 /// `-Delanus.fuzz.seconds=N` sets the duration, and `-Delanus.seed=N` the seed.
 @Tag("full")
@@ -43,6 +45,8 @@ class ProcessFuzzIT {
 
   private static final int IN_FLIGHT = 6;
   private static final int MAX_REQUEST_BYTES = 32 << 20;
+  private static final int MAX_INSERT_BYTES = SECONDS < 60 ? 256 << 10 : 8 << 20;
+  private static final int BUDGET_MB = 512;
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
   private static final Duration SEARCH_TIMEOUT = Duration.ofSeconds(30);
   private static final long SEARCH_PAUSE_NANOS = 50_000_000;
@@ -51,6 +55,7 @@ class ProcessFuzzIT {
   private static final String ROOT = "root:" + PASSWORD;
   private static final String FUZZER = "fuzzer:" + PASSWORD;
   private static final String READER = "reader:" + PASSWORD;
+  private static final String CALM = "{'dbName':'calm','collectionName':'c'";
 
   private final Map<Integer, FuzzRequest> latest = new ConcurrentSkipListMap<>();
   private final AtomicInteger successes = new AtomicInteger();
@@ -62,9 +67,37 @@ class ProcessFuzzIT {
     Map<String, String> settings = new TreeMap<>(IndexedCollections.SETTINGS);
     settings.put("common.security.authorizationEnabled", "true");
     settings.put("common.security.defaultRootPassword", PASSWORD);
-    try (FuzzFindings findings = new FuzzFindings();
-        SoakServer server = new SoakServer(directory, /* budgetMb= */ 512, settings);
-        FuzzClient root = new FuzzClient(server.port(), ROOT, findings);
+    try (FuzzFindings findings = new FuzzFindings()) {
+      BackgroundFuzzer background;
+      try (SoakServer server = new SoakServer(directory, BUDGET_MB, settings)) {
+        background = attack(server, findings);
+        checkLog(server, findings);
+      }
+      try (SoakServer server = new SoakServer(directory, BUDGET_MB, settings);
+          FuzzClient root = new FuzzClient(server.port(), ROOT, findings)) {
+        try {
+          background.checkRecovery(root.rest());
+        } catch (IOException e) {
+          throw new AssertionError("seed " + SEED + findings.report() + server.lastOutput(), e);
+        }
+        awaitLoaded(root.rest());
+        search(root, findings);
+        checkLog(server, findings);
+      }
+      assertThat(findings.report()).as("seed %s", SEED).isEmpty();
+    }
+  }
+
+  private static void checkLog(SoakServer server, FuzzFindings findings) throws IOException {
+    server.assertAlive();
+    server
+        .errors()
+        .forEach(error -> findings.add("log: " + error.lines().limit(2).toList(), error));
+  }
+
+  private BackgroundFuzzer attack(SoakServer server, FuzzFindings findings)
+      throws IOException, InterruptedException {
+    try (FuzzClient root = new FuzzClient(server.port(), ROOT, findings);
         FuzzClient user = new FuzzClient(server.port(), FUZZER, findings);
         FuzzClient anonymous = new FuzzClient(server.port(), /* token= */ "", findings);
         FuzzClient reader = new FuzzClient(server.port(), READER, findings)) {
@@ -74,6 +107,9 @@ class ProcessFuzzIT {
       CompletableFuture<Integer> searches =
           CompletableFuture.supplyAsync(
               () -> searchUntilDone(reader, findings), Thread::startVirtualThread);
+      BackgroundFuzzer background = new BackgroundFuzzer(root.rest(), findings);
+      FutureTask<Integer> rounds = new FutureTask<>(() -> runUntilDone(background));
+      Thread.startVirtualThread(rounds);
       int requests;
       try {
         requests = fuzz(server, user, anonymous, findings);
@@ -83,23 +119,38 @@ class ProcessFuzzIT {
       System.out.printf(
           "ProcessFuzzIT: %d requests, of which %d succeeded; %d searches by another user%n",
           requests, successes.get(), searches.join());
-      server.assertAlive();
-      server
-          .errors()
-          .forEach(error -> findings.add("log: " + error.lines().limit(2).toList(), error));
-      assertThat(findings.report()).as("seed %s", SEED).isEmpty();
+      try {
+        System.out.printf(
+            "ProcessFuzzIT: %d collections, %s%n", rounds.get(), background.summary());
+      } catch (ExecutionException e) {
+        throw new AssertionError("seed " + SEED + findings.report() + server.lastOutput(), e);
+      }
+      return background;
+    }
+  }
+
+  private int runUntilDone(BackgroundFuzzer background) throws IOException, InterruptedException {
+    int count = 0;
+    do {
+      FuzzValues values = new FuzzValues(new Rng(SEED).split("rows " + count));
+      background.run(count++, values, MAX_INSERT_BYTES);
+    } while (!isDone);
+    return count;
+  }
+
+  private static void awaitLoaded(RestFuzzer root) throws IOException, InterruptedException {
+    while (!root.postOk("/collections/get_load_state", CALM + "}").contains("LoadStateLoaded")) {
+      LockSupport.parkNanos(SEARCH_PAUSE_NANOS);
     }
   }
 
   /// The fuzzer administers the default database, and the reader has a database of its own.
   private static void createUsers(RestFuzzer root) throws IOException, InterruptedException {
     root.postOk("/databases/create", "{'dbName':'calm'}");
-    String calm = "{'dbName':'calm','collectionName':'c'";
-    root.postOk("/collections/create", calm + ",'dimension':2,'metricType':'L2'}");
-    root.postOk("/entities/insert", calm + ",'data':[{'id':1,'vector':[1,2]}]}");
-    while (!root.postOk("/collections/get_load_state", calm + "}").contains("LoadStateLoaded")) {
-      LockSupport.parkNanos(SEARCH_PAUSE_NANOS);
-    }
+    root.postOk("/databases/create", "{'dbName':'" + BackgroundFuzzer.DATABASE + "'}");
+    root.postOk("/collections/create", CALM + ",'dimension':2,'metricType':'L2'}");
+    root.postOk("/entities/insert", CALM + ",'data':[{'id':1,'vector':[1,2]}]}");
+    awaitLoaded(root);
     for (String name : List.of("fuzzer", "reader")) {
       root.postOk("/users/create", "{'userName':'%s','password':'%s'}".formatted(name, PASSWORD));
       root.postOk("/roles/create", "{'roleName':'%s'}".formatted(name));
@@ -126,7 +177,10 @@ class ProcessFuzzIT {
       permits.acquire();
       FuzzValues values = new FuzzValues(new Rng(SEED).split(String.valueOf(count)));
       boolean isUser = count % 2 == 0;
-      FuzzRequest request = (isUser ? user : anonymous).amplified(values, MAX_REQUEST_BYTES);
+      FuzzRequest request =
+          count % 8 == 0
+              ? values.pick(List.of(Residue.values())).request(user, count)
+              : (isUser ? user : anonymous).amplified(values, MAX_REQUEST_BYTES);
       try {
         server.assertAlive();
         if (count % 20 == 0) {

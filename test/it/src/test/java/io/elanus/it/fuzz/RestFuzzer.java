@@ -118,6 +118,11 @@ final class RestFuzzer {
     return request.build();
   }
 
+  /// Returns a request with the JSON of [#post].
+  FuzzRequest call(String route, String body) {
+    return new Post(route, body.replace('\'', '"').getBytes(StandardCharsets.UTF_8));
+  }
+
   /// Returns a request for any route, in which one value has about `sizeBytes`.
   FuzzRequest amplified(FuzzValues values, int sizeBytes) {
     Route route =

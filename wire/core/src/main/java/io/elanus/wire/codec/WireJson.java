@@ -85,7 +85,7 @@ public final class WireJson {
         in -> ColumnCodec.readBatch(in, /* origin= */ 0));
     registerAsBytes(values, Column.class, ColumnCodec::write, ColumnCodec::readColumn);
     registerAsBytes(values, PrimaryKeys.class, ColumnCodec::write, ColumnCodec::readKeys);
-    return JsonMapper.builder()
+    return JsonMapper.builder(new BoundedJsonFactory())
         .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
         // Lets a member that became a list read its older, single-valued form.
         .enable(DeserializationFeature.ACCEPT_SINGLE_VALUE_AS_ARRAY)

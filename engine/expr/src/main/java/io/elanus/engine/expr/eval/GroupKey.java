@@ -52,6 +52,12 @@ public record GroupKey(
     return fields;
   }
 
+  /// Estimates the heap that this key keeps alive.
+  public long heapBytes() {
+    return fields().stream().mapToLong(FieldSchema::heapBytes).sum()
+        + path.stream().mapToLong(name -> 48 + 2L * name.length()).sum();
+  }
+
   /// Returns the value type of a single-field key.
   public DataType type() {
     if (field.type() != DataType.JSON) {

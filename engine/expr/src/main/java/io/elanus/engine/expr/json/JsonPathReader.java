@@ -2,6 +2,7 @@ package io.elanus.engine.expr.json;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.memory.Renewed;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
@@ -18,19 +19,20 @@ import tools.jackson.core.json.JsonFactory;
 /// Thread-safe.
 public final class JsonPathReader {
   // Documents were validated on insert, so Jackson's default limits must not reject them here.
-  private static final JsonFactory FACTORY =
-      JsonFactory.builder()
-          .streamReadConstraints(
-              StreamReadConstraints.builder()
-                  .maxNestingDepth(Integer.MAX_VALUE)
-                  .maxNumberLength(Integer.MAX_VALUE)
-                  .maxStringLength(Integer.MAX_VALUE)
-                  .maxNameLength(Integer.MAX_VALUE)
-                  .build())
-          .disable(TokenStreamFactory.Feature.INTERN_PROPERTY_NAMES)
-          .disable(TokenStreamFactory.Feature.FAIL_ON_SYMBOL_HASH_OVERFLOW)
-          .disable(TokenStreamFactory.Feature.CHARSET_DETECTION)
-          .build();
+  private static final Renewed<JsonFactory> FACTORY =
+      new Renewed<>(
+          JsonFactory.builder()
+                  .streamReadConstraints(
+                      StreamReadConstraints.builder()
+                          .maxNestingDepth(Integer.MAX_VALUE)
+                          .maxNumberLength(Integer.MAX_VALUE)
+                          .maxStringLength(Integer.MAX_VALUE)
+                          .maxNameLength(Integer.MAX_VALUE)
+                          .build())
+                  .disable(TokenStreamFactory.Feature.INTERN_PROPERTY_NAMES)
+                  .disable(TokenStreamFactory.Feature.FAIL_ON_SYMBOL_HASH_OVERFLOW)
+                  .disable(TokenStreamFactory.Feature.CHARSET_DETECTION)
+              ::build);
 
   private JsonPathReader() {}
 
@@ -64,7 +66,9 @@ public final class JsonPathReader {
       return predicate.whenMissing();
     }
     try (JsonParser parser =
-        FACTORY.createParser(ObjectReadContext.empty(), bytes, from, to - from)) {
+        FACTORY
+            .forInput(to - from)
+            .createParser(ObjectReadContext.empty(), bytes, from, to - from)) {
       JsonToken token = find(parser, path);
       return token == null ? predicate.whenMissing() : predicate.test(parser, token);
     } catch (JacksonException e) {

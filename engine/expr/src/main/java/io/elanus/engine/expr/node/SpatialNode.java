@@ -33,6 +33,9 @@ public final class SpatialNode extends StringNodes.VariableWidthNode {
   /// degree by at most √2, at the poles, and 0.1% is added as a margin.
   private static final double MAX_DEGREES_PER_METER = Math.sqrt(2) / METERS_PER_DEGREE * 1.001;
 
+  /// The indexes that JTS builds for a point of a prepared geometry, some only on first use.
+  private static final int INDEXED_POINT_BYTES = 256;
+
   private final Predicate<Geometry> test;
 
   /// A box that every matching geometry intersects. It is JTS's null envelope for `st_isvalid` and
@@ -67,6 +70,7 @@ public final class SpatialNode extends StringNodes.VariableWidthNode {
   /// the second argument.
   private static Predicate<Geometry> predicateOf(Expr.Spatial expr) {
     Geometry geometry = Geometries.readWkt(expr.wkt());
+    WorkScope.reserve((long) INDEXED_POINT_BYTES * geometry.getNumPoints());
     PreparedGeometry prepared = PreparedGeometryFactory.prepare(geometry);
     return switch (expr.function()) {
       case "st_equals" -> new TopologyPredicate(geometry, geometry::equalsTopo);

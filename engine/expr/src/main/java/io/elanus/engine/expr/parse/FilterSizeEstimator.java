@@ -1,5 +1,8 @@
 package io.elanus.engine.expr.parse;
 
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.engine.expr.tree.Expr;
+import io.elanus.engine.expr.tree.ExprAnalysis;
 import io.elanus.engine.expr.tree.Value;
 import java.util.List;
 
@@ -29,6 +32,16 @@ public final class FilterSizeEstimator {
       inWord = isWord;
     }
     return tokens * TOKEN_BYTES + (long) text.length() * CHAR_BYTES;
+  }
+
+  /// Returns the estimated bytes for the text and the tree of a cached filter. They include its
+  /// fields, because it can outlive their schema.
+  public static long ofCached(String text, Expr expr, CollectionSchema schema) {
+    return of(text)
+        + ExprAnalysis.referencedFields(expr).stream()
+            .map(schema::field)
+            .mapToLong(field -> field == null ? 0 : field.heapBytes())
+            .sum();
   }
 
   /// Returns the estimated bytes for one use of a template value, including its formatted literal.

@@ -14,12 +14,12 @@ import io.elanus.engine.segment.FilterResults;
 import io.elanus.engine.segment.Segment;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.engine.segment.memory.OnDemandIndexes;
+import io.elanus.engine.segment.memory.SegmentArena;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
 /// Evaluates filters on the chunks of a growing segment, with scalar indexes on the fields that
 /// have an [IndexDefinition]. A repeated filter is evaluated only on the rows that were appended
@@ -30,9 +30,7 @@ final class GrowingFilterEvaluator {
   private final Segment segment;
   private final GrowingChunks chunks;
   private final OnDemandIndexes indexes;
-
-  /// Null while the segment is small.
-  private volatile @Nullable FilterResults cache;
+  private final FilterResults results;
 
   /// The kind of a scalar index.
   record Scalars(FieldSchema field, IndexDefinition definition)
@@ -43,26 +41,23 @@ final class GrowingFilterEvaluator {
     }
   }
 
-  GrowingFilterEvaluator(Segment segment, GrowingChunks chunks, OnDemandIndexes indexes) {
+  GrowingFilterEvaluator(
+      Segment segment, GrowingChunks chunks, OnDemandIndexes indexes, SegmentArena arena) {
     this.segment = segment;
     this.chunks = chunks;
     this.indexes = indexes;
+    this.results = new FilterResults(arena);
   }
 
   /// Returns a new bit set of the matches among the first `bound` rows, deleted or not.
   long[] evaluate(SegmentFilter filter, int bound, List<IndexDefinition> definitions) {
     boolean isSmall = bound < OnDemandIndexes.MIN_SEGMENT_ROWS;
-    FilterResults results = cache;
-    if (results == null && !isSmall) {
-      results = new FilterResults();
-      cache = results;
-    }
-    RowSet known = results == null ? null : results.get(filter);
+    RowSet known = isSmall ? null : results.get(filter);
     int from = known == null ? 0 : known.rows();
     long[] words = prefixOf(known == null ? new long[0] : known.words(), bound);
     if (from < bound) {
       addMatches(filter, from, bound, isSmall ? List.of() : kindsOf(filter, definitions), words);
-      if (results != null) {
+      if (!isSmall) {
         results.put(filter, RowSet.of(words.clone(), bound));
       }
     }

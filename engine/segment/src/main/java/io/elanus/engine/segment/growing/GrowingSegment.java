@@ -58,7 +58,7 @@ public final class GrowingSegment implements Segment {
   /// The number of new rows that is worth a call to [#encode].
   private static final int ENCODING_STEP_ROWS = 64;
 
-  private final GroupOrdinals.Cache groups = new GroupOrdinals.Cache();
+  private final GroupOrdinals.Cache groups;
   private final CollectionSchema schema;
 
   private final FieldSchema keyField;
@@ -114,7 +114,8 @@ public final class GrowingSegment implements Segment {
     this.deletes = new DeletedRows(arena);
     this.backfill = new FunctionBackfill(_ -> chunks.batches(rows), arena, Cancellation.NONE);
     this.indexes = new OnDemandIndexes(arena, content.store().epochs(), retired);
-    this.filters = new GrowingFilterEvaluator(this, chunks, indexes);
+    this.filters = new GrowingFilterEvaluator(this, chunks, indexes, arena);
+    this.groups = new GroupOrdinals.Cache(arena);
     this.searcher = new GrowingSearcher(schema, chunks, backfill, codes, indexes);
     this.keyField = schema.primaryKey();
     this.stringKeys = keyField.type() != DataType.INT64;

@@ -3,6 +3,7 @@ package io.elanus.engine.segment.memory;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.memory.Reservation;
+import io.elanus.base.memory.SharedCache;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.SegmentAllocator;
@@ -88,6 +89,13 @@ public final class SegmentArena implements SegmentAllocator, AutoCloseable {
   Runnable attachRevocably(Runnable closer) {
     attach(closer);
     return () -> closeEarly(closer);
+  }
+
+  /// Returns the cache for what reads compute from the segment, and removes `key` from it when this
+  /// arena is closed.
+  public SharedCache cacheFor(SharedCache.Key<?> key) {
+    attach(() -> budget.segmentCache().remove(key));
+    return budget.segmentCache();
   }
 
   MemoryBudget budget() {

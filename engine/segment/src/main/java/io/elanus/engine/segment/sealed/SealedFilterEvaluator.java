@@ -24,11 +24,12 @@ final class SealedFilterEvaluator {
   private final SealedColumns columns;
   private final SegmentIndexes indexes;
   private final ColumnSource source = new Source();
-  private final FilterResults cache = new FilterResults();
+  private final FilterResults cache;
 
   SealedFilterEvaluator(SealedColumns columns, SegmentIndexes indexes) {
     this.columns = columns;
     this.indexes = indexes;
+    this.cache = new FilterResults(columns.allocator());
   }
 
   /// Returns the columns and indexes in the form that compiled predicates read.

@@ -77,7 +77,7 @@ public final class SealedSegment implements Segment {
   private final OnDemandIndexes onDemand;
   private final DeletedRows deletes;
   private final SegmentRefCount refCount;
-  private final GroupOrdinals.Cache groups = new GroupOrdinals.Cache();
+  private final GroupOrdinals.Cache groups;
   private volatile @Nullable InterimIndexes interimIndexes;
   private final AtomicBoolean isSuspect = new AtomicBoolean();
 
@@ -98,6 +98,7 @@ public final class SealedSegment implements Segment {
     this.mappedFiles = columns.allFiles().toList();
     this.filters = new SealedFilterEvaluator(columns, indexes);
     this.onDemand = new OnDemandIndexes(columns.allocator(), indexReads, memory.cancellation());
+    this.groups = new GroupOrdinals.Cache(columns.allocator());
     this.deletes = new DeletedRows(columns.allocator());
     this.refCount = new SegmentRefCount(columns::close);
   }

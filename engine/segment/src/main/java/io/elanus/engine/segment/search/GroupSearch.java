@@ -79,12 +79,14 @@ public final class GroupSearch {
       int fromQuery,
       int toQuery,
       TopK[] outs) {
+    // Obtained once, because the ordinals may not fit into the cache.
+    GroupOrdinals ordinals = segment.groupOrdinals(key);
     if (targetGroups == null) {
       int depth = depth(spec.k());
       segment.search(spec.withK(depth), selection, fromQuery, toQuery, outs);
       for (int q = fromQuery; q < toQuery; q++) {
         try (var _ = WorkScope.temporary()) {
-          new Query(segment, spec, outs, q, spec.k()).run(selection, depth);
+          new Query(segment, spec, outs, q, spec.k()).run(ordinals, selection, depth);
         }
       }
       return;
@@ -92,11 +94,10 @@ public final class GroupSearch {
     for (int q = fromQuery; q < toQuery; q++) {
       Set<Object> groups = targetGroups.get(q);
       try (var _ = WorkScope.temporary()) {
-        Selection members =
-            segment.groupOrdinals(key).narrow(selection, groups, /* exclude= */ false);
+        Selection members = ordinals.narrow(selection, groups, /* exclude= */ false);
         int depth = depth(groups.size());
         segment.search(spec.withK(depth), members, q, q + 1, outs);
-        new Query(segment, spec, outs, q, groups.size()).run(members, depth);
+        new Query(segment, spec, outs, q, groups.size()).run(ordinals, members, depth);
       }
       WorkScope.reserve(outs[q].sizeBytes());
     }
@@ -153,12 +154,12 @@ public final class GroupSearch {
           : depth < remaining.cardinality();
     }
 
-    void run(Selection selection, int firstDepth) {
+    void run(GroupOrdinals ordinals, Selection selection, int firstDepth) {
       Selection remaining = selection;
       int depth = firstDepth;
       collect(outs[query]);
       while (fullGroups.size() < groups && mayFindMore(remaining, depth)) {
-        remaining = segment.groupOrdinals(key).narrow(remaining, fullGroups, /* exclude= */ true);
+        remaining = ordinals.narrow(remaining, fullGroups, /* exclude= */ true);
         depth = (int) Math.min(2L * depth, Integer.MAX_VALUE);
         segment.search(spec.withK(depth), remaining, query, query + 1, outs);
         collect(outs[query]);

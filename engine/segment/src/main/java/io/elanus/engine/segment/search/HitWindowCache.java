@@ -1,10 +1,9 @@
 package io.elanus.engine.segment.search;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.column.Column;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.memory.MemoryBudget;
-import io.elanus.base.memory.MemoryUse;
+import io.elanus.base.memory.SharedCache;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.work.WorkScope;
@@ -19,22 +18,18 @@ import io.elanus.engine.segment.Selection;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.SequencedMap;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// Spares search iterators a scan for every page. A page that has to scan a segment collects the
 /// hits of many pages in a [HitWindow], from which the following pages are served (decision 0014).
 /// Results are the same with and without the cache.
 ///
-/// The least recently used windows are evicted. Caffeine would keep those of finished iterators,
-/// because they were used often.
-///
 /// Thread-safe.
 public final class HitWindowCache {
   /// Caches nothing.
-  public static final HitWindowCache NONE = new HitWindowCache(0);
+  public static final HitWindowCache NONE = new HitWindowCache(new SharedCache(0), 0);
 
   /// The number of pages in an iterator's first window, and the growth of each later one.
   private static final int FIRST_PAGES = 32;
@@ -62,7 +57,8 @@ public final class HitWindowCache {
 
   /// Segments whose identity hashes collide share a key; their windows tell them apart.
   private record Key(
-      int segmentHash, FieldId field, MetricType metric, DataType type, ByteBuffer query) {
+      int segmentHash, FieldId field, MetricType metric, DataType type, ByteBuffer query)
+      implements SharedCache.Key<List<HitWindow>> {
     static Key of(Segment segment, SearchSpec spec) {
       Column query = spec.queries();
       long bytes = query.type().widthBytes(query.dim());
@@ -75,25 +71,20 @@ public final class HitWindowCache {
     }
   }
 
-  private final long capacityBytes;
   private final int maxDepth;
 
   /// The lists are immutable, and have the newest window first.
-  @GuardedBy("this")
-  private final SequencedMap<Key, List<HitWindow>> windows =
-      new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true);
+  private final SharedCache windows;
 
-  @GuardedBy("this")
-  private long sizeBytes;
-
-  HitWindowCache(long capacityBytes) {
-    this.capacityBytes = capacityBytes;
-    this.maxDepth = (int) Math.min(MAX_DEPTH, capacityBytes / MIN_WINDOWS / Long.BYTES);
+  /// Creates a cache in which the windows of an iterator are meant to take `iteratorBytes`.
+  HitWindowCache(SharedCache windows, long iteratorBytes) {
+    this.windows = windows;
+    this.maxDepth = (int) Math.min(MAX_DEPTH, iteratorBytes / MIN_WINDOWS / Long.BYTES);
   }
 
-  /// Creates a cache of a quarter of the heap that `budget` guarantees to caches and metadata.
+  /// Creates a cache in the segment cache of `budget`.
   public static HitWindowCache of(MemoryBudget budget) {
-    return new HitWindowCache(budget.pool(MemoryUse.METADATA).guaranteedBytes() / 4);
+    return new HitWindowCache(budget.segmentCache(), budget.segmentCache().capacityBytes() / 4);
   }
 
   /// Returns the same hits as [Segment#search].
@@ -169,30 +160,17 @@ public final class HitWindowCache {
     HitTieBreaker.breakTies(segment, HitIdMapping.ROWS, out);
   }
 
-  private synchronized List<HitWindow> get(Key key) {
-    return windows.getOrDefault(key, List.of());
+  private List<HitWindow> get(Key key) {
+    return Objects.requireNonNullElse(windows.get(key), List.of());
   }
 
   private synchronized void put(Key key, HitWindow added, @Nullable HitWindow replaced) {
-    List<HitWindow> old = get(key);
     List<HitWindow> kept = new ArrayList<>(List.of(added));
-    old.stream()
+    get(key).stream()
         .filter(window -> !window.equals(replaced))
         .limit(MAX_WINDOWS_PER_QUERY - 1)
         .forEach(kept::add);
-    windows.put(key, List.copyOf(kept));
-    sizeBytes += sizeBytes(key, kept) - sizeBytes(key, old);
-    while (sizeBytes > capacityBytes) {
-      var eldest = windows.pollFirstEntry();
-      sizeBytes -= sizeBytes(eldest.getKey(), eldest.getValue());
-    }
-  }
-
-  private static long sizeBytes(Key key, List<HitWindow> windows) {
-    return windows.stream().mapToLong(window -> window.sizeBytes() + key.query.capacity()).sum();
-  }
-
-  synchronized long sizeBytes() {
-    return sizeBytes;
+    long bytes = kept.stream().mapToLong(HitWindow::sizeBytes).sum();
+    windows.put(key, kept, bytes + key.query.capacity());
   }
 }

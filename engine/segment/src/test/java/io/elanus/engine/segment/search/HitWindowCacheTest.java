@@ -2,6 +2,7 @@ package io.elanus.engine.segment.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elanus.base.memory.SharedCache;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.MetricType;
@@ -36,7 +37,8 @@ class HitWindowCacheTest {
 
   private final List<SealedSegment> opened = new ArrayList<>();
   private final Rng rng = new Rng(5);
-  private HitWindowCache cache = new HitWindowCache(1 << 20);
+  private SharedCache windows = new SharedCache(1 << 20);
+  private HitWindowCache cache = new HitWindowCache(windows, 1 << 20);
   private long scannedRows;
 
   /// A segment, and a view of it that counts the rows searched.
@@ -174,7 +176,8 @@ class HitWindowCacheTest {
     "L2, 8, 0"
   })
   void anySequenceOfPagesMatchesAScan(MetricType metric, int levels, long capacityBytes) {
-    cache = new HitWindowCache(capacityBytes);
+    windows = new SharedCache(capacityBytes);
+    cache = new HitWindowCache(windows, capacityBytes);
     List<Counted> segments = List.of(segment(levels), segment(levels));
     List<Selection> selections =
         List.of(
@@ -203,7 +206,7 @@ class HitWindowCacheTest {
         float last = hits.scoreAt(hits.size() - 1);
         best = rng.nextInt(3) == 0 ? last : Math.nextAfter(last, worse * Float.MAX_VALUE);
       }
-      assertThat(cache.sizeBytes()).isBetween(0L, capacityBytes);
+      assertThat(windows.sizeBytes()).isBetween(0L, capacityBytes);
     }
   }
 }

@@ -1,6 +1,7 @@
 package io.elanus.engine.text.analyzer;
 
 import io.elanus.base.error.DbException;
+import io.elanus.base.memory.Renewed;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -19,12 +20,13 @@ import tools.jackson.core.json.JsonFactory;
 /// [Long], [Double], [Boolean] or null. Parsing and the typed accessors throw `PARAMETER_INVALID`
 /// on a mismatch.
 record AnalyzerParams(Map<String, @Nullable Object> values) {
-  private static final JsonFactory JSON = new JsonFactory();
+  private static final Renewed<JsonFactory> JSON = new Renewed<>(JsonFactory::new);
 
   /// Parses a string that contains exactly one JSON object.
   static AnalyzerParams parse(String text) {
     Object value;
-    try (JsonParser parser = JSON.createParser(ObjectReadContext.empty(), text)) {
+    try (JsonParser parser =
+        JSON.forInput(text.length()).createParser(ObjectReadContext.empty(), text)) {
       value = value(parser, parser.nextToken());
       if (parser.nextToken() != null) {
         throw DbException.invalid("analyzer params are more than one JSON value");

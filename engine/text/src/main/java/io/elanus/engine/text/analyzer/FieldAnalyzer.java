@@ -8,6 +8,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.TypeParamKeys;
 import io.elanus.base.work.WorkScope;
+import java.lang.ref.SoftReference;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// The analyzer configuration of a string field: one analyzer, or several of which another field
 /// selects one per row (`multi_analyzer_params`).
 ///
-/// Immutable.
+/// Thread-safe.
 public final class FieldAnalyzer {
   /// The type parameter that enables text analysis for a field.
   public static final String ENABLE_ANALYZER = "enable_analyzer";
@@ -40,14 +41,28 @@ public final class FieldAnalyzer {
       Caffeine.newBuilder().weakValues().executor(Runnable::run).build();
 
   private final @Nullable String byField;
-  private final Map<String, Analyzer> analyzers;
-  private final Map<String, String> aliases;
+  private final FieldSchema field;
+  private final Analyzer defaultAnalyzer;
 
-  private FieldAnalyzer(
-      @Nullable String byField, Map<String, Analyzer> analyzers, Map<String, String> aliases) {
+  /// Soft, because a few bytes of parameters define an analyzer or an alias.
+  private volatile SoftReference<Named> named;
+
+  private record Named(Map<String, Analyzer> analyzers, Map<String, String> aliases) {}
+
+  private FieldAnalyzer(FieldSchema field, @Nullable String byField, Named named) {
+    this.field = field;
     this.byField = byField;
-    this.analyzers = Map.copyOf(analyzers);
-    this.aliases = Map.copyOf(aliases);
+    this.defaultAnalyzer = Objects.requireNonNull(named.analyzers.get(DEFAULT));
+    this.named = new SoftReference<>(named);
+  }
+
+  private Named all() {
+    Named all = named.get();
+    while (all == null) {
+      named = build(field).named;
+      all = named.get();
+    }
+    return all;
   }
 
   /// Returns whether the field has `enable_analyzer` set.
@@ -85,7 +100,7 @@ public final class FieldAnalyzer {
     Map<String, String> paths = field.files();
     if (multiParams == null) {
       Analyzer analyzer = Analyzers.of(json, paths).reclaimable(() -> Analyzers.of(json, paths));
-      return new FieldAnalyzer(null, Map.of(DEFAULT, analyzer), Map.of());
+      return new FieldAnalyzer(field, null, new Named(Map.of(DEFAULT, analyzer), Map.of()));
     }
     AnalyzerParams params = AnalyzerParams.parse(multiParams);
     String byField =
@@ -114,7 +129,7 @@ public final class FieldAnalyzer {
         aliases.put(name, alias.string(name, "multi analyzer alias must map strings to strings"));
       }
     }
-    return new FieldAnalyzer(byField, analyzers, aliases);
+    return new FieldAnalyzer(field, byField, new Named(analyzers, aliases));
   }
 
   /// Returns the file resources that the field's analyzers use. Parameters that mention no file are
@@ -127,7 +142,7 @@ public final class FieldAnalyzer {
   }
 
   private List<FileResourceRef> files() {
-    return analyzers.values().stream().flatMap(a -> a.files().stream()).toList();
+    return all().analyzers.values().stream().flatMap(a -> a.files().stream()).toList();
   }
 
   /// Loads all file resources eagerly. Blocks.
@@ -147,12 +162,15 @@ public final class FieldAnalyzer {
 
   /// Returns the analyzer with this name or alias, falling back to the default analyzer.
   public Analyzer named(String name) {
-    Analyzer found = analyzers.get(aliases.getOrDefault(name, name));
-    return found == null ? defaultAnalyzer() : found;
+    if (byField == null) {
+      return defaultAnalyzer;
+    }
+    Named all = all();
+    return all.analyzers.getOrDefault(all.aliases.getOrDefault(name, name), defaultAnalyzer);
   }
 
   public Analyzer defaultAnalyzer() {
-    return Objects.requireNonNull(analyzers.get(DEFAULT));
+    return defaultAnalyzer;
   }
 
   /// Returns one analyzer per input text.

@@ -23,31 +23,31 @@ public final class MinHashFunction extends TextFunction {
   private final MinHashFunctionParams params;
   private final Analyzer analyzer;
 
-  /// Signature component `i` permutes shingle hashes by `factors[i] * hash + offsets[i]`; see
-  /// [MinHasher].
-  private final long[] factors;
-
-  private final long[] offsets;
-
   /// Creates the function from a validated schema.
   MinHashFunction(FunctionSchema function, CollectionSchema schema) {
     super(function, schema);
     this.params = MinHashFunctionParams.read(function, output());
     this.analyzer = FieldAnalyzer.of(input()).defaultAnalyzer();
-    this.factors = new long[params.numHashes()];
-    this.offsets = new long[params.numHashes()];
+  }
+
+  /// Signature component `i` permutes shingle hashes by `factors[i] * hash + offsets[i]`. The
+  /// arrays are drawn for each use, because they are far larger than the schema that would retain
+  /// them.
+  private MinHasher hasher(boolean isStored) {
+    long[] factors = new long[params.numHashes()];
+    long[] offsets = new long[params.numHashes()];
     MersenneTwister random = new MersenneTwister(params.seed());
     for (int i = 0; i < factors.length; i++) {
       factors[i] = Long.remainderUnsigned(random.next(), MinHasher.PRIME - 1) + 1;
       offsets[i] = Long.remainderUnsigned(random.next(), MinHasher.PRIME);
     }
+    return new MinHasher(params, isStored ? analyzer::tokenizeStored : analyzer, factors, offsets);
   }
 
   @Override
   public Column apply(ColumnBatch rows, int from, int to, boolean isStored) {
     Column texts = Objects.requireNonNull(rows.column(input().id()));
-    MinHasher hasher =
-        new MinHasher(params, isStored ? analyzer::tokenizeStored : analyzer, factors, offsets);
+    MinHasher hasher = hasher(isStored);
     ColumnBuilder out = new ColumnBuilder(DataType.BINARY_VECTOR, output().dim(), to - from);
     for (int row = from; row < to; row++) {
       out.addBytes(hasher.signature(texts.data(texts.offsetAt(row), texts.lengthBytesAt(row))));
@@ -58,7 +58,7 @@ public final class MinHashFunction extends TextFunction {
   /// Ignores `analyzerName`: MinHash always uses the field's default analyzer.
   @Override
   public Column encodeQueries(List<String> texts, String analyzerName) {
-    MinHasher hasher = new MinHasher(params, analyzer, factors, offsets);
+    MinHasher hasher = hasher(/* isStored= */ false);
     ColumnBuilder out = new ColumnBuilder(DataType.BINARY_VECTOR, output().dim(), texts.size());
     for (String text : texts) {
       try (var _ = WorkScope.temporary()) {

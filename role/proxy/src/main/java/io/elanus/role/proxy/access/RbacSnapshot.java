@@ -1,12 +1,12 @@
 package io.elanus.role.proxy.access;
 
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
 import io.elanus.role.proxy.api.ManagementAccess;
 import io.elanus.wire.access.Operation;
 import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.UserMeta;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentMap;
 import org.jspecify.annotations.Nullable;
 
 /// A snapshot of all users and grants. The effective privileges of each user are computed lazily
@@ -15,8 +15,10 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe.
 final class RbacSnapshot {
   private final RbacMeta rbac;
-  private final ConcurrentMap<String, EffectivePrivileges> privilegesByUser =
-      new ConcurrentHashMap<>();
+
+  /// The values are soft, because all users of a role have their own expansion of its grants.
+  private final Cache<String, EffectivePrivileges> privilegesByUser =
+      Caffeine.newBuilder().softValues().executor(Runnable::run).build();
 
   RbacSnapshot(RbacMeta rbac) {
     this.rbac = rbac;
@@ -31,7 +33,7 @@ final class RbacSnapshot {
     UserMeta user = user(name);
     return user == null
         ? EffectivePrivileges.NONE
-        : privilegesByUser.computeIfAbsent(name, _ -> EffectivePrivileges.of(user, rbac));
+        : privilegesByUser.get(name, _ -> EffectivePrivileges.of(user, rbac));
   }
 
   ManagementAccess managementAccess(String name, AccessConfig config) {

@@ -5,6 +5,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.PartitionId;
+import io.elanus.base.memory.SharedCache;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.common.ingest.RowPartitioner;
@@ -36,7 +37,7 @@ public final class CachedCollection {
   /// Whether the analyzer of any field uses a file resource, such as a dictionary.
   private final boolean readsFiles;
 
-  public CachedCollection(CatalogService.CollectionView view) {
+  public CachedCollection(CatalogService.CollectionView view, SharedCache cache) {
     this.view = view;
     this.writePolicy = WritePolicy.of(view.meta());
     CollectionSchema schema = view.meta().schema();
@@ -46,7 +47,7 @@ public final class CachedCollection {
     this.partitionKey = RowPartitioner.partitionKey(schema);
     this.hashedPartitions = partitionKey == null ? List.of() : meta().hashedPartitions();
     this.partitioner = new RowPartitioner(view.meta());
-    this.filters = new FilterPlanCache(schema, view.meta().zone());
+    this.filters = new FilterPlanCache(schema, view.meta().zone(), cache);
     this.functions = new TextFunctions(schema);
     this.readsFiles = schema.fields().stream().anyMatch(field -> !field.files().isEmpty());
   }

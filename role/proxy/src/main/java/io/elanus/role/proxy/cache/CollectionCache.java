@@ -3,6 +3,7 @@ package io.elanus.role.proxy.cache;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.loop.Futures;
+import io.elanus.base.memory.SharedCache;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.wire.service.CallContext;
@@ -13,10 +14,12 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /// Caches collections by name, alias and id, loading them from the coordinator on a miss. Failures
@@ -34,6 +37,7 @@ public final class CollectionCache {
   private final CatalogService catalog;
   private final Clock clock;
   private final Stats stats;
+  private final SharedCache plans;
 
   /// Read without the lock and modified under it.
   private final ConcurrentMap<FindCollection, CompletableFuture<CachedCollection>> entries =
@@ -55,10 +59,11 @@ public final class CollectionCache {
     void recordLookup(boolean hit);
   }
 
-  public CollectionCache(CatalogService catalog, Clock clock, Stats stats) {
+  public CollectionCache(CatalogService catalog, Clock clock, Stats stats, SharedCache plans) {
     this.catalog = catalog;
     this.clock = clock;
     this.stats = stats;
+    this.plans = plans;
   }
 
   /// Returns the collection with a name or alias. Fails with DATABASE_NOT_FOUND or
@@ -100,7 +105,7 @@ public final class CollectionCache {
         return;
       }
       try {
-        CachedCollection loaded = new CachedCollection(view);
+        CachedCollection loaded = instanceOf(view);
         finishLoad(key, pending, loaded.id());
         pending.complete(loaded);
       } catch (RuntimeException e) {
@@ -109,6 +114,20 @@ public final class CollectionCache {
       }
     });
     return pending;
+  }
+
+  /// The aliases of a collection share one instance, so that they do not multiply its size.
+  private CachedCollection instanceOf(CatalogService.CollectionView view) {
+    return findEqual(view).orElseGet(() -> new CachedCollection(view, plans));
+  }
+
+  private synchronized Optional<CachedCollection> findEqual(CatalogService.CollectionView view) {
+    return keysByCollection.getOrDefault(view.meta().id(), Set.of()).stream()
+        .map(entries::get)
+        .filter(entry -> entry != null && entry.state() == Future.State.SUCCESS)
+        .map(CompletableFuture::resultNow)
+        .filter(cached -> cached.view().equals(view))
+        .findAny();
   }
 
   /// Indexes or removes the entry of a finished load, unless it has been invalidated.

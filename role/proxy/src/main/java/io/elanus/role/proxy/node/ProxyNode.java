@@ -3,8 +3,7 @@ package io.elanus.role.proxy.node;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.memory.MemoryBudget;
-import io.elanus.base.memory.MemoryPool;
-import io.elanus.base.memory.MemoryUse;
+import io.elanus.base.memory.SharedCache;
 import io.elanus.base.random.Rng;
 import io.elanus.base.time.Clock;
 import io.elanus.base.work.FairPool;
@@ -106,10 +105,11 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
             environment.quotaPeers().proxies(),
             threads,
             environment.metrics());
+    MemoryBudget memory = environment.memory();
     this.deps =
         new ProxyDeps(
             services,
-            createCaches(services, lookups, threads.clock(), metrics),
+            createCaches(services, lookups, threads.clock(), metrics, memory.requestCache()),
             new TimestampBatcher(services.tso(), threads, metrics.timestampBatches()),
             retry,
             new GuaranteeTs(config.timing().gracefulTime()),
@@ -124,19 +124,18 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
     WalWriter writer = new WalWriter(services.streaming(), services.tso(), retry);
     this.readSteps = new ReadStepRunner(threads, config.requests().maxOutputBytes());
     ShardReader shardReader = new ShardReader(deps, readSteps);
-    MemoryPool requests = environment.memory().pool(MemoryUse.REQUESTS);
     this.recall =
         new RecallSampler(
-            shardReader, config.timing(), threads.clock(), requests, environment.metrics());
-    SearchPlanner planner =
-        new SearchPlanner(config, environment.rng().split("proxy/search-iterator"));
+            shardReader, config.timing(), threads.clock(), memory, environment.metrics());
+    Rng iteratorRng = environment.rng().split("proxy/search-iterator");
+    SearchPlanner planner = new SearchPlanner(config, iteratorRng, memory.requestCache());
     this.quotas =
         new QuotaManager(
             config.quotas(),
             new QuotaManager.Sources(
                 services.catalog(),
                 services.data(),
-                QuotaManager.segmentHeapUsage(environment.memory()),
+                QuotaManager.segmentHeapUsage(memory),
                 environment.quotaPeers()),
             threads,
             environment.metrics());
@@ -169,12 +168,17 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
   }
 
   private static ProxyDeps.Caches createCaches(
-      ProxyServices services, LookupLimiter lookups, Clock clock, ProxyMetrics metrics) {
+      ProxyServices services,
+      LookupLimiter lookups,
+      Clock clock,
+      ProxyMetrics metrics,
+      SharedCache cache) {
     return new ProxyDeps.Caches(
         new CollectionCache(
             lookups.limit(CatalogService.class, services.catalog()),
             clock,
-            metrics::recordCacheLookup),
+            metrics::recordCacheLookup,
+            cache),
         new RouteCache(
             lookups.limit(QueryCoordService.class, services.query()),
             lookups.limit(DataCoordService.class, services.data()),

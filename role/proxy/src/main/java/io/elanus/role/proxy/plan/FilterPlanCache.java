@@ -1,7 +1,6 @@
 package io.elanus.role.proxy.plan;
 
-import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
+import io.elanus.base.memory.SharedCache;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.engine.expr.parse.FilterExpressions;
 import io.elanus.engine.expr.parse.FilterSizeEstimator;
@@ -12,34 +11,42 @@ import io.elanus.role.proxy.api.TemplateArgument;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
-/// Parses filters against one version of a schema and caches the short ones. The cache belongs to
-/// the cached collection, so a plan never outlives its schema.
+/// Parses filters against one version of a schema and caches the short ones. Other versions do not
+/// see its plans.
 ///
 /// Thread-safe.
 public final class FilterPlanCache {
-  /// The capacity of the cache, in which the length of a filter stands in for the size of its plan.
-  private static final int CAPACITY_CHARS = 16 * 1024;
-
-  private static final int ENTRY_OVERHEAD_CHARS = 64;
   private static final int MAX_FILTER_CHARS = 4096;
 
   private final CollectionSchema schema;
   private final ZoneId zone;
 
-  /// Created on first use, because most idle collections never need one. A race loses a few plans.
-  private volatile @Nullable Cache<String, FilterPlan> plans;
+  private final SharedCache plans;
+
+  /// Stands for the schema in keys, which must not retain it.
+  private final Object version;
+
+  private record Key(Object version, ZoneId zone, String filter)
+      implements SharedCache.Key<FilterPlan> {}
 
   /// Creates a cache that interprets timestamp literals without an offset in `zone`.
-  public FilterPlanCache(CollectionSchema schema, ZoneId zone) {
-    this.schema = schema;
-    this.zone = zone.normalized(); // ZoneId.of("UTC") does not equal ZoneOffset.UTC.
+  public FilterPlanCache(CollectionSchema schema, ZoneId zone, SharedCache plans) {
+    this(schema, zone, plans, new Object());
   }
 
-  /// Returns this cache if it uses the zone `other`, and a new, empty one otherwise.
+  private FilterPlanCache(CollectionSchema schema, ZoneId zone, SharedCache plans, Object version) {
+    this.schema = schema;
+    this.zone = zone.normalized(); // ZoneId.of("UTC") does not equal ZoneOffset.UTC.
+    this.plans = plans;
+    this.version = version;
+  }
+
+  /// Returns the cache of the same schema for the zone `other`.
   public FilterPlanCache withZone(ZoneId other) {
-    return other.normalized().equals(zone) ? this : new FilterPlanCache(schema, other);
+    return other.normalized().equals(zone)
+        ? this
+        : new FilterPlanCache(schema, other, plans, version);
   }
 
   /// Returns the plan for a search or query. Throws PARAMETER_INVALID for an invalid filter.
@@ -51,31 +58,14 @@ public final class FilterPlanCache {
       Map<String, Value> values = FilterTemplates.values(templates);
       return plan(parse(filter, values), FilterTemplates.substitute(filter, values));
     }
-    // Not cached if it may be large. The size of a compiled regex is not bounded by its length.
+    // Long filters are mostly lists of keys, which are not repeated.
     if (filter.length() > MAX_FILTER_CHARS || FilterSizeEstimator.mayHaveRegex(filter)) {
       return plan(parse(filter, Map.of()), filter);
     }
-    @Nullable FilterPlan cached = plans().getIfPresent(filter);
-    if (cached != null) {
-      return cached;
-    }
-    FilterPlan plan = plan(parse(filter, Map.of()), filter);
-    plans().put(filter, plan);
-    return plan;
-  }
-
-  private Cache<String, FilterPlan> plans() {
-    Cache<String, FilterPlan> cache = plans;
-    if (cache == null) {
-      cache =
-          Caffeine.newBuilder()
-              .maximumWeight(CAPACITY_CHARS)
-              .weigher((String filter, FilterPlan _) -> ENTRY_OVERHEAD_CHARS + filter.length())
-              .executor(Runnable::run)
-              .build();
-      plans = cache;
-    }
-    return cache;
+    return plans.get(
+        new Key(version, zone, filter),
+        () -> plan(parse(filter, Map.of()), filter),
+        plan -> FilterSizeEstimator.ofCached(plan.text(), plan.expr(), schema));
   }
 
   private Expr parse(String filter, Map<String, Value> values) {

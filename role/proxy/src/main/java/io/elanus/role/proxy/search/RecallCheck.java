@@ -1,7 +1,7 @@
 package io.elanus.role.proxy.search;
 
-import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.work.WorkScope;
+import io.elanus.engine.text.terms.TermQuery;
 import io.elanus.role.proxy.read.ReducedHits;
 import io.elanus.role.proxy.reduce.RankedRows;
 import java.util.ArrayList;
@@ -23,7 +23,10 @@ final class RecallCheck {
 
   private final int k;
   private final int[] counts;
-  private final PrimaryKeys keys;
+
+  /// The keys of the hits, with hashes in place of strings, which can be long.
+  private final long[] keys;
+
   private final float[] scores;
 
   /// Turns a score into a *distance*, for which smaller is better.
@@ -36,10 +39,16 @@ final class RecallCheck {
   RecallCheck(ReducedHits found, int k) {
     this.k = k;
     this.counts = found.hits().counts();
-    this.keys = found.hits().keys();
+    this.keys = new long[found.hits().keys().size()];
+    Arrays.setAll(keys, hit -> keyOf(found.hits(), hit));
     this.scores = found.hits().scores();
     this.sign = found.metric().isLargerBetter() ? -1 : 1;
     this.missed = new float[counts.length][0];
+  }
+
+  private static long keyOf(RankedRows hits, int hit) {
+    Object key = hits.keys().keyAt(hit);
+    return key instanceof String text ? TermQuery.hash(text) : (Long) key;
   }
 
   /// Adds the exact `k` best hits among further rows, and returns this check.
@@ -48,14 +57,14 @@ final class RecallCheck {
     int exactStart = 0;
     for (int q = 0; q < counts.length; q++) {
       WorkScope.checkCancelled();
-      Set<Object> found = new HashSet<>();
+      Set<Long> found = new HashSet<>();
       for (int i = 0; i < counts[q]; i++) {
-        found.add(keys.keyAt(foundStart + i));
+        found.add(keys[foundStart + i]);
       }
       int n = missed[q].length;
       float[] distances = Arrays.copyOf(missed[q], n + exact.counts()[q]);
       for (int i = exactStart; i < exactStart + exact.counts()[q]; i++) {
-        if (!found.contains(exact.keys().keyAt(i))) {
+        if (!found.contains(keyOf(exact, i))) {
           distances[n++] = sign * exact.scores()[i];
         }
       }

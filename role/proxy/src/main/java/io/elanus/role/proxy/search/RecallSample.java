@@ -39,7 +39,7 @@ final class RecallSample {
     this.vectors = new ColumnBuilder(search.queries().type(), search.queries().dim(), 1);
     // The request's own vectors may lie in a network buffer, which must not be retained.
     Column none = new ColumnBuilder(search.queries().type(), search.queries().dim(), 0).build();
-    this.shape = search.forReranking().withQueries(none);
+    this.shape = search.forReranking().withQueries(none).withFilterAsText();
   }
 
   /// Returns whether the queries of `search` can still be added.

@@ -6,15 +6,18 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.loop.Futures;
+import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.MemoryPool;
+import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.memory.Reservation;
+import io.elanus.base.memory.SharedCache;
 import io.elanus.base.schema.MetricType;
+import io.elanus.base.schema.SharedStrings;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.work.WorkCounts;
 import io.elanus.base.work.WorkScope;
-import io.elanus.engine.expr.parse.FilterSizeEstimator;
 import io.elanus.role.proxy.api.SampledRecall;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyConfig;
@@ -59,7 +62,9 @@ public final class RecallSampler {
   private static final int MIN_QUEUED_QUERIES = 16;
 
   private static final int MAX_QUEUED_QUERIES = 64;
-  private static final long MAX_QUEUED_BYTES = 8 << 20;
+
+  /// The heap for a partition id in a list.
+  private static final int PARTITION_BYTES = 32;
 
   /// The heap for a hit and for the score of a missed row.
   private static final int HIT_BYTES = 32;
@@ -75,6 +80,8 @@ public final class RecallSampler {
   private final ProxyConfig.Timing config;
   private final Clock clock;
   private final MemoryPool memory;
+  private final SharedCache cache;
+  private final long maxQueuedBytes;
   private final MeterRegistry registry;
 
   /// In the order of their turns.
@@ -119,17 +126,19 @@ public final class RecallSampler {
   private record Step(
       Tracked tracked, RecallSample sample, HybridTs minTs, Cancellation cancellation) {}
 
-  /// Creates a sampler whose steps reserve their memory in `memory`.
+  /// Creates a sampler whose queues are charged to the request cache of `budget`.
   public RecallSampler(
       ShardReader shardReader,
       ProxyConfig.Timing config,
       Clock clock,
-      MemoryPool memory,
+      MemoryBudget budget,
       MeterRegistry registry) {
     this.executor = new SearchExecutor(shardReader);
     this.config = config;
     this.clock = clock;
-    this.memory = memory;
+    this.memory = budget.pool(MemoryUse.REQUESTS);
+    this.cache = budget.requestCache();
+    this.maxQueuedBytes = cache.capacityBytes() / 2;
     this.registry = registry;
     this.nextStepNanos = clock.nanoTime();
   }
@@ -190,11 +199,10 @@ public final class RecallSampler {
     }
     long bytes =
         count * (8L * plan.queries().dim() + (long) HIT_BYTES * plan.window().depth())
-            + FilterSizeEstimator.of(plan.filter().text());
-    for (var param : plan.options().params().entrySet()) {
-      bytes += param.getKey().length() + param.getValue().length();
-    }
-    if (queuedBytes + bytes > MAX_QUEUED_BYTES) {
+            + 2L * plan.filter().text().length()
+            + (long) PARTITION_BYTES * plan.options().partitions().size()
+            + SharedStrings.heapBytes(plan.options().params());
+    if (queuedBytes + bytes > maxQueuedBytes) {
       return;
     }
     // The copies outlive the request, so they are not charged to it.
@@ -211,14 +219,20 @@ public final class RecallSampler {
       queued.bytes += bytes;
     }
     tracked.queuedQueries += count;
+    charge(bytes);
+  }
+
+  @GuardedBy("this")
+  private void charge(long bytes) {
     queuedBytes += bytes;
+    cache.charge(bytes);
   }
 
   /// Claims the next step of the collection whose turn it is.
   @GuardedBy("this")
   private @Nullable Step nextStep() {
     nextStepNanos = clock.nanoTime() + MIN_PAUSE.toNanos();
-    boolean isFull = queuedBytes > MAX_QUEUED_BYTES / 2;
+    boolean isFull = queuedBytes > maxQueuedBytes / 2;
     Tracked tracked =
         collections.values().stream()
             .filter(each -> each.queuedQueries >= (isFull ? 1 : MIN_QUEUED_QUERIES))
@@ -281,7 +295,7 @@ public final class RecallSampler {
     }
     List<Float> recalls = failure == null ? step.sample.recalls() : List.of();
     if (recalls != null) {
-      queuedBytes -= tracked.queue.removeFirst().bytes;
+      charge(-tracked.queue.removeFirst().bytes);
       tracked.queuedQueries -= step.sample.queryCount();
       recalls.forEach(recall -> record(tracked, recall));
     }
@@ -311,7 +325,7 @@ public final class RecallSampler {
   @GuardedBy("this")
   private void remove(Tracked tracked) {
     collections.remove(tracked.collection.id());
-    queuedBytes -= tracked.queue.stream().mapToLong(queued -> queued.bytes).sum();
+    charge(-tracked.queue.stream().mapToLong(queued -> queued.bytes).sum());
     tracked.gauges.forEach(registry::remove);
   }
 

@@ -1,8 +1,8 @@
 package io.elanus.role.proxy.search;
 
-import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
 import io.elanus.base.error.DbException;
+import io.elanus.base.memory.SharedCache;
+import io.elanus.base.schema.SharedStrings;
 import io.elanus.common.ingest.JsonText;
 import java.util.Collections;
 import java.util.Map;
@@ -14,8 +14,13 @@ import org.jspecify.annotations.Nullable;
 final class SearchParamsCache {
   private static final int MAX_CACHED_CHARS = 1024;
 
-  private final Cache<String, Map<String, String>> parsed =
-      Caffeine.newBuilder().maximumSize(512).executor(Runnable::run).build();
+  private final SharedCache parsed;
+
+  private record Key(String json) implements SharedCache.Key<Map<String, String>> {}
+
+  SearchParamsCache(SharedCache parsed) {
+    this.parsed = parsed;
+  }
 
   /// Returns the members of a JSON object, with each value still encoded as JSON. Blank input
   /// yields an empty map; anything else that is not an object throws PARAMETER_INVALID.
@@ -23,7 +28,7 @@ final class SearchParamsCache {
     if (json.isBlank() || json.equals("{}") || json.equals("null")) {
       return Map.of();
     }
-    Map<String, String> cached = parsed.getIfPresent(json);
+    Map<String, String> cached = parsed.get(new Key(json));
     if (cached != null) {
       return cached;
     }
@@ -34,7 +39,7 @@ final class SearchParamsCache {
     }
     Map<String, String> frozen = Collections.unmodifiableMap(members);
     if (json.length() <= MAX_CACHED_CHARS) {
-      parsed.put(json, frozen);
+      parsed.put(new Key(json), frozen, 2L * json.length() + SharedStrings.heapBytes(members));
     }
     return frozen;
   }

@@ -106,6 +106,11 @@ record SearchPlan(
     return new SearchPlan(field, newQueries, filter, window, options, iterator, grouping);
   }
 
+  /// Returns a copy that may outlive the request.
+  SearchPlan withFilterAsText() {
+    return new SearchPlan(field, queries, filter.textOnly(), window, options, iterator, grouping);
+  }
+
   /// Returns whether the hits are the nearest rows, and an exact search can find the true ones.
   boolean hasRecall(MetricType metric) {
     return grouping == null

@@ -4,6 +4,7 @@ import io.elanus.base.column.Column;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PartitionId;
+import io.elanus.base.memory.SharedCache;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
@@ -45,10 +46,11 @@ public final class SearchPlanner {
   private static final List<String> RANGE_BOUNDS = List.of("radius", "range_filter");
 
   private final ProxyConfig config;
-  private final SearchParamsCache paramsCache = new SearchParamsCache();
+  private final SearchParamsCache paramsCache;
   private final Rng rng;
 
-  public SearchPlanner(ProxyConfig config, Rng rng) {
+  public SearchPlanner(ProxyConfig config, Rng rng, SharedCache cache) {
+    this.paramsCache = new SearchParamsCache(cache);
     this.config = config;
 
     this.rng = rng;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.memory.SharedCache;
 import io.elanus.role.proxy.node.FakeCluster;
 import io.elanus.testkit.ManualClock;
 import io.elanus.wire.meta.ClusterVersion;
@@ -37,7 +38,8 @@ class CollectionCacheTest {
             }
           },
           new ManualClock(),
-          CollectionCache.Stats.NONE);
+          CollectionCache.Stats.NONE,
+          new SharedCache(0));
 
   private static CatalogService.CollectionView version(int version) {
     return new CatalogService.CollectionView(
@@ -83,6 +85,20 @@ class CollectionCacheTest {
     cache.invalidate("default", List.of("c"), FakeCluster.COLLECTION);
 
     assertThat(cache.size()).isZero();
+  }
+
+  @Test
+  void aliasesShareTheInstanceOfTheSameVersion() {
+    CompletableFuture<CachedCollection> named = cache.byName(CONTEXT, "default", "c");
+    CompletableFuture<CachedCollection> aliased = cache.byName(CONTEXT, "default", "alias");
+    CompletableFuture<CachedCollection> newer = cache.byId(CONTEXT, FakeCluster.COLLECTION);
+
+    loads.get(0).complete(version(0));
+    loads.get(1).complete(version(0));
+    loads.get(2).complete(version(1));
+
+    assertThat(aliased.join()).isSameAs(named.join());
+    assertThat(newer.join().schema().version()).isEqualTo(1);
   }
 
   @Test

@@ -8,6 +8,7 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.memory.SharedCache;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
@@ -46,7 +47,8 @@ class LookupLimiterTest {
                 throw DbException.of(ErrorCode.COLLECTION_NOT_FOUND);
               }),
           threads.clock(),
-          CollectionCache.Stats.NONE);
+          CollectionCache.Stats.NONE,
+          new SharedCache(0));
 
   private final RouteCache routes =
       new RouteCache(

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.memory.SharedCache;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
@@ -24,6 +25,8 @@ class FilterPlanCacheTest {
   private static final FieldSchema.Flags KEY = FieldSchema.Flags.PRIMARY_KEY;
   private static final FieldSchema.Flags DYNAMIC = FieldSchema.Flags.DYNAMIC;
 
+  private final SharedCache cache = new SharedCache(1 << 20);
+
   private static CollectionSchema schema(boolean dynamic) {
     List<FieldSchema> fields =
         new ArrayList<>(
@@ -41,7 +44,8 @@ class FilterPlanCacheTest {
 
   @Test
   void cachesParsedFilters() {
-    FilterPlanCache plans = new FilterPlanCache(schema(/* dynamic= */ false), ZoneOffset.UTC);
+    FilterPlanCache plans =
+        new FilterPlanCache(schema(/* dynamic= */ false), ZoneOffset.UTC, cache);
 
     assertThat(plans.forQuery("id > 3", Map.of())).isSameAs(plans.forQuery("id > 3", Map.of()));
     assertThat(plans.forQuery("  ", Map.of()).text()).isEmpty();
@@ -50,7 +54,8 @@ class FilterPlanCacheTest {
   /// Most collections specify UTC by name in their `timezone` property.
   @Test
   void keepsFilterTextInUtc() {
-    FilterPlanCache plans = new FilterPlanCache(schema(/* dynamic= */ false), ZoneId.of("UTC"));
+    FilterPlanCache plans =
+        new FilterPlanCache(schema(/* dynamic= */ false), ZoneId.of("UTC"), cache);
 
     assertThat(plans.forQuery("id  >  3", Map.of()).text()).isEqualTo("id  >  3");
     assertThat(plans.withZone(ZoneOffset.UTC)).isSameAs(plans);
@@ -58,7 +63,8 @@ class FilterPlanCacheTest {
 
   @Test
   void writesTemplateValuesIntoTheText() {
-    FilterPlanCache plans = new FilterPlanCache(schema(/* dynamic= */ false), ZoneOffset.UTC);
+    FilterPlanCache plans =
+        new FilterPlanCache(schema(/* dynamic= */ false), ZoneOffset.UTC, cache);
     TemplateArgument needsEscaping = new TemplateArgument.Text("a\"b\\{x}\n");
     TemplateArgument list =
         new TemplateArgument.ListOf(
@@ -75,7 +81,8 @@ class FilterPlanCacheTest {
 
   @Test
   void rejectsInvalidFiltersWithMilvusMessages() {
-    FilterPlanCache plans = new FilterPlanCache(schema(/* dynamic= */ false), ZoneOffset.UTC);
+    FilterPlanCache plans =
+        new FilterPlanCache(schema(/* dynamic= */ false), ZoneOffset.UTC, cache);
 
     assertThatThrownBy(() -> plans.forQuery("nope > 1", Map.of()))
         .hasMessageStartingWith("failed to create query plan: ")
@@ -86,7 +93,8 @@ class FilterPlanCacheTest {
 
   @Test
   void selectsByKeys() {
-    FilterPlanCache plans = new FilterPlanCache(schema(/* dynamic= */ false), ZoneOffset.UTC);
+    FilterPlanCache plans =
+        new FilterPlanCache(schema(/* dynamic= */ false), ZoneOffset.UTC, cache);
     FieldSchema text = FieldSchema.of(100, "k", DataType.VARCHAR);
 
     assertThat(
@@ -101,7 +109,8 @@ class FilterPlanCacheTest {
 
   @Test
   void extractsPartitionKeyValues() {
-    FilterPlanCache plans = new FilterPlanCache(schema(/* dynamic= */ false), ZoneOffset.UTC);
+    FilterPlanCache plans =
+        new FilterPlanCache(schema(/* dynamic= */ false), ZoneOffset.UTC, cache);
     FieldSchema text = Objects.requireNonNull(schema(/* dynamic= */ false).field("t"));
 
     assertThat(keyValues(plans, "t == \"a\" and id > 3", text)).isEqualTo(PrimaryKeys.of("a"));

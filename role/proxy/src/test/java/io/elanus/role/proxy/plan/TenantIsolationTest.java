@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.error.DbException;
+import io.elanus.base.memory.SharedCache;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
@@ -28,7 +29,8 @@ class TenantIsolationTest {
                   FieldSchema.of(100, "id", DataType.INT64)
                       .withFlags(FieldSchema.Flags.PRIMARY_KEY),
                   TENANT)),
-          ZoneOffset.UTC);
+          ZoneOffset.UTC,
+          new SharedCache(0));
 
   private static void check(String filter) {
     TenantIsolation.check(PLANS.forQuery(filter, Map.of()).expr(), TENANT);

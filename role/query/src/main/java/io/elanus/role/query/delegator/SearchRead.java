@@ -76,11 +76,7 @@ final class SearchRead extends ShardRead {
     targets = RowSlice.restrict(search, local);
     ShardSchema schema = view().schema();
     SegmentSearch.checkBackfilled(schema.schema(), spec.field(), local);
-    SearchStrategy strategy =
-        SearchStrategy.of(
-            search,
-            text -> shard().deps().filters().get(schema.collection(), schema.schema(), text),
-            shard().deps().windows());
+    SearchStrategy strategy = SearchStrategy.of(search, this::compile, shard().deps().windows());
     int threads = shard().deps().pool().threads();
     work =
         new SegmentSearch(

@@ -131,6 +131,14 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
     return execution;
   }
 
+  /// Compiles a filter in this read's memory. Returns null if it matches all rows.
+  final @Nullable SegmentFilter compile(String text) {
+    ShardSchema schema = view().schema();
+    try (var _ = execution.enter()) {
+      return shard.deps().filters().get(schema.collection(), schema.schema(), text);
+    }
+  }
+
   /// Returns the read's cancellation, which the caller triggers, or the shard when its data is
   /// released or dropped.
   @Override
@@ -217,10 +225,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
 
       filter =
           RowExpiry.excludeExpired(request.filter(), schema.schema(), schema.expiryField(), readTs);
-      SegmentFilter compiled;
-      try (var _ = execution.enter()) {
-        compiled = shard.deps().filters().get(schema.collection(), schema.schema(), filter);
-      }
+      SegmentFilter compiled = compile(filter);
       List<SegmentTarget> targets = targets(compiled);
       segmentPins = new SegmentPins(targets.stream().map(SegmentTarget::segment));
       SegmentWork prepared = prepare(targets, compiled);

@@ -61,6 +61,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -159,11 +160,17 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
     return targets;
   }
 
-  private @Nullable SegmentFilter filter(
-      List<LoadedSegment> acquired, ReadSnapshot snapshot, String text) {
-    return acquired.isEmpty()
-        ? null
-        : filters.get(acquired.get(0).collection(), snapshot.schema(), text);
+  /// Returns the compiler of a request's filters, which stay reserved until the request ends.
+  private Function<String, @Nullable SegmentFilter> filters(
+      CallContext context, List<LoadedSegment> acquired, ReadSnapshot snapshot) {
+    Execution execution = context.execution(pool, this);
+    return text -> {
+      try (var _ = execution.enter()) {
+        return acquired.isEmpty()
+            ? null
+            : filters.get(acquired.get(0).collection(), snapshot.schema(), text);
+      }
+    };
   }
 
   private static boolean hasStringKeys(ReadSnapshot snapshot) {
@@ -235,10 +242,9 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
       ReadRequest.Search search = request.search();
       acquired = segments.acquireAll(request.segments(), search.scope().partitions());
       SearchSpec spec = SearchStrategy.spec(search);
-      List<LoadedSegment> all = acquired;
-      SearchStrategy strategy =
-          SearchStrategy.of(search, text -> filter(all, request.snapshot(), text), windows);
-      SegmentFilter filter = filter(acquired, request.snapshot(), search.filter());
+      var compiler = filters(context, acquired, request.snapshot());
+      SearchStrategy strategy = SearchStrategy.of(search, compiler, windows);
+      SegmentFilter filter = compiler.apply(search.filter());
       acquired = keepMatching(acquired, filter);
       List<SegmentTarget> targets =
           RowSlice.restrict(search, targets(acquired, request.snapshot()));
@@ -316,7 +322,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
     try {
       List<PartitionId> partitions = request.partitionIds().stream().map(PartitionId::new).toList();
       acquired = segments.acquireAll(request.segments(), partitions);
-      SegmentFilter filter = filter(acquired, request.snapshot(), request.filter());
+      SegmentFilter filter = filters(context, acquired, request.snapshot()).apply(request.filter());
       acquired = keepMatching(acquired, filter);
       SegmentScan work =
           new SegmentScan(
@@ -374,7 +380,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
           new TermsJob(
               new TermStatsScan(
                   request.request(),
-                  filter(acquired, request.snapshot(), request.filter()),
+                  filters(context, acquired, request.snapshot()).apply(request.filter()),
                   targets(acquired, request.snapshot())));
       return read(context, acquired, () -> job);
     } catch (RuntimeException | InternalError e) {

@@ -1,36 +1,30 @@
 package io.elanus.role.query.search;
 
-import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.memory.SharedCache;
 import io.elanus.base.schema.CollectionSchema;
+import io.elanus.engine.expr.parse.FilterExpressions;
 import io.elanus.engine.expr.parse.FilterSizeEstimator;
+import io.elanus.engine.expr.tree.Expr;
 import io.elanus.engine.segment.SegmentFilter;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Caches compiled filters by collection, schema version and text. Entries are weighted by length,
-/// because long filters are mostly one-off key lists. Filters with regular expressions are not
-/// cached, because their length does not bound their size.
+/// Caches compiled filters by collection, schema version and text. Filters with regular expressions
+/// are not cached, because they retain a matcher for each thread that has used them at a time.
 ///
 /// Thread-safe.
 public final class FilterCache {
-  private static final int CHARS_PER_WEIGHT = 64;
-
-  private record Key(CollectionId collection, int schemaVersion, String text) {}
+  private record Key(CollectionId collection, int schemaVersion, String text)
+      implements SharedCache.Key<Compiled> {}
 
   /// A cache value. The filter is null if it matches all rows.
-  private record Compiled(@Nullable SegmentFilter filter) {}
+  private record Compiled(@Nullable SegmentFilter filter, long bytes) {}
 
-  private final Cache<Key, Compiled> cache;
+  private final SharedCache cache;
 
-  /// Creates a cache with capacity for `size` filters shorter than 64 characters.
-  public FilterCache(int size) {
-    this.cache =
-        Caffeine.newBuilder()
-            .maximumWeight(size)
-            .weigher((Key key, Compiled _) -> 1 + key.text.length() / CHARS_PER_WEIGHT)
-            .executor(Runnable::run)
-            .build();
+  public FilterCache(SharedCache cache) {
+    this.cache = cache;
   }
 
   /// Returns the compiled filter, or null if it matches all rows.
@@ -45,11 +39,12 @@ public final class FilterCache {
       return SegmentFilter.compile(text, schema);
     }
     Key key = new Key(collection, schema.version(), text);
-    Compiled cached = cache.getIfPresent(key);
-    if (cached == null) {
-      cached = new Compiled(SegmentFilter.compile(text, schema));
-      cache.put(key, cached);
-    }
-    return cached.filter;
+    return cache.get(key, () -> compile(text, schema), Compiled::bytes).filter;
+  }
+
+  private static Compiled compile(String text, CollectionSchema schema) {
+    Expr expr = FilterExpressions.parseForQuery(text, schema, Map.of());
+    return new Compiled(
+        SegmentFilter.of(expr, schema), FilterSizeEstimator.ofCached(text, expr, schema));
   }
 }

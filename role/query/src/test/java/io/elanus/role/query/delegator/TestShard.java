@@ -150,7 +150,7 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
     QueryConfig config = ConfigBinder.defaults(QueryConfig.class);
     QueryMetrics metrics = new QueryMetrics(meters);
     FairPool pool = new FairPool(threads, "query/read", /* size= */ 2, /* queueBound= */ 1000);
-    FilterCache filters = new FilterCache(100);
+    FilterCache filters = new FilterCache(memory.requestCache());
     HitWindowCache windows = HitWindowCache.of(memory);
     SegmentLoader loader =
         new SegmentLoader(

@@ -100,7 +100,7 @@ final class QueryNodeFixture {
                 store, LoadDefaults.bind(Settings.EMPTY), new LoadedDataMemory(budget, metrics)),
             threads,
             new FairPool(threads, "query/read", /* size= */ 2, /* queueBound= */ 100),
-            new FilterCache(10),
+            new FilterCache(budget.requestCache()),
             HitWindowCache.of(budget),
             metrics);
   }

@@ -3,6 +3,7 @@ package io.elanus.role.query.search;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.memory.SharedCache;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
@@ -24,7 +25,7 @@ class FilterCacheTest {
           1,
           List.of(FieldSchema.of(100, "number", DataType.INT64)));
 
-  private final FilterCache cache = new FilterCache(50);
+  private final FilterCache cache = new FilterCache(new SharedCache(1 << 19));
 
   private SegmentFilter get(String text) {
     return Objects.requireNonNull(cache.get(new CollectionId(1), SCHEMA, text));
