@@ -1,6 +1,7 @@
 package io.elanus.base.column;
 
 import io.elanus.base.id.FieldId;
+import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.time.HybridTs;
 import java.util.Arrays;
 import java.util.List;
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// @param spreads the value distribution of each timestamp field, used to estimate expired rows
 /// @param backfilledRows 0 if all rows have their embeddings; otherwise the number that do, or all
 ///   if only deleted and expired rows lack theirs
+/// @param fields the stored fields, or null if an earlier build wrote the segment
 public record SegmentStats(
     int rows,
     long sizeBytes,
@@ -24,8 +26,9 @@ public record SegmentStats(
     HybridTs maxTs,
     int schemaVersion,
     List<Quintiles> spreads,
-    int backfilledRows) {
-  /// Describes a segment that is not partly backfilled.
+    int backfilledRows,
+    @Nullable StoredFields fields) {
+  /// Describes a segment that is not partly backfilled and whose fields are unknown.
   public SegmentStats(
       int rows,
       long sizeBytes,
@@ -33,11 +36,27 @@ public record SegmentStats(
       HybridTs maxTs,
       int schemaVersion,
       List<Quintiles> spreads) {
-    this(rows, sizeBytes, minTs, maxTs, schemaVersion, spreads, /* backfilledRows= */ 0);
+    this(rows, sizeBytes, minTs, maxTs, schemaVersion, spreads, /* backfilledRows= */ 0, null);
   }
 
   public static final SegmentStats EMPTY =
       new SegmentStats(0, 0, HybridTs.ZERO, HybridTs.ZERO, 0, List.of());
+
+  /// A summary of the schema with which a segment was written. Field ids ascend and are never
+  /// reused, so a later schema lacks one of these fields if it has fewer than `count` below
+  /// `nextId`.
+  ///
+  /// @param count the number of fields
+  /// @param nextId the [CollectionSchema#nextFieldId] of that schema
+  public record StoredFields(int count, FieldId nextId) {
+    public static StoredFields of(CollectionSchema schema) {
+      return new StoredFields(schema.fields().size(), schema.nextFieldId());
+    }
+
+    private boolean wasAssigned(FieldId id) {
+      return id.compareTo(nextId) < 0;
+    }
+  }
 
   /// The distribution of a timestamp field.
   ///
@@ -92,7 +111,26 @@ public record SegmentStats(
 
   /// Returns the statistics after setting every row's timestamp to `ts`.
   public SegmentStats withTimestamp(HybridTs ts) {
-    return new SegmentStats(rows, sizeBytes, ts, ts, schemaVersion, spreads, backfilledRows);
+    return new SegmentStats(
+        rows, sizeBytes, ts, ts, schemaVersion, spreads, backfilledRows, fields);
+  }
+
+  /// Returns whether the segment stores a field that has been dropped from `schema`. If its fields
+  /// are unknown, that is assumed if it predates a schema from which any field was dropped.
+  public boolean mayStoreDroppedField(CollectionSchema schema) {
+    if (fields == null) {
+      long assigned = schema.nextFieldId().value() - CollectionSchema.FIRST_USER_FIELD_ID;
+      return schemaVersion < schema.version()
+          && schema.fields().size() + schema.structs().size() < assigned;
+    }
+    return schema.fields().stream().filter(field -> fields.wasAssigned(field.id())).count()
+        < fields.count();
+  }
+
+  /// Returns whether the segment is known to have been written with a later version of `schema`.
+  public boolean isNewerThan(CollectionSchema schema) {
+    return schemaVersion > schema.version()
+        || (fields != null && fields.wasAssigned(schema.nextFieldId()));
   }
 
   /// Returns the distribution of `field`, or null if none was recorded.

@@ -67,7 +67,8 @@ public final class History {
   }
 
   /// Checks the timestamp that a client sends with a later page of an iterator. A collection
-  /// without the property accepts any, as in Milvus, whose SDKs resume iterators from a file.
+  /// without the property accepts any, as in Milvus, whose SDKs resume iterators from a file. The
+  /// maximum age of iterators applies in addition.
   ///
   /// @param oldestPin the snapshot of the oldest open iterator
   /// @throws DbException PARAMETER_INVALID if it precedes both that snapshot and the history

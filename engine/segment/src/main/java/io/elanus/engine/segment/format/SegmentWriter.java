@@ -179,7 +179,8 @@ public final class SegmentWriter {
         max,
         version,
         timestampQuantiles(),
-        unembedded == 0 ? 0 : (int) (rows - pending));
+        unembedded == 0 ? 0 : (int) (rows - pending),
+        SegmentStats.StoredFields.of(schema));
   }
 
   private void writeFiles(BlockSink sink, boolean needsTimestamps) throws IOException {

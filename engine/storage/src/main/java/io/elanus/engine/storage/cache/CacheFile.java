@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// | header, 2 KiB | CRC32C of the rest of it, format version, object size, key and identity |
 /// | table | per page, the int32 CRC32C of the header's checksum, its number and its bytes; 0 if absent |
 /// | pages | the object, starting at a multiple of the page size |
+/// | trailer, 1 byte | never written, so that no write restores the length of a truncated file |
 ///
 /// Nothing is ever synced. A page counts only if it matches its entry in the table, so any state of
 /// the file is safe. An entry is written before its page and cleared after it, so that the table
@@ -48,6 +49,9 @@ final class CacheFile implements AutoCloseable {
   /// The modification time of a file that its path no longer leads to.
   private static final long DELETED = Long.MIN_VALUE;
 
+  /// The modification time of a file that is too short.
+  private static final long TRUNCATED = Long.MIN_VALUE + 1;
+
   private static final ValueLayout.OfInt INT =
       ValueLayout.JAVA_INT.withOrder(ByteOrder.LITTLE_ENDIAN);
 
@@ -58,6 +62,7 @@ final class CacheFile implements AutoCloseable {
   private final MemorySegment table;
   private final MemorySegment data;
   private final long dataOffset;
+  private final long fileBytes;
   private final int salt;
   private final @Nullable Object fileKey;
 
@@ -82,7 +87,7 @@ final class CacheFile implements AutoCloseable {
     }
 
     private long fileBytes() {
-      return dataOffset() + (long) pages() * PAGE_BYTES;
+      return dataOffset() + (long) pages() * PAGE_BYTES + 1;
     }
 
     private ByteBuffer encode() {
@@ -120,13 +125,15 @@ final class CacheFile implements AutoCloseable {
     this.handle = handle;
     this.channel = handle.getChannel();
     this.dataOffset = header.dataOffset();
+    this.fileBytes = header.fileBytes();
     this.salt = header.encode().getInt(0);
     this.fileKey = Files.readAttributes(path, BasicFileAttributes.class).fileKey();
     this.arena = Arena.ofShared();
-    MemorySegment file = channel.map(FileChannel.MapMode.READ_WRITE, 0, header.fileBytes(), arena);
+    MemorySegment file = channel.map(FileChannel.MapMode.READ_WRITE, 0, fileBytes, arena);
     this.table = file.asSlice(HEADER_BYTES, 4L * header.pages());
-    this.data = file.asSlice(dataOffset);
-    this.modifiedNanos = readModifiedNanos();
+    this.data = file.asSlice(dataOffset, (long) header.pages() * PAGE_BYTES);
+    long modified = readModifiedNanos();
+    this.modifiedNanos = modified == TRUNCATED ? 0 : modified;
   }
 
   /// Opens a file, and empties it unless it has this header.
@@ -178,6 +185,19 @@ final class CacheFile implements AutoCloseable {
     return table.getAtIndex(INT, page);
   }
 
+  /// Returns the entries of the pages `[first, end)`, or zeros if they cannot be read. Unlike
+  /// [#entryOf], this cannot fault in a truncated file, which a background thread would not
+  /// survive.
+  int[] readEntries(int first, int end) {
+    int[] entries = new int[end - first];
+    try {
+      read(channel, HEADER_BYTES + 4L * first, 4 * entries.length).asIntBuffer().get(entries);
+    } catch (IOException _) {
+      // Zero means that the checksum is unknown.
+    }
+    return entries;
+  }
+
   /// Returns the entry that belongs to a page with the content at `offset` of `bytes`.
   int checksumOf(int page, MemorySegment bytes, long offset) {
     CRC32C crc = new CRC32C();
@@ -208,15 +228,17 @@ final class CacheFile implements AutoCloseable {
       if (!PageAdvice.punchHole(data.asSlice((long) first * PAGE_BYTES, count * PAGE_BYTES))) {
         return false;
       }
-      table.asSlice(4L * first, 4 * count).fill((byte) 0);
+      write(channel, buffer(4 * (end - first)), HEADER_BYTES + 4L * first);
       return true;
+    } catch (IOException _) {
+      return true; // The entries no longer match their pages.
     } finally {
       endWrite();
     }
   }
 
   /// Returns whether another program may have written to the file since the last call: its
-  /// modification time has changed, or it has been deleted, which hides that time.
+  /// modification time has changed, it is too short, or it has been deleted, which hides that time.
   synchronized boolean takeForeignChange() {
     detectForeignChange();
     boolean result = hasForeignChange;
@@ -239,7 +261,7 @@ final class CacheFile implements AutoCloseable {
   /// foreign write right after one of this instance might not change it otherwise.
   private void backdate() {
     long actual = readModifiedNanos();
-    if (actual == modifiedNanos || actual == DELETED) {
+    if (actual == modifiedNanos || actual == DELETED || actual == TRUNCATED) {
       return;
     }
     modifiedNanos = (actual / TIME_STEP_NANOS - 1) * TIME_STEP_NANOS;
@@ -251,14 +273,14 @@ final class CacheFile implements AutoCloseable {
   }
 
   private void detectForeignChange() {
-    long actual = writers > 0 ? modifiedNanos : readModifiedNanos();
-    if (actual == modifiedNanos) {
+    long actual = readModifiedNanos();
+    if (actual == modifiedNanos || (writers > 0 && actual != TRUNCATED)) {
       return;
     }
     hasForeignChange = true;
     try {
       // An access to the mapping beyond the end of a truncated file would fail.
-      handle.setLength(dataOffset + data.byteSize());
+      handle.setLength(fileBytes);
       if (actual == DELETED) {
         modifiedNanos = DELETED;
       } else {
@@ -273,9 +295,10 @@ final class CacheFile implements AutoCloseable {
   private long readModifiedNanos() {
     try {
       BasicFileAttributes file = Files.readAttributes(path, BasicFileAttributes.class);
-      return Objects.equals(file.fileKey(), fileKey)
-          ? file.lastModifiedTime().to(TimeUnit.NANOSECONDS)
-          : DELETED;
+      if (!Objects.equals(file.fileKey(), fileKey)) {
+        return DELETED;
+      }
+      return file.size() < fileBytes ? TRUNCATED : file.lastModifiedTime().to(TimeUnit.NANOSECONDS);
     } catch (NoSuchFileException _) {
       return DELETED;
     } catch (IOException _) {

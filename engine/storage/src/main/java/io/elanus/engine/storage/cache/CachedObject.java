@@ -249,10 +249,11 @@ final class CachedObject extends RemoteMemory {
   private void check(int[] pages) {
     MemorySegment data = file.data();
     for (int page : pages) {
+      long damage = damages.get();
       boolean matches = file.checksumOf(page, data, (long) page * PAGE_BYTES) == file.entryOf(page);
       synchronized (this) {
-        // Another thread may have checked, evicted or fetched the page meanwhile.
-        if (has(page, PRESENT) && !has(page, VALID)) {
+        // Another thread may have checked, evicted, fetched or distrusted the page meanwhile.
+        if (has(page, PRESENT) && !has(page, VALID) && damage == damages.get()) {
           if (matches) {
             update(page, VALID, 0);
           } else {
@@ -361,9 +362,12 @@ final class CachedObject extends RemoteMemory {
       int[] checksums = new int[fetch.end - fetch.first];
       Arrays.setAll(checksums, i -> file.checksumOf(fetch.first + i, pages, (long) i * PAGE_BYTES));
       checkUnchanged(fetch, checksums);
+      long damage = damages.get();
       file.write(fetch.first, pages, checksums);
       synchronized (this) {
-        IntStream.range(fetch.first, fetch.end).forEach(p -> update(p, PRESENT | VALID | USED, 0));
+        // Damage that was found meanwhile may have followed the write.
+        int state = damage == damages.get() ? PRESENT | VALID | USED : PRESENT;
+        IntStream.range(fetch.first, fetch.end).forEach(page -> update(page, state, 0));
         fetches.remove(fetch.first);
       }
       isStored = true;
@@ -456,6 +460,7 @@ final class CachedObject extends RemoteMemory {
   /// Makes the pages that are not used again evictable once the running reads have ended.
   void age() {
     List<Executor> readers;
+    long age;
     synchronized (this) {
       boolean hasReaders = false;
       for (int page = 0; page < flags.length; page++) {
@@ -471,14 +476,14 @@ final class CachedObject extends RemoteMemory {
         return;
       }
       isDraining = true;
-      ages.incrementAndGet();
+      age = ages.incrementAndGet();
       readers = List.copyOf(users);
     }
     AtomicInteger pending = new AtomicInteger(readers.size() + 1);
     Runnable onEnded =
         () -> {
           if (pending.decrementAndGet() == 0) {
-            onDrained();
+            onDrained(age);
           }
         };
     readers.forEach(afterReads -> afterReads.execute(onEnded));
@@ -489,8 +494,9 @@ final class CachedObject extends RemoteMemory {
     return isDraining;
   }
 
-  private synchronized void onDrained() {
-    for (int page = 0; page < flags.length; page++) {
+  private synchronized void onDrained(long age) {
+    // Pages that were invalidated meanwhile may have later readers, which the next age waits for.
+    for (int page = 0; page < flags.length && age == ages.get(); page++) {
       update(page, 0, DRAINING);
     }
     isDraining = false;
@@ -523,9 +529,13 @@ final class CachedObject extends RemoteMemory {
       evictions.incrementAndGet();
       long limit = Math.min(flags.length, first + Math.ceilDiv(wantedBytes, PAGE_BYTES));
       int end = first;
-      for (; end < limit && isEvictable(end); end++) {
-        checksums[end] = has(end, VALID) ? file.entryOf(end) : checksums[end];
-        update(end, 0, PRESENT | VALID);
+      while (end < limit && isEvictable(end)) {
+        end++;
+      }
+      int[] entries = file.readEntries(first, end);
+      for (int page = first; page < end; page++) {
+        checksums[page] = has(page, VALID) ? entries[page - first] : checksums[page];
+        update(page, 0, PRESENT | VALID);
       }
       hand = end;
       Fetch run = new Fetch(first, end, new CompletableFuture<>());

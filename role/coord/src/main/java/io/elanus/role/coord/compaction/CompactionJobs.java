@@ -100,21 +100,13 @@ public final class CompactionJobs {
         if (step.state() != CompactionJob.State.EXECUTING) {
           continue;
         }
-        SegmentRecord first = state.record(step.inputs().getFirst());
-        boolean live =
-            first != null
-                && step.inputs().stream()
-                    .map(state::record)
-                    .allMatch(record -> record != null && record.isLive());
-        if (live && first != null) {
-          CompactionPlan plan =
-              new CompactionPlan(
-                  first.meta().location(),
-                  step.inputs(),
-                  state.checkpointTick(first.meta().location().vchannel()),
-                  job.sortedBy(),
-                  /* leavesNoRows= */ false);
-          scheduler.resume(plan, new StepHook(job.id(), i));
+        List<SegmentRecord> live =
+            step.inputs().stream()
+                .map(state::record)
+                .filter(record -> record != null && record.isLive())
+                .toList();
+        if (live.size() == step.inputs().size()) {
+          scheduler.resume(job.collectionId(), live, job.sortedBy(), new StepHook(job.id(), i));
         } else {
           CompactionJob current = jobs.getOrDefault(job.id(), job);
           save(current.failed(i, "its segments were compacted or dropped"));
@@ -133,12 +125,13 @@ public final class CompactionJobs {
     }
   }
 
-  /// Starts merging small segments and purging deleted and expired rows. If there are deletes to
-  /// match, planning waits like that of [#startClustering], and may then find nothing to do.
+  /// Starts merging small segments and purging deleted and expired rows and dropped fields. If
+  /// there are such fields or deletes to match, planning waits like that of [#startClustering], and
+  /// may then find nothing to do.
   ///
   /// @return the job's id once it is durable, or id -1 if there is nothing to compact
   public CompletableFuture<CompactionStarted> start(CollectionId collection) {
-    if (scheduler.hasUnmatchedDeletes(collection)) {
+    if (scheduler.mustAwaitIdle(collection)) {
       // The first waiting job may be matching already, and would miss the latest deletes.
       List<CompactionJob> joinable =
           jobs.values().stream()

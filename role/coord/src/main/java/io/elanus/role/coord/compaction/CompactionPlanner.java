@@ -27,10 +27,10 @@ import org.jspecify.annotations.Nullable;
 
 /// Selects the segments of one collection to compact.
 ///
-/// Small segments with the same partition, shard and schema version are merged by size tier, so a
-/// row is rewritten only a few times before it is in a full segment. A single segment is rewritten
-/// if many of its rows are deleted or expired, or if it predates a BM25 or MinHash function, so
-/// that its output is stored instead of computed by reads.
+/// Small segments with the same partition and shard are merged by size tier, so a row is rewritten
+/// only a few times before it is in a full segment. A single segment is rewritten if many of its
+/// rows are deleted or expired, if it stores a dropped field, or if it lacks the output of a
+/// function.
 ///
 /// The *horizon* is the oldest timestamp that reads may still use. Rows deleted or expired after it
 /// must be kept.
@@ -55,12 +55,13 @@ final class CompactionPlanner {
     FORCE_MERGE
   }
 
-  private record Group(VChannel vchannel, PartitionId partition, int schemaVersion)
+  /// Segments that await a backfill are kept apart, so that a failing model holds up no others.
+  private record Group(VChannel vchannel, PartitionId partition, boolean needsBackfill)
       implements Comparable<Group> {
     private static final Comparator<Group> ORDER =
         Comparator.comparing(Group::vchannel)
             .thenComparing(Group::partition)
-            .thenComparingInt(Group::schemaVersion);
+            .thenComparing(Group::needsBackfill);
 
     @Override
     public int compareTo(Group other) {
@@ -78,7 +79,7 @@ final class CompactionPlanner {
   /// Creates a planner.
   ///
   /// @param horizon rows deleted or expired after this timestamp are kept for older reads
-  /// @param collection supplies the TTL and the functions, or null to ignore both
+  /// @param collection supplies the TTL and the schema, or null to ignore both
   CompactionPlanner(
       DataCoordConfig.Compaction config,
       CollectionSegments state,
@@ -108,28 +109,33 @@ final class CompactionPlanner {
 
   private Collection<List<SegmentMeta>> mergeableGroups(Set<SegmentId> busy) {
     Map<Group, List<SegmentMeta>> groups = new TreeMap<>();
-    for (SegmentRecord record : state.live()) {
-      SegmentMeta meta = record.meta();
-      if (!busy.contains(record.id())) {
-        Group group =
-            new Group(
-                meta.location().vchannel(),
-                meta.location().partitionId(),
-                meta.stats().schemaVersion());
-        groups.computeIfAbsent(group, _ -> new ArrayList<>()).add(meta);
-      }
+    for (SegmentMeta meta : candidates(busy)) {
+      boolean needsBackfill =
+          collection != null && collection.schema().needsBackfillOf(meta.stats().schemaVersion());
+      Group group =
+          new Group(meta.location().vchannel(), meta.location().partitionId(), needsBackfill);
+      groups.computeIfAbsent(group, _ -> new ArrayList<>()).add(meta);
     }
     return groups.values();
+  }
+
+  /// A shard can flush rows of a new schema before the catalog has it, as on a secondary whose
+  /// other channels lag. Rewriting them with the catalog's schema would lose the values of new
+  /// fields.
+  private List<SegmentMeta> candidates(Set<SegmentId> busy) {
+    return state.live().stream()
+        .map(SegmentRecord::meta)
+        .filter(meta -> !busy.contains(meta.id()))
+        .filter(meta -> collection == null || !meta.stats().isNewerThan(collection.schema()))
+        .toList();
   }
 
   /// Returns one clustering plan per shard and partition, or several where there are more segments
   /// than one compaction accepts.
   List<CompactionPlan> planClustering(Set<SegmentId> busy, FieldId clusteringKey) {
     Map<SegmentMeta.Location, List<SegmentMeta>> groups = new LinkedHashMap<>();
-    for (SegmentRecord record : state.live()) {
-      if (!busy.contains(record.id())) {
-        groups.computeIfAbsent(record.meta().location(), _ -> new ArrayList<>()).add(record.meta());
-      }
+    for (SegmentMeta meta : candidates(busy)) {
+      groups.computeIfAbsent(meta.location(), _ -> new ArrayList<>()).add(meta);
     }
     List<CompactionPlan> plans = new ArrayList<>();
     for (List<SegmentMeta> group : groups.values()) {
@@ -158,7 +164,7 @@ final class CompactionPlanner {
       unmerged.removeAll(bin);
     }
     for (SegmentMeta segment : unmerged) {
-      if (lacksFunctionOutput(segment) || needsRewrite(segment)) {
+      if (lacksFunctionOutput(segment) || storesDroppedField(segment) || needsRewrite(segment)) {
         plans.add(planOf(List.of(segment), /* sortedBy= */ null));
       }
     }
@@ -234,7 +240,7 @@ final class CompactionPlanner {
     }
   }
 
-  private CompactionPlan planOf(List<SegmentMeta> inputs, @Nullable FieldId sortedBy) {
+  CompactionPlan planOf(List<SegmentMeta> inputs, @Nullable FieldId sortedBy) {
     HybridTs readTs = deleteHorizon(inputs.getFirst().location().vchannel());
     for (SegmentMeta input : inputs) {
       readTs = HybridTs.max(readTs, input.deletesAppliedTs());
@@ -292,6 +298,10 @@ final class CompactionPlanner {
     return collection != null
         && collection.schema().functions().stream()
             .anyMatch(function -> function.since() > segment.stats().schemaVersion());
+  }
+
+  boolean storesDroppedField(SegmentMeta segment) {
+    return collection != null && segment.stats().mayStoreDroppedField(collection.schema());
   }
 
   private SegmentDeletes deletesOf(SegmentMeta segment) {

@@ -188,13 +188,41 @@ public final class CompactionScheduler {
   }
 
   /// Keeps the rows that are visible at `readTs` in all later plans, until the pin expires.
+  ///
+  /// @throws DbException PARAMETER_INVALID if a client's timestamp is too old to be pinned
   public void pinReads(CollectionMeta collection, HybridTs readTs, boolean fromClient) {
     if (fromClient) {
       History.checkPage(collection, readTs, pins.oldest(collection.id()), loop.wallMs());
     }
     if (readTs.isAtLeast(collection.createdTs())) { // No row is visible before the creation.
+      HybridTs oldest = oldestPinnable(collection);
+      if (oldest.isAfter(readTs)) {
+        throw DbException.invalid(
+            History.tooOld(readTs, oldest) + " by elanus.iterator.maxAge; start a new iterator");
+      }
       pins.pin(collection.id(), readTs);
     }
+  }
+
+  /// The age of a pin is derived from its timestamp, so that neither another iterator nor a restart
+  /// resets it. It counts from the start of the history, where a new iterator may begin.
+  private HybridTs oldestPinnable(CollectionMeta collection) {
+    long nowMs = loop.wallMs();
+    return HybridTs.min(History.start(collection, nowMs), HybridTs.of(nowMs, /* logical= */ 0))
+        .minusMs(config.iteratorMaxAge().toMillis());
+  }
+
+  /// Checks a collection whose schema or properties have changed. The failed compactions of older
+  /// segments are retried, because the function that failed may have been altered or dropped.
+  public void onAltered(CollectionMeta collection) {
+    CollectionId id = collection.id();
+    for (SegmentRecord record : segments.of(id).live()) {
+      if (record.meta().stats().schemaVersion() < collection.schema().version()
+          && attempts.delayNanos(record, TaskAttempts.COMPACTION) > 0) {
+        attempts.reset(id, List.of(record.id()), TaskAttempts.COMPACTION, () -> requestCheck(id));
+      }
+    }
+    requestCheck(id);
   }
 
   /// Returns why the compaction of a segment is reported as failed, or null if it is not.
@@ -382,9 +410,11 @@ public final class CompactionScheduler {
   /// Returns the oldest timestamp that an iterator or a read of the past may use.
   private HybridTs oldestRead(CollectionId id) {
     CollectionMeta collection = catalog.collection(id);
-    return HybridTs.min(
-        pins.oldest(id),
-        collection == null ? HybridTs.MAX : History.start(collection, loop.wallMs()));
+    return collection == null
+        ? HybridTs.MAX
+        : HybridTs.min(
+            HybridTs.max(pins.oldest(id), oldestPinnable(collection)),
+            History.start(collection, loop.wallMs()));
   }
 
   /// Returns the collection's live segments that no compaction or other task has reserved.
@@ -401,9 +431,15 @@ public final class CompactionScheduler {
     return config.targetMb();
   }
 
-  /// Returns whether a manual compaction must wait for [#whenIdle] to know all deleted rows.
-  boolean hasUnmatchedDeletes(CollectionId id) {
-    return matches.isRunning(id) || !unmatchedSegments(id, /* busy= */ Set.of()).isEmpty();
+  /// Returns whether a manual compaction must wait for [#whenIdle] to know all deleted rows, or
+  /// because it would otherwise skip a dropped field in the inputs of an automatic compaction.
+  boolean mustAwaitIdle(CollectionId id) {
+    CompactionPlanner planner = manualPlanner(id, CompactionPlanner.Mode.MANUAL);
+    return matches.isRunning(id)
+        || !unmatchedSegments(id, /* busy= */ Set.of()).isEmpty()
+        || segments.of(id).live().stream()
+            .map(SegmentRecord::meta)
+            .anyMatch(planner::storesDroppedField);
   }
 
   private List<SegmentRecord> unmatchedSegments(CollectionId id, Set<SegmentId> busy) {
@@ -466,20 +502,21 @@ public final class CompactionScheduler {
     submit(plan, hook);
   }
 
-  /// Runs a plan that a restart interrupted, or fails it if its attempts are exhausted.
-  void resume(CompactionPlan plan, CompletionHook hook) {
-    for (SegmentId input : plan.inputs()) {
-      SegmentRecord record = segments.of(plan.collection()).record(input);
-      String failure =
-          record == null
-              ? null
-              : attempts.failureOf(record, TaskAttempts.COMPACTION, /* isRunning= */ false);
+  /// Runs a compaction that a restart interrupted, or fails it if its attempts are exhausted.
+  void resume(
+      CollectionId id,
+      List<SegmentRecord> inputs,
+      @Nullable FieldId sortedBy,
+      CompletionHook hook) {
+    for (SegmentRecord record : inputs) {
+      String failure = attempts.failureOf(record, TaskAttempts.COMPACTION, /* isRunning= */ false);
       if (failure != null) {
         hook.onFailed(DbException.withExactMessage(ErrorCode.SERVICE_INTERNAL, failure));
         return;
       }
     }
-    submit(plan, hook);
+    List<SegmentMeta> metas = inputs.stream().map(SegmentRecord::meta).toList();
+    submit(manualPlanner(id, CompactionPlanner.Mode.MANUAL).planOf(metas, sortedBy), hook);
   }
 
   private void submit(CompactionPlan plan, CompletionHook hook) {

@@ -198,12 +198,12 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
 
   // Catalog events.
 
-  /// Checks for compactions, because the TTL, functions or compaction setting may have changed.
+  /// Checks for compactions, because the TTL, schema or compaction setting may have changed.
   @Override
   public void collectionAltered(CollectionMeta collection) {
     loop.post(() -> {
       if (started) {
-        compaction.requestCheck(collection.id());
+        compaction.onAltered(collection);
       }
     });
   }

@@ -113,7 +113,15 @@ public record DataCoordConfig(
               doc =
                   "Time after an iterator's last page for which its snapshot is protected from"
                       + " compaction.")
-          Duration iteratorIdleTimeout) {
+          Duration iteratorIdleTimeout,
+      @Key(
+              value = "elanus.iterator.maxAge",
+              unit = "s",
+              defaultValue = "24h",
+              doc =
+                  "Age of an iterator's snapshot, in addition to `elanus.history.seconds`, at which"
+                      + " its pages are rejected and it is no longer protected from compaction.")
+          Duration iteratorMaxAge) {
     public static final Compaction DEFAULT =
         new Compaction(
             /* auto= */ true,
@@ -124,7 +132,8 @@ public record DataCoordConfig(
             /* maxDeltas= */ 16,
             Duration.ofSeconds(5),
             Duration.ofMinutes(10),
-            Duration.ofMinutes(10));
+            Duration.ofMinutes(10),
+            Duration.ofHours(24));
 
     /// The maximum number of inputs of one compaction. It keeps the swap transaction within the
     /// operation limit of the metadata store.

@@ -149,6 +149,7 @@ class CompactionModelTest {
 
   @Test
   void pinnedRowsSurviveWhileDeltaLogsStayBounded() {
+    fixture.allowIteratorsOfAnyAge();
     preload(/* rows= */ 2000);
     HybridTs pin = new HybridTs(tick);
     Set<Entry> pinned = new HashSet<>(expected.values());

@@ -105,10 +105,13 @@ public final class Compactor {
           store,
           workspace);
     }
+    // A failing model must not keep a dropped field on disk. The next compaction embeds the rows.
+    boolean dropsField = kept.stream().anyMatch(input -> input.storesFieldOutside(schema));
     int version = schema.version();
     for (LiveRows input : kept) {
       IntPredicate isLive = current.liveOffsets(input);
-      ColumnBatch rows = backfill.apply(new RowGatherer(workspace).take(schema, input), isLive);
+      ColumnBatch stored = new RowGatherer(workspace).take(schema, input);
+      ColumnBatch rows = dropsField ? stored : backfill.apply(stored, isLive);
       writer.add(rows, input.timestamps());
       for (FunctionSchema function : schema.functions()) {
         if (function.needsBackfillOf(0)

@@ -1,5 +1,6 @@
 package io.elanus.role.data.compaction;
 
+import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.segment.sealed.SealedSegment;
 import java.util.stream.IntStream;
@@ -20,6 +21,10 @@ record LiveRows(SealedSegment segment, int[] rows) {
   /// Returns another selection of rows from the same segment.
   LiveRows withRows(int[] subset) {
     return new LiveRows(segment, subset);
+  }
+
+  boolean storesFieldOutside(CollectionSchema schema) {
+    return segment.columns().columns().keySet().stream().anyMatch(id -> schema.field(id) == null);
   }
 
   long[] timestamps() {

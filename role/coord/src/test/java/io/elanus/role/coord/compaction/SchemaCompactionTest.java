@@ -1,0 +1,203 @@
+package io.elanus.role.coord.compaction;
+
+import static io.elanus.role.coord.fixture.DataCoordFixture.COLLECTION_ID;
+import static io.elanus.role.coord.fixture.DataCoordFixture.CONTEXT;
+import static io.elanus.role.coord.fixture.DataCoordFixture.PARTITION_1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.SHARD_0;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elanus.base.column.SegmentStats;
+import io.elanus.base.error.DbException;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.FunctionSchema;
+import io.elanus.base.schema.FunctionType;
+import io.elanus.role.coord.fixture.DataCoordFixture;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.service.DataCoordService.CompactCollection;
+import io.elanus.wire.service.DataCoordService.CompactionOptions;
+import io.elanus.wire.service.DataCoordService.CompactionStatus;
+import io.elanus.wire.service.DataCoordService.FindCompaction;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/// Tests which segments are compacted after schema changes. The fake DataNode does not record the
+/// fields of its outputs, like that of an earlier build.
+final class SchemaCompactionTest {
+  private static final int FULL = 1_000_000;
+
+  private final DataCoordFixture fixture = new DataCoordFixture(/* shards= */ 1);
+
+  private CollectionSchema schema() {
+    return fixture.collection().schema();
+  }
+
+  private void alter(CollectionSchema schema) {
+    CollectionMeta after = fixture.collection().withSchema(schema);
+    fixture.catalog.collections.put(COLLECTION_ID, after);
+    fixture.dataCoord.collectionAltered(after);
+  }
+
+  private CollectionSchema with(String name) {
+    List<FieldSchema> fields = new ArrayList<>(schema().fields());
+    fields.add(FieldSchema.of(schema().nextFieldId().value(), name, DataType.INT64));
+    return schema().nextVersion(fields, List.of(), schema().functions());
+  }
+
+  private CollectionSchema without(String name) {
+    return schema()
+        .nextVersion(
+            schema().fields().stream().filter(field -> !field.name().equals(name)).toList(),
+            List.of(),
+            List.of());
+  }
+
+  private void addEmbeddingFunction() {
+    FunctionSchema function =
+        new FunctionSchema(
+            100, "f", "", FunctionType.TEXT_EMBEDDING, List.of("text"), List.of("num"), Map.of());
+    alter(
+        schema()
+            .nextVersion(
+                schema().fields(), List.of(), List.of(function.since(schema().version() + 1))));
+  }
+
+  private void flush(long id, int rows, CollectionSchema schema) {
+    SegmentStats stats = DataCoordFixture.stats(id, rows);
+    fixture.flush(
+        id,
+        new SegmentMeta.Location(COLLECTION_ID, PARTITION_1, SHARD_0),
+        new SegmentStats(
+            rows,
+            stats.sizeBytes(),
+            stats.minTs(),
+            stats.maxTs(),
+            schema.version(),
+            List.of(),
+            /* backfilledRows= */ 0,
+            SegmentStats.StoredFields.of(schema)));
+  }
+
+  private long compact() {
+    return fixture
+        .await(
+            fixture.dataCoord.compact(
+                CONTEXT, new CompactCollection(COLLECTION_ID, CompactionOptions.DEFAULT)))
+        .compactionId();
+  }
+
+  private CompactionStatus status(long job) {
+    return fixture.await(fixture.dataCoord.compactionStatus(CONTEXT, new FindCompaction(job)));
+  }
+
+  @Test
+  void rewritesOnceAndOnlyTheSegmentsThatStoreADroppedField() {
+    flush(1, FULL, schema());
+    alter(with("extra"));
+    flush(2, FULL, schema());
+    alter(without("extra"));
+    alter(with("extra"));
+    flush(3, FULL, schema());
+
+    fixture.threads.advance(Duration.ofHours(1));
+
+    assertThat(fixture.liveIds()).hasSize(3).contains(1L, 3L).doesNotContain(2L);
+    assertThat(fixture.dataNode.tasksStarted).isOne();
+  }
+
+  @Test
+  void rewritesSegmentsWithUnknownFieldsOnlyAfterADrop() {
+    fixture.flush(1, FULL);
+    alter(with("extra"));
+    fixture.threads.advance(Duration.ofHours(1));
+    assertThat(fixture.dataNode.tasksStarted).isZero();
+
+    fixture.catalog.collections.put(COLLECTION_ID, fixture.collection().withSchema(without("num")));
+    fixture.restart();
+    fixture.threads.advance(Duration.ofHours(1));
+
+    assertThat(fixture.dataNode.tasksStarted).isOne();
+  }
+
+  @Test
+  void manualCompactionWaitsForOneThatStartedBeforeTheDrop() {
+    fixture.dataNode.autoComplete = false;
+    fixture.flushFourSmallSegments();
+    fixture.threads.advance(Duration.ofSeconds(10));
+    alter(without("num"));
+
+    long job = compact();
+    assertThat(status(job).completed()).isFalse();
+    fixture.dataNode.autoComplete = true;
+    fixture.dataNode.finish(fixture.dataNode.compactions.getFirst());
+    fixture.threads.pump();
+
+    assertThat(status(job).completed()).isTrue();
+    assertThat(fixture.liveSegments())
+        .extracting(segment -> segment.stats().schemaVersion())
+        .containsExactly(schema().version());
+  }
+
+  @Test
+  void mergesSegmentsOfDifferentVersions() {
+    for (int id = 1; id <= 4; id++) {
+      flush(id, /* rows= */ 100, schema());
+      alter(with("added" + id));
+    }
+
+    fixture.threads.advance(Duration.ofMinutes(1));
+
+    assertThat(fixture.liveSegments()).hasSize(1);
+  }
+
+  @Test
+  void doesNotMergeASegmentThatAwaitsABackfillWithOthers() {
+    flush(1, /* rows= */ 100, schema());
+    addEmbeddingFunction();
+    flush(2, /* rows= */ 100, schema());
+    alter(with("extra"));
+    flush(3, /* rows= */ 100, schema());
+
+    long job = compact();
+    fixture.threads.pump();
+
+    assertThat(status(job).merges())
+        .extracting(merge -> merge.sources().size())
+        .containsExactlyInAnyOrder(1, 2);
+  }
+
+  @Test
+  void reclaimsTheOutputOfAFunctionWhoseBackfillWasRejected() {
+    flush(1, FULL, schema());
+    fixture.dataNode.failure = DbException.invalid("the model rejects a text");
+    addEmbeddingFunction();
+    fixture.threads.advance(Duration.ofMinutes(1));
+    fixture.dataNode.failure = null;
+
+    alter(without("num"));
+    fixture.threads.advance(Duration.ofMinutes(1));
+
+    assertThat(fixture.liveIds()).hasSize(1).doesNotContain(1L);
+  }
+
+  @Test
+  void leavesSegmentsThatAreAheadOfTheCatalogUntilItCatchesUp() {
+    CollectionSchema next = with("extra");
+    for (int id = 1; id <= 4; id++) {
+      flush(id, /* rows= */ 100, next);
+    }
+    compact();
+    fixture.threads.advance(Duration.ofMinutes(1));
+    assertThat(fixture.dataNode.tasksStarted).isZero();
+
+    alter(next);
+    fixture.threads.advance(Duration.ofMinutes(1));
+
+    assertThat(fixture.liveSegments()).hasSize(1);
+  }
+}
