@@ -199,7 +199,8 @@ def test_only_readers_see_the_details_of_stored_errors(server, model):
     notes("entities/insert", data=[{"id": 1, "text": "secret"}])
     notes("collections/flush")
     notes.add_embedding(model)
-    calls = {"jobs/import/describe": {"jobId": job["jobId"]}, "jobs/import/list": named, "collections/get_compaction_state": notes.compact()}
+    calls = {"jobs/import/describe": {"jobId": job["jobId"]}, "jobs/import/list": named,
+             "collections/get_compaction_state": notes.compact()}
     if LONG:  # An index fails after the backoff of several compactions.
         wait_for("the failure", lambda: notes.index_state() == "Failed", 120)
         calls["indexes/describe"] = named | {"indexName": "new"}

@@ -9,6 +9,7 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.id.VChannel;
 import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.HybridTs;
@@ -31,6 +32,7 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.History;
 import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
 import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.DataNodeService.Compact;
@@ -44,7 +46,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.BooleanSupplier;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -66,7 +68,8 @@ public final class CompactionScheduler {
   private static final Duration PAUSE_POLL_INTERVAL = Duration.ofMillis(200);
   private static final Duration TIMEOUT = Duration.ofHours(1);
   private static final Duration FLUSH_POLL_INTERVAL = Duration.ofMillis(20);
-  private static final Duration FLUSH_TIMEOUT = Duration.ofMinutes(5);
+  private static final Duration FLUSH_TIMEOUT = Duration.ofMinutes(1);
+  private static final int MAX_FLUSH_RETRIES = 10;
   private static final int MAX_TASKS = 10_000;
   static final ExponentialBackoff BACKOFF =
       new ExponentialBackoff(Duration.ofSeconds(5), Duration.ofMinutes(10));
@@ -89,8 +92,13 @@ public final class CompactionScheduler {
     /// during a long pause.
     boolean wasRemovedAsOrphan(String path);
 
-    /// Starts a flush. `callback` receives the tick that the checkpoints will reach.
-    void requestFlush(CollectionMeta collection, Consumer<CallOutcome<HybridTs>> callback);
+    /// Called at each check while delta logs wait for the collection's growing segments to be
+    /// flushed.
+    void requestFlush(CollectionMeta collection);
+
+    /// Starts the flush of one shard, and returns the tick that its checkpoint will reach.
+    CompletableFuture<HybridTs> flush(
+        CallContext context, CollectionMeta collection, VChannel shard);
 
     /// Returns whether finished compactions must wait before they replace their inputs.
     boolean isPaused();
@@ -307,7 +315,7 @@ public final class CompactionScheduler {
       }
     }
     if (deletes.needsFlush()) {
-      observer.requestFlush(collection, _ -> {}); // The next check repeats a failed request.
+      observer.requestFlush(collection);
     }
     if (awaitsRetry || planner.hasDeferredWork() || deletes.hasDeferredWork()) {
       toCheck.add(id);
@@ -559,39 +567,41 @@ public final class CompactionScheduler {
       next.run();
       return;
     }
-    observer.requestFlush(
-        collection,
+    VChannel shard = task.plan.location().vchannel();
+    loop.call(
+        "flush shard " + shard + " for a backfill",
+        FLUSH_TIMEOUT,
+        context ->
+            loop.scheduler()
+                .retry(
+                    () -> observer.flush(context, collection, shard),
+                    CompactionScheduler::flushRetryDelay)
+                .thenCompose(tick ->
+                    loop.poll(
+                        FLUSH_POLL_INTERVAL,
+                        FLUSH_TIMEOUT.multipliedBy(2),
+                        () ->
+                            task.cancellation.isCancelled()
+                                || segments
+                                    .of(collection.id())
+                                    .checkpointTick(shard)
+                                    .isAtLeast(tick))),
         outcome -> {
-          switch (outcome) {
-            case CallOutcome.Success<HybridTs>(var tick) -> awaitFlush(task, tick, next);
-            case CallOutcome.Failure<HybridTs>(var error) ->
-                onFailed(task, AttemptTracker.asOutage(error));
+          // The call times out before the poll does.
+          if (outcome instanceof CallOutcome.Failure<Boolean>(var error)) {
+            onFailed(task, AttemptTracker.asOutage(error));
+          } else {
+            next.run();
           }
         });
   }
 
-  private void awaitFlush(Task task, HybridTs tick, Runnable next) {
-    BooleanSupplier isFlushed =
-        () ->
-            segments
-                .of(task.plan.collection())
-                .checkpointTick(task.plan.location().vchannel())
-                .isAtLeast(tick);
-    loop.whenComplete(
-        loop.poll(
-            FLUSH_POLL_INTERVAL,
-            FLUSH_TIMEOUT,
-            () -> task.cancellation.isCancelled() || isFlushed.getAsBoolean()),
-        _ -> {
-          if (isFlushed.getAsBoolean()) {
-            next.run();
-          } else {
-            onFailed(
-                task,
-                DbException.withMessageSuffix(
-                    ErrorCode.SERVICE_UNAVAILABLE, "the flush for the backfill has not finished"));
-          }
-        });
+  /// A lost response would otherwise cost the much longer backoff of a compaction.
+  private static Duration flushRetryDelay(Throwable failure, int retries) {
+    if (retries == MAX_FLUSH_RETRIES) {
+      throw CallOutcome.errorOf(failure);
+    }
+    return FLUSH_POLL_INTERVAL;
   }
 
   /// Cancels the compactions whose collection or inputs were dropped.

@@ -306,13 +306,20 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
       return transfer.isCompactionPaused();
     }
 
+    /// The outcome is ignored, because the next check repeats the request.
     @Override
-    public void requestFlush(CollectionMeta collection, Consumer<CallOutcome<HybridTs>> callback) {
+    public void requestFlush(CollectionMeta collection) {
       loop.call(
           "flush collection " + collection.id() + " for a compaction",
           Duration.ofSeconds(10),
-          context -> sealer.seal(context, collection).thenApply(SegmentSealer.Sealed::tick),
-          callback);
+          context -> sealer.seal(context, collection),
+          _ -> {});
+    }
+
+    @Override
+    public CompletableFuture<HybridTs> flush(
+        CallContext context, CollectionMeta collection, VChannel shard) {
+      return sealer.seal(context, collection, List.of(shard)).thenApply(SegmentSealer.Sealed::tick);
     }
   }
 

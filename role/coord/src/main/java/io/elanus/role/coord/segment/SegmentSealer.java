@@ -58,8 +58,14 @@ public final class SegmentSealer {
   /// @return the sealed segments and the smallest tick of the messages. Each shard's checkpoint
   ///   reaches that tick once its sealed segments are flushed, even without further writes.
   public CompletableFuture<Sealed> seal(CallContext context, CollectionMeta collection) {
+    return seal(context, collection, collection.vchannels());
+  }
+
+  /// Like [#seal(CallContext, CollectionMeta)], for some of the shards.
+  public CompletableFuture<Sealed> seal(
+      CallContext context, CollectionMeta collection, List<VChannel> shards) {
     List<CompletableFuture<AppendResponse>> responses = new ArrayList<>();
-    for (VChannel vchannel : collection.vchannels()) {
+    for (VChannel vchannel : shards) {
       WalMessage message =
           WalMessage.of(vchannel, new Message.ManualFlush(collection.id(), List.of()));
       responses.add(
