@@ -100,8 +100,8 @@
     <hardwood.version>1.1.0.Beta3</hardwood.version>
     <awssdk.version>2.59.1</awssdk.version>
     <opentelemetry.version>1.68.0</opentelemetry.version>
-    <!-- The web console's libraries. -->
-    <preact.version>10.28.0</preact.version>
+    <!-- The web console's libraries. Preact's files are checked in; see decision 0017. -->
+    <preact.version>10.28.2</preact.version>
     <htm.version>3.1.1</htm.version>
     <uplot.version>1.6.30</uplot.version>
     <jmh.version>1.37</jmh.version>

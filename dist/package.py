@@ -117,6 +117,8 @@ def build_image(image):
     with open(TARGET / "release-training.log", "w") as log:
         if subprocess.call([image / "bin/elanus", "train"], env={**os.environ, "ELANUS_JAVA_HOME": str(runtime)}, stdout=log, stderr=log):
             sys.exit(f"release: the training run failed; see {log.name}")
+    # A second copy of RocksDB's library would not fit into the wheel, and it is extracted quickly from a jar without compression.
+    shutil.rmtree(image / "aot/native")
     for extra in EXTRAS:
         copy_libraries(image, extra)
     write_inventory(image)

@@ -26,7 +26,7 @@ if "archive" in launcher:
     os.environ["ELANUS_LAUNCHER"] = launcher
 with elanus.Server(settings={"elanus.model.folder": "models"}) as server:
     def run(*arguments):
-        return subprocess.check_output(["elanus", *arguments, "--uri", server.uri])
+        return subprocess.check_output(["elanus", *arguments], env={**os.environ, "ELANUS_URI": server.uri})
 
     run("import", "texts", "--collection", "notes")
     run("import", "recipe.txt", "--collection", "recipes", "--model", "none")

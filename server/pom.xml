@@ -50,16 +50,6 @@
               <overWriteReleases>true</overWriteReleases>
               <artifactItems>
                 <artifactItem>
-                  <groupId>org.webjars.npm</groupId><artifactId>preact</artifactId><version>${preact.version}</version>
-                  <includes>**/preact.umd.js,**/hooks.umd.js,**/LICENSE</includes>
-                  <fileMappers>
-                    <fileMapper implementation="org.codehaus.plexus.components.io.filemappers.FlattenFileMapper"/>
-                    <fileMapper implementation="org.codehaus.plexus.components.io.filemappers.RegExpFileMapper">
-                      <pattern>LICENSE</pattern><replacement>preact.LICENSE</replacement>
-                    </fileMapper>
-                  </fileMappers>
-                </artifactItem>
-                <artifactItem>
                   <groupId>org.mvnpm</groupId><artifactId>htm</artifactId><version>${htm.version}</version>
                   <includes>**/htm.umd.js,**/LICENSE</includes>
                   <fileMappers>

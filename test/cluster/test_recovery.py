@@ -95,7 +95,7 @@ def test_secondaries_are_upgraded_first_and_follow_an_undrop(tmp_path):
             restart(server)
         assert "elanus upgrade" in primary.run("undrop", status=1).stderr
         assert "run 'elanus upgrade' on it first" in primary.run("upgrade", "--yes", status=1).stderr
-        assert (primary.data / "FORMAT").read_text() == "1\n"
+        assert (primary.data / "FORMAT").read_text() == "2\n"
         for server in secondary, primary:
             server.run("upgrade", "--yes")
         assert (primary.data / "FORMAT").read_text() == "3\n"

@@ -60,7 +60,7 @@ def test_a_dry_run_installs_nothing(server, tmp_path):
     assert not any("a/dry" in path for _, path in Hub.requests)
 
 
-def test_an_exported_schema_installs_its_model(tmp_path, server):
+def test_an_exported_schema_installs_its_model_only_with_consent(tmp_path, server):
     models = ROOT / "test/testkit/src/main/resources/io/elanus/testkit/models"
     shutil.copytree(models / "embedder", tmp_path / "models/a/tiny")
     (tmp_path / "a.txt").write_text("text")
@@ -68,7 +68,14 @@ def test_an_exported_schema_installs_its_model(tmp_path, server):
         source.run("import", tmp_path / "a.txt", "--collection", "tiny", "--model", "a/tiny")
         source.run("export", "tiny", "--output", tmp_path / "tiny.parquet")
         assert "no public model [a/tiny]" in server.run("migrate", "--from", source.uri, status=1).stderr
-    assert "no public model [a/tiny]" in server.run("import", tmp_path / "tiny.parquet", "--collection", "tiny", status=1).stderr
+        source.run("import", tmp_path / "tiny.parquet", "--collection", "has_the_model")
+    command = "import", tmp_path / "tiny.parquet", "--collection", "tiny"
+    Hub.requests.clear()
+    assert "allow it with --model a/tiny" in server.run(*command, status=1).stderr
+    assert "no local model a/other" in server.run(*command, "--model", "a/other", status=2).stderr
+    assert Hub.requests == []
+    for consent in ["--model", "a/tiny"], ["--yes"]:
+        assert "no public model [a/tiny]" in server.run(*command, *consent, status=1).stderr
 
 
 def test_installation_requires_admin(server, tmp_path):

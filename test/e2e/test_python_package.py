@@ -3,12 +3,16 @@ import os
 import signal
 import subprocess
 import sys
+import urllib.error
+from pathlib import Path
 
 import elanus
+import pymilvus
 import pytest
 
-from harness import ELANUS, ROOT, rest
-from harness.process import is_running, wait_for
+from harness import ELANUS, ROOT, CallFailed, rest
+from harness.process import free_port, is_running, wait_for
+from harness.server import standalone
 
 
 @pytest.fixture(autouse=True)
@@ -29,13 +33,49 @@ def test_a_directory_has_one_server_at_a_time_and_keeps_its_data(tmp_path):
         assert rest.call(server.uri, "collections/list", {}) == ["notes"]
 
 
+def test_only_the_owner_can_use_the_server(tmp_path):
+    management_port, environment = free_port(), {**os.environ, "JAVA_OPTS": ""}
+    with elanus.Server(tmp_path / "data", {"common.http.managementPort": management_port}) as first:
+        client = pymilvus.MilvusClient(first.uri)
+        client.create_collection("notes", dimension=2)
+        client.close()
+        assert "notes" in subprocess.check_output([ELANUS, "collections"], env=environment | {"ELANUS_URI": first.uri}, text=True)
+        for token in "", "root:Milvus", "root:Milvus\0Milvus":
+            with pytest.raises(pymilvus.MilvusException):
+                pymilvus.MilvusClient(first.address, token=token)
+        with pytest.raises(urllib.error.HTTPError, match="401"):
+            rest.HTTP.open(f"http://127.0.0.1:{management_port}/api/v1/_collection/list")
+        public = Path(f"/proc/{first.pid}/cmdline").read_text() + repr(first)
+        os.kill(first.pid, signal.SIGKILL)
+    with elanus.Server(tmp_path / "data") as second:
+        for token in first.token, "root:Milvus":
+            with pytest.raises(CallFailed, match="401"):
+                rest.call(second.address, "collections/list", {}, {"Authorization": f"Bearer {token}"})
+        assert rest.call(second.address, "collections/list", {}, {"Authorization": f"Bearer {second.token}"}) == ["notes"]
+    password = first.token.removeprefix("root:")
+    assert password not in public
+    assert not any(password.encode() in file.read_bytes() for file in tmp_path.rglob("*") if file.is_file() and file.name != "ballast.tmp")
+    with standalone(tmp_path, token="root:Milvus", environment=environment) as server:
+        assert server.rest("collections/list") == ["notes"]
+
+
+def test_the_server_does_not_follow_a_stored_replication_topology(tmp_path):
+    environment = {**os.environ, "JAVA_OPTS": ""}
+    with standalone(tmp_path / "west", "msgChannel.chanNamePrefix.cluster=west", environment=environment) as secondary:
+        with standalone(tmp_path, environment=environment) as primary:
+            primary.run("replication", "add", "--target", secondary.uri)
+        with elanus.Server(primary.data) as server:
+            status = [ELANUS, "replication", "status", "--uri", server.uri]
+            wait_for("the refusal", lambda: b"allowedTargets" in subprocess.run(status, env=environment, capture_output=True).stdout)
+
+
 def test_a_temporary_directory_is_deleted_also_after_a_failed_start(tmp_path, monkeypatch):
     monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
     with pytest.raises(elanus.ServerError, match="proxy.maxDimension"):
         elanus.Server(settings={"proxy.maxDimension": "many"})
-    with elanus.Server(settings={"common.security.authorizationEnabled": True}) as server:
+    with elanus.Server(settings={"common.security.authorizationEnabled": False}) as server:
         assert list(tmp_path.iterdir()) == [server.directory]
-        assert rest.call(server.uri, "users/list", {}, {"Authorization": "Bearer root:Milvus"}) == ["root"]
+        assert rest.call(server.address, "collections/list", {}) == []
     server.close()
     assert list(tmp_path.iterdir()) == []
 

@@ -121,7 +121,7 @@ def test_a_project_on_jdk_17(release, tmp_path):
     jdks = [jdk for jdk in candidates if (jdk / "bin/javac").exists() and 'JAVA_VERSION="17' in (jdk / "release").read_text()]
     assert jdks, "install JDK 17, or set JAVA_17_HOME"
     project = shutil.copytree(ROOT / "test/outside/java17", tmp_path / "project")
-    for profile, count in ("!spring", 5), ("spring", 1):
+    for profile, count in ("!spring", 6), ("spring", 1):
         output = run("mvn", "-B", "-ntp", f"-P{profile}", f"-Dmaven.repo.local={tmp_path / 'repository'}", f"-Delanus.release={release}",
                      f"-Delanus.cache={tmp_path / 'cache'}", "test", cwd=project, env={**os.environ, "JAVA_HOME": str(jdks[0])})
         assert f"Tests run: {count}, Failures: 0, Errors: 0, Skipped: 0\n" in output

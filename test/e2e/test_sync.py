@@ -46,6 +46,19 @@ def create_with_model(client, name, schema, provider):
     client.create_collection(name, schema=schema, index_params=client.prepare_index_params("v", metric_type="L2"))
 
 
+def test_an_export_uses_its_provider_only_with_consent(server, provider, tmp_path):
+    client = MilvusClient(server.uri)
+    schema = client.create_schema().add_field("id", DataType.INT64, is_primary=True).add_field("text", DataType.VARCHAR, max_length=100)
+    create_with_model(client, "exported", schema, provider)
+    client.insert("exported", [{"id": 1, "text": "a"}])
+    server.run("export", "exported", "--output", tmp_path / "a.parquet")
+    command = "import", tmp_path / "a.parquet", "--collection", "adopted"
+
+    assert f"127.0.0.1:{provider.server_port}" in server.run(*command, status=1).stderr
+    assert not client.has_collection("adopted")
+    assert server.json(*command, "--yes")["rows"] == 1
+
+
 def sync(server, path, name, *options):
     result = server.json("import", path, "--collection", name, "--sync", *options)
     return result["rows"], result["written"], result["embedded"], result["removed"]

@@ -1,6 +1,7 @@
 """HTTP requests that are sent exactly once, and never through a proxy."""
 import http.client
 import json
+import re
 import urllib.request
 
 from harness import CallFailed
@@ -19,9 +20,13 @@ def get(url, timeout=3):
 
 
 def post(uri, route, body, headers=None, timeout=TIMEOUT_SECONDS):
-    """Calls the REST API and returns the whole response, whatever its code. Raises CallFailed if there is none."""
-    request = urllib.request.Request(f"{uri}/v2/vectordb/{route}", json.dumps(body).encode(),
-                                     {"Content-Type": "application/json"} | (headers or {}))
+    """Calls the REST API and returns the whole response, whatever its code. Raises CallFailed if there is none.
+
+    Credentials in `uri` are sent as the token.
+    """
+    scheme, token, host = re.fullmatch("(.*://)(?:(.*)@)?(.*)", uri).groups()
+    defaults = {"Content-Type": "application/json"} | ({"Authorization": f"Bearer {token}"} if token else {})
+    request = urllib.request.Request(f"{scheme}{host}/v2/vectordb/{route}", json.dumps(body).encode(), defaults | (headers or {}))
     try:
         with HTTP.open(request, timeout=timeout) as response:
             return json.load(response)

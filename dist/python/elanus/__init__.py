@@ -9,6 +9,7 @@ import atexit
 import collections
 import contextlib
 import os
+import secrets
 import shutil
 import subprocess
 import tempfile
@@ -21,7 +22,8 @@ __all__ = ["Server", "ServerError"]
 _IMAGE = Path(__file__).parent / "image"
 _RECORDED = 1767225600  # The modification time of the jars when the AOT cache was recorded.
 _READY = "elanus ready: "
-_DEFAULTS = {"proxy.bind": "127.0.0.1", "proxy.port": 0, "common.http.managementPort": -1}
+_DEFAULTS = {"proxy.bind": "127.0.0.1", "proxy.port": 0, "common.http.managementPort": -1, "common.security.authorizationEnabled": True,
+             "elanus.replication.allowedTargets": ""}
 _STOP_TIMEOUT_SECONDS = 15
 # These are meant for other JVMs, and may name agents that the runtime lacks.
 _JVM_VARIABLES = "JAVA_OPTS", "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS"
@@ -38,6 +40,7 @@ class ServerError(RuntimeError):
 class Server:
     """A standalone server on a free loopback port. The constructor returns once it accepts requests.
 
+    It requires a random password, which is new for every start.
     It stops at `close`, at the end of a `with` block, or when this process ends, even by `kill -9`.
 
     Args:
@@ -46,7 +49,9 @@ class Server:
         timeout: The seconds to wait for the server to recover its data.
 
     Attributes:
-        uri: The address for gRPC and REST clients, such as `http://127.0.0.1:40123`.
+        uri: The address with the password, for pymilvus, such as `http://root:PASSWORD@127.0.0.1:40123`. Do not log it.
+        address: The same without the password, for other gRPC and REST clients.
+        token: The credentials for those clients, as `root:PASSWORD`.
         directory: The absolute path of the data directory.
         pid: The id of the server's process.
 
@@ -59,9 +64,12 @@ class Server:
         for key, value in {**_DEFAULTS, **(settings or {})}.items():
             command += ["--set", f"{key}={_format(value)}"]
         environment = {name: value for name, value in _environment().items() if name not in _JVM_VARIABLES}
+        # Unlike its command line, the environment of a process is hidden from other users.
+        password = environment["ELANUS_SECURITY_PRIVATEPASSWORD"] = secrets.token_hex(16)
+        self.token = f"root:{password}"
         self._is_temporary = directory is None
         self.directory = Path(tempfile.mkdtemp(prefix="elanus") if directory is None else directory).expanduser().absolute()
-        self.uri = ""
+        self.address = ""
         self._output: collections.deque[str] = collections.deque(maxlen=20)
         self._settled = threading.Event()
         with _spawning:
@@ -72,13 +80,14 @@ class Server:
         self.pid = self._child.pid
         try:
             threading.Thread(target=self._read_output, name="elanus-output", daemon=True).start()
-            if not self._settled.wait(timeout) or not self.uri:
+            if not self._settled.wait(timeout) or not self.address:
                 problem = "did not start" if self._settled.is_set() else f"was not ready within {timeout} s"
                 raise ServerError("\n".join([f"the server {problem}", *self._output]))
         except BaseException:
             self._child.kill()
             self.close()
             raise
+        self.uri = self.address.replace("://", f"://{self.token}@")
 
     def _read_output(self):
         """Reads to the end, because a full pipe would block the server."""
@@ -86,8 +95,8 @@ class Server:
             for line in lines:
                 if not line.startswith("\tat "):  # A stack trace would displace its own message.
                     self._output.append(line.rstrip())
-                if line.startswith(_READY) and not self.uri:
-                    self.uri = line[len(_READY):].split()[0]
+                if line.startswith(_READY) and not self.address:
+                    self.address = line[len(_READY):].split()[0]
                     self._settled.set()
         self._settled.set()
 

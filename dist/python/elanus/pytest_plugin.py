@@ -12,7 +12,7 @@ def elanus_settings():
 
 @pytest.fixture(scope="session")
 def elanus_uri(elanus_settings):
-    """The URI of one Elanus server that all tests share."""
+    """The URI, with the password, of one Elanus server that all tests share."""
     with Server(settings=elanus_settings) as server:
         yield server.uri
 

@@ -46,13 +46,15 @@ final class ImportCommand implements Command {
       --sync                 Creates the collection, or makes it equal to PATH again: writes the rows that
                              are new or changed, and removes those that it imported and that are gone.
                              Repeat the command to resume it.
-      --yes                  Lets --sync remove more than half of its rows.
+      --yes                  Lets --sync remove more than half of its rows, and an export use the models and
+                             providers that it names.
       --embed COLUMN         Makes this text column searchable by meaning and by keywords (BM25). Can be
                              repeated (default: the column with the most text, unless there are vectors).
       --split                Splits the long texts of the first such column into passages, one per row.
       --model NAME           The embedding model: a Hugging Face repository with an ONNX file, which the
                              server downloads, or a model in the server's model directory. With 'none', only
-                             keywords are searched (default: Xenova/all-MiniLM-L6-v2).
+                             keywords are searched (default: Xenova/all-MiniLM-L6-v2). For an export, allows
+                             the server to download this model, which the file must name.
       --analyzer NAME        Splits the text into keywords: english, standard, chinese, or the parameters
                              of an analyzer as JSON (default: chosen by the script of the text).
       --primary-key COLUMN   The primary key (default: the column id if it is unique, else generated keys).
@@ -118,7 +120,7 @@ final class ImportCommand implements Command {
                   Terminal.number(input.skippedFiles())));
     }
     SchemaOptions options = new SchemaOptions(invocation, input);
-    checkTarget(invocation, target);
+    checkTarget(invocation, target, input);
     boolean syncs = invocation.has("sync") && !invocation.has("replace");
     boolean appends = invocation.has("append");
     boolean exists = appends || (syncs && target.exists());
@@ -196,12 +198,13 @@ final class ImportCommand implements Command {
       options.checkMatches(given);
       return withChecksums(invocation, target, given, input);
     }
-    if (!options.isEmpty()) {
+    if (!options.isEmpty(/* allowsModel= */ !exists)) {
       throw new UsageException(
           "the schema is that of the %s collection, so options cannot change it"
               .formatted(exists ? "existing" : "exported"));
     }
     if (!exists) {
+      models.checkConsent(given.schema(), invocation.options("model"), invocation.has("yes"));
       models.installFor(given.schema());
     }
     return given;
@@ -264,11 +267,11 @@ final class ImportCommand implements Command {
             Terminal.number(result.removed()));
   }
 
-  private static void checkTarget(Invocation invocation, RemoteCollection target) {
+  private static void checkTarget(Invocation invocation, RemoteCollection target, Input input) {
     invocation.checkExclusive("append", "replace");
     invocation.checkExclusive("append", "sync");
-    if (invocation.has("yes") && !invocation.has("sync")) {
-      throw new UsageException("--yes needs --sync");
+    if (invocation.has("yes") && !invocation.has("sync") && input.exportedCollection() == null) {
+      throw new UsageException("--yes needs --sync or an export");
     }
     if (!invocation.has("replace")
         && !invocation.has("sync")

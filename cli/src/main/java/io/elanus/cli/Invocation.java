@@ -11,6 +11,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.commons.cli.CommandLine;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// Confined to the command's thread, except for [#close].
 public final class Invocation implements AutoCloseable {
   private static final String DEFAULT_URI = "http://127.0.0.1:19530";
+  private static final Pattern URI_WITH_CREDENTIALS = Pattern.compile("(https?://)(.*)@(.*)");
 
   private final CommandLine line;
   private final Map<String, String> environment;
@@ -109,15 +112,18 @@ public final class Invocation implements AutoCloseable {
   }
 
   /// Returns a client of `uri`, with the TLS files of the options that start with `prefix`.
+  /// Credentials in the URI replace `token`, unless an option has given that.
   ApiClient client(String uri, String token, String prefix) {
     if (has(prefix + "cert") != has(prefix + "key")) {
       throw new UsageException("--%1$scert and --%1$skey must be given together".formatted(prefix));
     }
+    Matcher parts = URI_WITH_CREDENTIALS.matcher(uri);
+    boolean hasCredentials = parts.matches();
     ApiClient client =
         new ApiClient(
             new Endpoint(
-                Endpoint.parse(uri),
-                token,
+                Endpoint.parse(hasCredentials ? parts.group(1) + parts.group(3) : uri),
+                hasCredentials && !has(prefix + "token") && !has("login") ? parts.group(2) : token,
                 path(prefix + "ca"),
                 path(prefix + "cert"),
                 path(prefix + "key")),

@@ -101,8 +101,11 @@ final class SchemaOptions {
     return types;
   }
 
-  boolean isEmpty() {
-    return NAMES.stream().noneMatch(invocation::has);
+  /// Returns whether no option is given, apart from `--model` if that is allowed.
+  boolean isEmpty(boolean allowsModel) {
+    return NAMES.stream()
+        .filter(invocation::has)
+        .allMatch(name -> allowsModel && name.equals("model"));
   }
 
   /// Returns the columns whose type the user has chosen.

@@ -8,6 +8,9 @@ import io.elanus.cli.source.SchemaInference.Model;
 import io.elanus.cli.terminal.Progress;
 import io.elanus.cli.terminal.Terminal;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +30,54 @@ public record ServerModels(ApiClient client, Terminal terminal, boolean isDryRun
   /// Only a repository of the hub can be downloaded. For any other name, creating the collection
   /// tells whether the server has the model.
   private static final Pattern REPOSITORY = Pattern.compile("\\w[\\w.-]*/\\w[\\w.-]*");
+
+  /// Throws unless the user has agreed to each download and each remote provider that `schema`,
+  /// which comes from a file, needs. A dry run only reports them.
+  ///
+  /// @param named the values of `--model`, which `schema` must use
+  /// @param isConfirmed whether the user agrees to all of them
+  void checkConsent(CollectionSchema schema, List<String> named, boolean isConfirmed) {
+    List<String> unused = new ArrayList<>(named);
+    List<String> needed = new ArrayList<>();
+    for (FunctionSchema function : schema.functions()) {
+      Map<String, String> params = function.params();
+      String name = params.getOrDefault("model_name", "");
+      // The server ignores the case of a parameter's name.
+      if (params.entrySet().stream()
+          .anyMatch(each ->
+              each.getKey().equalsIgnoreCase("provider")
+                  && !each.getValue().equalsIgnoreCase("onnx"))) {
+        needed.add(
+            "send texts to a provider with the parameters " + params + " (allow it with --yes)");
+      } else if (named.contains(name)) {
+        unused.removeIf(name::equals);
+      } else if (REPOSITORY.matcher(name).matches() && isMissing(describe(name))) {
+        needed.add("download the model %1$s (allow it with --model %1$s)".formatted(name));
+      }
+    }
+    if (!unused.isEmpty()) {
+      throw new UsageException("the exported collection has no local model " + unused.getFirst());
+    }
+    if (!needed.isEmpty() && !isConfirmed) {
+      String message = "the file would make the server " + String.join(" and ", needed);
+      if (!isDryRun) {
+        throw new CommandException(message);
+      }
+      terminal.note(message);
+    }
+  }
+
+  private static ObjectNode request(String name) {
+    return JsonNodeFactory.instance.objectNode().put("modelName", name);
+  }
+
+  private JsonNode describe(String name) {
+    return client.rest("models/describe", request(name));
+  }
+
+  private static boolean isMissing(JsonNode status) {
+    return status.path("state").asString().equals("NotInstalled");
+  }
 
   /// Installs the models that the functions of `schema` use.
   void installFor(CollectionSchema schema) {
@@ -62,15 +113,14 @@ public record ServerModels(ApiClient client, Terminal terminal, boolean isDryRun
 
   /// Returns the model once it is ready, or null if a dry run finds it missing.
   @Nullable Model install(String name) {
-    ObjectNode request = JsonNodeFactory.instance.objectNode().put("modelName", name);
-    JsonNode status = client.rest("models/describe", request);
-    if (status.path("state").asString().equals("NotInstalled")) {
+    JsonNode status = describe(name);
+    if (isMissing(status)) {
       if (isDryRun) {
         terminal.note("the import would install the model " + name + " on the server");
         return null;
       }
       terminal.note("installing the model " + name + " on the server, which requires an admin");
-      status = client.rest("models/install", request);
+      status = client.rest("models/install", request(name));
     }
     try (Progress progress = new Progress(terminal, "downloading", "MB")) {
       while (status.path("state").asString().equals("Downloading")) {
@@ -78,7 +128,7 @@ public record ServerModels(ApiClient client, Terminal terminal, boolean isDryRun
             status.path("downloadedBytes").asLong() >> 20,
             status.path("totalBytes").asLong() >> 20);
         ApiClient.pause(POLL_INTERVAL);
-        status = client.rest("models/describe", request);
+        status = describe(name);
       }
     }
     if (!status.path("state").asString().equals("Ready")) {

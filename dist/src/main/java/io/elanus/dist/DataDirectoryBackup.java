@@ -1,8 +1,10 @@
 package io.elanus.dist;
 
+import io.elanus.cli.terminal.Terminal;
 import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.server.config.StartupException;
 import io.elanus.server.node.DataDirectory;
+import io.elanus.server.node.LinkCheck;
 import io.elanus.server.node.PrivateDirectory;
 import java.io.IOException;
 import java.nio.file.FileVisitOption;
@@ -18,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 
 /// An offline backup of a standalone server. It consists of `files/`, a copy of the data directory
 /// without transient files, and `SHA256SUMS` in the format of `sha256sum`. The checksum file is
@@ -26,11 +29,16 @@ import java.util.TreeMap;
 /// Not thread-safe.
 final class DataDirectoryBackup {
   private static final String FORMAT = "FORMAT";
+
+  /// The names that a server uses. A restore creates no others, and a backup deletes no others.
+  private static final Pattern OWN_NAME =
+      Pattern.compile("FORMAT|(meta|wal|objects|models)(/(?!\\.\\.?(/|$))[^/]+)+");
+
   private static final List<String> EXCLUDED =
       List.of(
           "LOCK",
           "logs",
-          "meta/native",
+          "meta/native", // A library that earlier builds cached.
           "objects/.tmp",
           "spill",
           DataDirectory.BALLAST,
@@ -71,6 +79,7 @@ final class DataDirectoryBackup {
     if (realPath(directory).startsWith(realPath(data))) {
       throw new IOException("the backup " + directory + " must not be within the data directory");
     }
+    rejectLinks();
     try (DataDirectory locked = DataDirectory.open(data)) {
       check.verify(locked);
       List<String> names = list(data);
@@ -88,7 +97,7 @@ final class DataDirectoryBackup {
         checksums.put(name, copier.copy(data.resolve(name), files.resolve(name)));
       }
       for (String name : list(files)) {
-        if (!checksums.containsKey(name)) {
+        if (!checksums.containsKey(name) && isOwn(name)) {
           Files.delete(files.resolve(name));
         }
       }
@@ -105,6 +114,8 @@ final class DataDirectoryBackup {
   /// @throws IOException if the backup is incomplete or corrupt, or `to` already contains data
   String restore(Path to) throws IOException {
     Path data = to.toAbsolutePath().normalize();
+    rejectLinks();
+    LinkCheck.run(data, name -> !name.equals(DataDirectory.LOST_AND_FOUND));
     if (!Files.exists(checksumFile)) {
       throw new IOException(
           Files.exists(incompleteMarker)
@@ -116,6 +127,15 @@ final class DataDirectoryBackup {
       throw new IOException(data + " already contains data; choose another directory");
     }
     Map<String, String> all = readChecksums(checksumFile);
+    for (String name : List.copyOf(all.keySet())) {
+      if (!data.resolve(name).normalize().startsWith(data)) {
+        throw new IOException("the backup lists a file outside its directory: " + name);
+      }
+      if (!isOwn(name)) {
+        Main.printMessage("not restoring " + Terminal.printable(name) + ", which is not data");
+        all.remove(name);
+      }
+    }
     rejectUnexpectedFiles(data, all.keySet());
     PrivateDirectory.create(data);
     List<String> names = new ArrayList<>(all.keySet());
@@ -124,16 +144,21 @@ final class DataDirectoryBackup {
     FileCopier copier = new FileCopier("restore", sizeBytes(files, names));
     for (String name : names) {
       String expected = all.getOrDefault(name, "");
-      Path target = data.resolve(name).normalize();
-      if (!target.startsWith(data)) {
-        throw new IOException("the backup lists a file outside its directory: " + name);
-      }
+      Path target = data.resolve(name);
       if (!copier.copy(files.resolve(name), target).equals(expected)) {
         Files.delete(target);
         throw new IOException("the backup is corrupt: " + files.resolve(name));
       }
     }
     return "%s has %d files, %d of them new".formatted(data, names.size(), copier.copied());
+  }
+
+  private void rejectLinks() throws IOException {
+    LinkCheck.run(directory, name -> name.equals("files") || name.startsWith("SHA256SUMS"));
+  }
+
+  private static boolean isOwn(String name) {
+    return OWN_NAME.matcher(name).matches() && !isExcluded(Path.of(name));
   }
 
   /// Protects an unrelated directory named `files` from being overwritten. A SHA256SUMS file alone
@@ -173,8 +198,8 @@ final class DataDirectoryBackup {
         : realPath(parent).resolve(parent.relativize(absolute));
   }
 
-  /// Returns the sorted relative paths of the files to back up. Includes dangling symbolic links,
-  /// so that the backup fails instead of silently omitting their data.
+  /// Returns the sorted relative paths of the files to back up. `root` must have passed the
+  /// [LinkCheck].
   private static List<String> list(Path root) throws IOException {
     List<String> names = new ArrayList<>();
     Files.walkFileTree(
@@ -202,7 +227,7 @@ final class DataDirectoryBackup {
   }
 
   private static boolean isExcluded(Path name) {
-    return EXCLUDED.stream().anyMatch(name::startsWith);
+    return name.endsWith(LinkCheck.CONSENT) || EXCLUDED.stream().anyMatch(name::startsWith);
   }
 
   private static long sizeBytes(Path root, List<String> names) throws IOException {

@@ -1,6 +1,7 @@
 package io.elanus.dist;
 
 import io.elanus.base.fs.LocalDirectory;
+import io.elanus.engine.storage.meta.embedded.RocksLibrary;
 import io.elanus.server.node.StandaloneNode;
 import io.elanus.server.node.TrainingRun;
 import java.nio.file.Files;
@@ -19,6 +20,7 @@ final class TrainCommand {
   private TrainCommand() {}
 
   static void run() throws Exception {
+    RocksLibrary.install();
     Path directory = Files.createTempDirectory("elanus-train");
     try {
       List<String> args =

@@ -136,6 +136,22 @@ class ConnectionOptionsTest {
   }
 
   @Test
+  void credentialsInTheUriRankBetweenTheOptionAndTheEnvironment() {
+    String rejected = uri + " rejected the token";
+
+    assertAllFail(
+        1, rejected, Map.of("ELANUS_TOKEN", ROOT), "--uri", uri.replace("//", "//ann:wrong@"));
+    assertAllFail(
+        1,
+        rejected,
+        Map.of(),
+        "--uri",
+        uri.replace("//", "//" + ROOT + "@"),
+        "--token",
+        "ann:wrong");
+  }
+
+  @Test
   void tlsFilesComeFromTheOptions() {
     String missing = directory.resolve("missing.pem").toString();
     Map<String, String> secure = Map.of("ELANUS_URI", "https://127.0.0.1:1");

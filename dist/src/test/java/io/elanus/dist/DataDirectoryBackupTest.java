@@ -3,15 +3,23 @@ package io.elanus.dist;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elanus.base.bytes.Sha256;
+import io.elanus.dist.backup.BackupLocation;
 import io.elanus.server.node.DataDirectory;
+import io.elanus.server.node.LinkCheck;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests offline backup and restore, including incremental, interrupted and corrupt backups.
 class DataDirectoryBackupTest {
@@ -106,11 +114,14 @@ class DataDirectoryBackupTest {
   }
 
   @Test
-  void followsSymbolicLinks() throws Exception {
+  void followsAllowedSymbolicLinks() throws Exception {
     Path disk = temp.resolve("disk");
     Files.move(data.resolve("objects"), disk);
     Files.createSymbolicLink(data.resolve("objects"), disk);
     Path link = Files.createSymbolicLink(temp.resolve("link"), data);
+    write(disk, LinkCheck.CONSENT, temp.toRealPath().resolve("other") + "\n");
+    assertThatThrownBy(() -> backup().create(link, _ -> {})).hasMessageContaining("symbolic link");
+    write(disk, LinkCheck.CONSENT, data.toRealPath() + "\n");
 
     assertThat(backup().create(link, _ -> {})).endsWith("3 files, 3 of them new");
     assertThat(backupDirectory.resolve("files/objects/segments/1/manifest")).hasContent("two");
@@ -121,6 +132,48 @@ class DataDirectoryBackupTest {
     assertThatThrownBy(() -> backup().create(link, _ -> {})).hasMessageContaining("objects");
     assertThat(backupDirectory.resolve("files/objects/segments/1/manifest")).hasContent("two");
     assertThat(backupDirectory.resolve("SHA256SUMS")).exists();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"files/wal/a/1.wal", "files/wal/a/2.wal.part", "SHA256SUMS.new"})
+  void rejectsLinksInABackup(String name) throws Exception {
+    backup().create(data, _ -> {});
+    write(data, "wal/a/2.wal", "new");
+    write(temp, "secret", "one");
+    Files.deleteIfExists(backupDirectory.resolve(name));
+    Files.createSymbolicLink(backupDirectory.resolve(name), temp.resolve("secret"));
+
+    assertThatThrownBy(() -> backup().restore(temp.resolve("restored"))).hasMessageContaining(name);
+    assertThatThrownBy(() -> backup().create(data, _ -> {})).hasMessageContaining(name);
+
+    assertThat(temp.resolve("secret")).hasContent("one");
+    assertThat(temp.resolve("restored")).doesNotExist();
+  }
+
+  @Test
+  void rejectsLinksInAnOnlineBackup() throws Exception {
+    Files.createSymbolicLink(Files.createDirectory(backupDirectory).resolve("backup-files"), data);
+
+    assertThatThrownBy(() -> BackupLocation.open(backupDirectory.toString(), Map.of(), true))
+        .hasMessageContaining("backup-files is a symbolic link");
+  }
+
+  @Test
+  void restoresAndDeletesOnlyKnownNames() throws Exception {
+    backup().create(data, _ -> {});
+    Path checksums = backupDirectory.resolve("SHA256SUMS");
+    String checksum = Sha256.hex("one".getBytes(StandardCharsets.UTF_8));
+    for (String name : List.of(".bashrc", "wal/../.profile", "meta/native/1/a.so")) {
+      write(backupDirectory, "files/" + name, "one");
+      Files.writeString(checksums, checksum + "  files/" + name + "\n", StandardOpenOption.APPEND);
+    }
+    Path restored = temp.resolve("restored");
+
+    assertThat(backup().restore(restored)).endsWith("3 files, 3 of them new");
+    assertThat(restored.toFile().list()).containsExactlyInAnyOrder("FORMAT", "wal", "objects");
+
+    backup().create(data, _ -> {});
+    assertThat(backupDirectory.resolve("files/.bashrc")).exists();
   }
 
   @Test

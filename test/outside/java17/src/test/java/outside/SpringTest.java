@@ -21,6 +21,7 @@ class SpringTest {
     try (var context = SpringApplication.run(SpringTest.class, "--elanus.directory=" + directory)) {
       assertEquals(0, ProcessHandle.current().children().count());
       assertTrue(context.getBean(ElanusProcess.class).uri().startsWith("http://127.0.0.1:"));
+      assertTrue(context.getBean(ElanusProcess.class).token().startsWith("root:"));
       assertTrue(Files.isDirectory(directory));
     }
     assertEquals(0, ProcessHandle.current().children().count());

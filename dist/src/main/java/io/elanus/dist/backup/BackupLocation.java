@@ -5,6 +5,7 @@ import io.elanus.adapter.s3.S3ObjectStore;
 import io.elanus.cli.UsageException;
 import io.elanus.engine.storage.object.LocalObjectStore;
 import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.server.node.LinkCheck;
 import io.elanus.server.node.PrivateDirectory;
 import java.io.IOException;
 import java.net.URI;
@@ -31,6 +32,7 @@ public final class BackupLocation {
       return openBucket(location, environment);
     }
     Path directory = Path.of(location);
+    LinkCheck.run(directory, name -> name.startsWith("backup-") || name.equals(".tmp"));
     if (create) {
       PrivateDirectory.create(directory);
     } else if (!Files.isDirectory(directory)) {

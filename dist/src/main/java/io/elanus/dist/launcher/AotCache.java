@@ -70,6 +70,8 @@ public final class AotCache {
     return List.of(
         "-Xbootclasspath/a:" + vectorApi,
         "@" + exports,
+        // The training run extracts RocksDB's library there, so it is as current as the cache.
+        "-Delanus.native=" + directory.resolve("native"),
         // The JVM turns these on by itself only if the Vector API is a module.
         "-XX:+UnlockExperimentalVMOptions",
         "-XX:+EnableVectorSupport",

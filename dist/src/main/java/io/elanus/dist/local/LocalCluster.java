@@ -6,6 +6,7 @@ import io.elanus.base.time.Deadline;
 import io.elanus.dist.local.Supervisor.Child;
 import io.elanus.server.config.ServerConfig;
 import io.elanus.server.config.StartupException;
+import io.elanus.server.node.LinkCheck;
 import io.elanus.server.node.PrivateDirectory;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -61,6 +62,7 @@ public final class LocalCluster implements AutoCloseable {
     this.clock = clock;
     this.progress = progress;
     checkDirectory(spec.data());
+    LinkCheck.run(spec.data(), name -> !name.equals("lost+found"));
     this.layout = new ClusterLayout(spec, progress);
     this.supervisor =
         new Supervisor(spec.data().resolve("logs"), spec.environment(), clock, progress);

@@ -8,9 +8,11 @@ import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -20,12 +22,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/// A standalone server in a child process, listening on a free loopback port. It stops when it is
-/// closed or when this JVM ends, even by `kill -9`.
+/// A standalone server in a child process, listening on a free loopback port. It requires a random
+/// [#token], and stops when it is closed or when this JVM ends, even by `kill -9`.
 ///
 /// ```java
 /// try (var db = ElanusProcess.start(Path.of("data"))) {
-///   var client = new MilvusClientV2(ConnectConfig.builder().uri(db.uri()).build());
+///   var config = ConnectConfig.builder().uri(db.uri()).token(db.token()).build();
+///   var client = new MilvusClientV2(config);
 /// }
 /// ```
 ///
@@ -36,18 +39,30 @@ public final class ElanusProcess implements AutoCloseable {
   private static final Duration START_TIMEOUT = Duration.ofMinutes(10);
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(15);
   private static final Map<String, String> DEFAULTS =
-      Map.of("proxy.bind", "127.0.0.1", "proxy.port", "0", "common.http.managementPort", "-1");
+      Map.of(
+          "proxy.bind",
+          "127.0.0.1",
+          "proxy.port",
+          "0",
+          "common.http.managementPort",
+          "-1",
+          "common.security.authorizationEnabled",
+          "true",
+          "elanus.replication.allowedTargets",
+          "");
 
   /// These are meant for the application's JVM, and may name its agents and debug port.
   private static final List<String> JVM_VARIABLES =
       List.of("JAVA_OPTS", "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS");
 
   private final Process child;
+  private final String token;
   private final @Nullable Path temporary;
   private final CompletableFuture<String> uri = new CompletableFuture<>();
 
-  private ElanusProcess(Process child, @Nullable Path temporary) {
+  private ElanusProcess(Process child, String token, @Nullable Path temporary) {
     this.child = child;
+    this.token = token;
     this.temporary = temporary;
   }
 
@@ -92,9 +107,16 @@ public final class ElanusProcess implements AutoCloseable {
     all.forEach((key, value) -> builder.command().addAll(List.of("--set", key + "=" + value)));
     JVM_VARIABLES.forEach(builder.environment()::remove);
     builder.environment().merge("PATH", "/usr/bin:/bin", (path, system) -> path + ":" + system);
+    byte[] random = new byte[16];
+    new SecureRandom().nextBytes(random);
+    String password = HexFormat.of().formatHex(random);
+    // Unlike its command line, the environment of a process is hidden from other users.
+    builder.environment().put("ELANUS_SECURITY_PRIVATEPASSWORD", password);
     ElanusProcess server =
         new ElanusProcess(
-            builder.redirectErrorStream(true).start(), isTemporary ? directory : null);
+            builder.redirectErrorStream(true).start(),
+            "root:" + password,
+            isTemporary ? directory : null);
     Thread reader = new Thread(server::readOutput, "elanus-output");
     reader.setDaemon(true);
     reader.start();
@@ -137,6 +159,11 @@ public final class ElanusProcess implements AutoCloseable {
   /// Returns the URI for gRPC and REST clients, such as `http://127.0.0.1:40123`.
   public String uri() {
     return uri.join();
+  }
+
+  /// Returns the credentials for clients, as `root:PASSWORD`. Every start has another password.
+  public String token() {
+    return token;
   }
 
   /// Stops the server, and returns once its ports and its directory are released. Idempotent.

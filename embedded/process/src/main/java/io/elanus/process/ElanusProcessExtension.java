@@ -59,6 +59,13 @@ public final class ElanusProcessExtension
     return server().uri();
   }
 
+  /// Returns the credentials for clients, as `root:PASSWORD`.
+  ///
+  /// @throws IllegalStateException if no test class is running
+  public String token() {
+    return server().token();
+  }
+
   private synchronized ElanusProcess server() {
     if (server == null) {
       throw new IllegalStateException(

@@ -26,6 +26,7 @@ import io.elanus.role.query.load.LoadedDataMemory;
 import io.elanus.role.query.load.SegmentLoader;
 import io.elanus.role.streaming.StreamingConfig;
 import io.elanus.server.rpc.InternalAuthConfig;
+import io.elanus.server.rpc.ReplicationTargets;
 import io.elanus.server.rpc.ReplicationTlsConfig;
 import io.elanus.server.transport.BrowserConfig;
 import io.elanus.server.transport.PortConfig;
@@ -48,7 +49,10 @@ public record NodeSettings(Frontend frontend, Coord coord, Workers workers, Memo
 
   /// Settings that secure browser access, internal RPC and replication.
   public record Security(
-      BrowserConfig browsers, InternalAuthConfig internal, ReplicationTlsConfig replication) {}
+      BrowserConfig browsers,
+      InternalAuthConfig internal,
+      ReplicationTlsConfig replication,
+      ReplicationTargets targets) {}
 
   /// Settings of the coordinator.
   public record Coord(
@@ -115,6 +119,7 @@ public record NodeSettings(Frontend frontend, Coord coord, Workers workers, Memo
     records.add(ImportConfig.class);
     records.add(ReplicationConfig.class);
     records.add(ReplicationTlsConfig.class);
+    records.add(ReplicationTargets.class);
     records.addAll(StreamingConfig.CONFIG_TYPES);
     records.add(QueryConfig.class);
     records.addAll(LoadDefaults.CONFIG_TYPES);
@@ -138,7 +143,8 @@ public record NodeSettings(Frontend frontend, Coord coord, Workers workers, Memo
             new Security(
                 ConfigBinder.bind(BrowserConfig.class, settings),
                 ConfigBinder.bind(InternalAuthConfig.class, settings),
-                ConfigBinder.bind(ReplicationTlsConfig.class, settings)),
+                ConfigBinder.bind(ReplicationTlsConfig.class, settings),
+                ConfigBinder.bind(ReplicationTargets.class, settings)),
             new ProxyConfig(
                 ConfigBinder.bind(ProxyConfig.Schema.class, settings),
                 ConfigBinder.bind(ProxyConfig.Requests.class, settings),

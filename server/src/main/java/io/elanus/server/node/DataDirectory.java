@@ -2,6 +2,7 @@ package io.elanus.server.node;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.fs.LocalDirectory;
 import io.elanus.server.config.StartupException;
 import io.elanus.wire.meta.ClusterVersion;
 import java.io.IOException;
@@ -31,6 +32,13 @@ public final class DataDirectory implements AutoCloseable {
   /// The file that holds disk space in reserve. It contains no data.
   public static final String BALLAST = "ballast.tmp";
 
+  /// The default directory of installed models.
+  static final String MODELS = "models";
+
+  /// The lowest `FORMAT` of a directory that this build has written to, whatever its cluster
+  /// version. Early builds accept format 1, but cannot read today's segments and indexes.
+  private static final int WRITTEN_FORMAT = ClusterVersion.RECOVERY;
+
   /// Files that a new volume or an interrupted first start can have before `FORMAT` is written.
   private static final List<String> OWN_FILES =
       List.of("LOCK", "FORMAT.tmp", "logs", LOST_AND_FOUND);
@@ -49,8 +57,8 @@ public final class DataDirectory implements AutoCloseable {
 
   /// Creates the directory if necessary, locks it and checks its format version.
   ///
-  /// @throws StartupException if it is locked, unwritable, of a newer format, or contains unrelated
-  ///   files
+  /// @throws StartupException if it is locked, unwritable, of a newer format, contains unrelated
+  ///   files or fails the [LinkCheck]
   public static DataDirectory open(Path root) throws StartupException {
     try {
       PrivateDirectory.create(root);
@@ -63,6 +71,7 @@ public final class DataDirectory implements AutoCloseable {
     FileChannel channel;
     try {
       rejectForeignDirectory(root); // Before the lock file is left in it.
+      rejectLinks(root);
       channel =
           FileChannel.open(
               root.resolve("LOCK"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
@@ -86,6 +95,14 @@ public final class DataDirectory implements AutoCloseable {
     return open(root);
   }
 
+  private static void rejectLinks(Path root) throws StartupException {
+    try {
+      LinkCheck.run(root, name -> !name.equals(LOST_AND_FOUND));
+    } catch (IOException e) {
+      throw new StartupException(String.valueOf(e.getMessage()), e);
+    }
+  }
+
   private static FileLock lock(Path root, FileChannel channel) throws StartupException {
     @Nullable FileLock lock;
     try {
@@ -103,6 +120,12 @@ public final class DataDirectory implements AutoCloseable {
           null);
     }
     return lock;
+  }
+
+  /// Makes the builds that cannot read this one's files refuse the directory. Call it before
+  /// writing any. Throws IO_FAILED on failure.
+  public void prepareForWriting() {
+    raiseFormat(WRITTEN_FORMAT);
   }
 
   /// Makes the builds that do not support `version` refuse the directory. Throws IO_FAILED on
@@ -131,13 +154,14 @@ public final class DataDirectory implements AutoCloseable {
         StandardOpenOption.WRITE,
         StandardOpenOption.SYNC);
     Files.move(temporary, root.resolve("FORMAT"), StandardCopyOption.ATOMIC_MOVE);
+    LocalDirectory.force(root);
   }
 
   private static int checkFormat(Path root) throws StartupException {
     Path file = root.resolve("FORMAT");
     try {
       if (!Files.exists(file)) {
-        writeFormat(root, ClusterVersion.INITIAL);
+        writeFormat(root, WRITTEN_FORMAT);
       }
       // Latin-1 decodes any bytes, so that damage is not reported as an I/O error.
       String text = Files.readString(file, StandardCharsets.ISO_8859_1).strip();

@@ -229,9 +229,12 @@ final class ServerRuntime implements AutoCloseable {
 
   /// Returns the services for the roles, which report their failures to `faults`.
   Host host(FaultHandler faults) {
+    NodeSettings.Security security = settings.frontend().security();
     ReplicationConnector peers =
-        new GrpcReplicationConnector(
-            loops(), threads().clock(), settings.frontend().security().replication());
+        security
+            .targets()
+            .restrict(
+                new GrpcReplicationConnector(loops(), threads().clock(), security.replication()));
     return new Host(
         threads(), rng, faults, metrics(), tracer, memory, peers, UnaryOperator.identity());
   }

@@ -59,7 +59,8 @@ public final class StandaloneNode extends ServerNode {
     String models = settings.get(MODEL_FOLDER);
     Settings complete =
         models == null || models.isEmpty()
-            ? settings.with(Map.of(MODEL_FOLDER, directory.resolve("models").toString()))
+            ? settings.with(
+                Map.of(MODEL_FOLDER, directory.resolve(DataDirectory.MODELS).toString()))
             : settings;
     StandaloneNode node =
         new StandaloneNode(directory.toString(), NodeSettings.bind(complete), tracer);
@@ -140,6 +141,7 @@ public final class StandaloneNode extends ServerNode {
           space.measure(budget);
         };
     check.run();
+    directory.prepareForWriting();
     monitor.repeat(DiskSpace.INTERVAL, check);
     monitor.watch("the disk", budget::problem);
     return storage;

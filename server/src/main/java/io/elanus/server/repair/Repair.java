@@ -198,7 +198,7 @@ public final class Repair {
   /// A collection cannot do without the files of its analyzers, so they are never just removed.
   private byte[] readOriginal(DataFile copy) throws IOException {
     for (FileResourceMeta resource : found.catalog.resources()) {
-      Path original = directory.objects().resolve(resource.path());
+      Path original = directory.objects().resolve(ObjectKeys.validate(resource.path()));
       if (resource.contentPath().equals(copy.path()) && Files.isRegularFile(original)) {
         byte[] content = Files.readAllBytes(original);
         if (resource.hasSameContentAs(Sha256.hex(content))) {
@@ -338,6 +338,7 @@ public final class Repair {
   /// crash. Logs move afterwards, so that they stay damaged until the checkpoints agree with their
   /// replacements.
   private Path apply() throws IOException {
+    directory.prepareForWriting();
     String prefix = ObjectKeys.QUARANTINE + "/" + quarantine.getFileName() + "/";
     try (MetaStore meta = RocksMetaStore.open(directory.meta(), threads);
         ObjectStore objects = new LocalObjectStore(directory.objects())) {
@@ -392,7 +393,7 @@ public final class Repair {
   /// Each store has its own quarantine, because it may be a file system of its own, and an
   /// unreadable file can be renamed but not copied.
   private void moveToQuarantine(Path store, String name) throws IOException {
-    if (Files.exists(store.resolve(name))) {
+    if (Files.exists(store.resolve(ObjectKeys.validate(name)))) {
       move(store.resolve(name), store.resolve(quarantine).resolve(name));
     }
   }

@@ -12,6 +12,9 @@ public record UserMeta(String name, String passwordHash, String description, Lis
   /// The built-in user, which is created on first start and cannot be dropped.
   public static final String ROOT = "root";
 
+  /// The initial password of root unless another is configured. It is publicly known.
+  public static final String DEFAULT_ROOT_PASSWORD = "Milvus";
+
   public UserMeta {
     roles = roles == null ? List.of() : List.copyOf(roles); // Absent in older records.
   }

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +31,7 @@ import org.slf4j.LoggerFactory;
 public final class TempFiles implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(TempFiles.class);
   private static final String LOCK_SUFFIX = ".lock";
+  private static final Pattern OWN_NAME = Pattern.compile("\\d+(\\.\\d+|\\.lock)?");
 
   private static final ReentrantLock ownersLock = new ReentrantLock();
 
@@ -51,7 +53,8 @@ public final class TempFiles implements AutoCloseable {
 
   /// Deletes orphaned files and registers a new owner.
   ///
-  /// @param directory an existing directory that contains only temporary files
+  /// @param directory an existing directory; files with other names than those of this class are
+  ///   kept
   public static TempFiles open(Path directory) throws IOException {
     ownersLock.lock();
     try {
@@ -101,8 +104,10 @@ public final class TempFiles implements AutoCloseable {
     Map<String, List<Path>> byOwner;
     try (Stream<Path> files = Files.list(directory)) {
       byOwner =
-          files.collect(
-              Collectors.groupingBy(TempFiles::ownerOf, TreeMap::new, Collectors.toList()));
+          files
+              .filter(file -> OWN_NAME.matcher(String.valueOf(file.getFileName())).matches())
+              .collect(
+                  Collectors.groupingBy(TempFiles::ownerOf, TreeMap::new, Collectors.toList()));
     }
     byOwner.keySet().removeAll(owners);
     for (Map.Entry<String, List<Path>> ownerFiles : byOwner.entrySet()) {

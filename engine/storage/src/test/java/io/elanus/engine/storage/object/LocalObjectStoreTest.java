@@ -27,6 +27,16 @@ class LocalObjectStoreTest extends PersistentObjectStoreContract {
   }
 
   @Test
+  void keepsUnknownFilesInTheTempDirectory() throws IOException {
+    Path draft = Files.writeString(directory.resolve("objects/.tmp/draft.txt"), "mine");
+
+    store.close();
+    store = open();
+
+    assertThat(draft).hasContent("mine");
+  }
+
+  @Test
   void deletesOrphanedTempFilesOnOpen() throws IOException {
     store.put("a", bytes("1"));
     Path temp = directory.resolve("objects/.tmp");

@@ -3,6 +3,7 @@ package io.elanus.role.coord.context;
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Key;
 import io.elanus.base.config.Settings;
+import io.elanus.wire.meta.UserMeta;
 import io.elanus.wire.meta.WritePolicy;
 import java.time.Duration;
 import java.util.Map;
@@ -181,7 +182,7 @@ public record CoordConfig(
           int maxUsers,
       @Key(
               value = "common.security.defaultRootPassword",
-              defaultValue = "Milvus",
+              defaultValue = UserMeta.DEFAULT_ROOT_PASSWORD,
               doc = "Initial password of the root user. Applies only to the first start.")
           String rootPassword) {}
 

@@ -1,6 +1,7 @@
 package io.elanus.role.proxy.access;
 
 import io.elanus.base.config.Key;
+import io.elanus.base.error.DbException;
 import java.util.Arrays;
 
 /// The settings for authentication and RBAC. Keys follow Milvus's configuration.
@@ -10,6 +11,14 @@ public record AccessConfig(
             defaultValue = "false",
             doc = "Whether clients must authenticate and are subject to RBAC.")
         boolean authorizationEnabled,
+    @Key(
+            value = "elanus.security.privatePassword",
+            defaultValue = "",
+            doc =
+                "A random password of at least 32 characters for root, which is never stored."
+                    + " While it is set, root's default password is rejected. The Python"
+                    + " package and `elanus-process` set it.")
+        String privatePassword,
     @Key(
             value = "common.security.superUsers",
             defaultValue = "",
@@ -47,6 +56,23 @@ public record AccessConfig(
             defaultValue = "1024",
             doc = "Maximum length of a role description, in bytes.")
         int maxRoleDescriptionLength) {
+  /// Attempts to guess the private password are not throttled, so it must be long.
+  private static final int MIN_PRIVATE_CHARS = 32;
+
+  /// Throws PARAMETER_INVALID if the private password is too short.
+  public AccessConfig {
+    if (!privatePassword.isEmpty() && privatePassword.length() < MIN_PRIVATE_CHARS) {
+      throw DbException.invalid(
+          "elanus.security.privatePassword needs at least " + MIN_PRIVATE_CHARS + " characters");
+    }
+  }
+
+  /// Omits the private password.
+  @Override
+  public String toString() {
+    return "AccessConfig[authorizationEnabled=" + authorizationEnabled + "]";
+  }
+
   boolean isSuperUser(String user) {
     return !user.isEmpty()
         && Arrays.stream(superUsers.split(",")).anyMatch(name -> name.strip().equals(user));

@@ -59,8 +59,7 @@ public final class AccessManager implements Authenticator, AutoCloseable {
       CallContext context, Credentials credentials, Peer peer) {
     return users
         .get(context)
-        .thenCompose(
-            snapshot -> passwords.verify(credentials, snapshot.user(credentials.user()), peer));
+        .thenCompose(snapshot -> snapshot.authenticate(credentials, peer, config, passwords));
   }
 
   /// Returns an authorizer that shares this manager's cache of users and grants.

@@ -47,8 +47,7 @@ public final class PollingAuthenticator implements Authenticator, AutoCloseable 
   public CompletableFuture<Boolean> authenticate(
       CallContext context, Credentials credentials, Peer peer) {
     return snapshot(context)
-        .thenCompose(
-            snapshot -> passwords.verify(credentials, snapshot.user(credentials.user()), peer));
+        .thenCompose(snapshot -> snapshot.authenticate(credentials, peer, config, passwords));
   }
 
   @Override

@@ -2,11 +2,16 @@ package io.elanus.role.proxy.access;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import io.elanus.role.proxy.api.Credentials;
 import io.elanus.role.proxy.api.ManagementAccess;
+import io.elanus.role.proxy.api.Peer;
 import io.elanus.wire.access.Operation;
 import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.UserMeta;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// A snapshot of all users and grants. The effective privileges of each user are computed lazily
@@ -26,6 +31,26 @@ final class RbacSnapshot {
 
   @Nullable UserMeta user(String name) {
     return rbac.users().get(name);
+  }
+
+  /// Implements [io.elanus.role.proxy.api.Authenticator#authenticate].
+  CompletableFuture<Boolean> authenticate(
+      Credentials credentials, Peer peer, AccessConfig config, PasswordVerifier passwords) {
+    UserMeta user = user(credentials.user());
+    if (!config.privatePassword().isEmpty() && credentials.user().equals(UserMeta.ROOT)) {
+      String password = credentials.password();
+      // Before the throttle, with which other users of the machine could lock out the owner.
+      if (MessageDigest.isEqual(
+          password.getBytes(StandardCharsets.UTF_8),
+          config.privatePassword().getBytes(StandardCharsets.UTF_8))) {
+        return CompletableFuture.completedFuture(true);
+      }
+      // Bcrypt repeats a password with NUL as the separator, so repetitions have the same hash.
+      if ((password + '\0').startsWith(UserMeta.DEFAULT_ROOT_PASSWORD + '\0')) {
+        user = null;
+      }
+    }
+    return passwords.verify(credentials, user, peer);
   }
 
   /// Returns the privileges of a user; an unknown user has none.

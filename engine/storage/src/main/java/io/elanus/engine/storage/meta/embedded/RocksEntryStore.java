@@ -118,7 +118,7 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
   }
 
   static RocksEntryStore open(Path directory, RocksOptions sizes, StoreHealth health, Mode mode) {
-    RocksLibrary.load(directory.resolve("native"));
+    RocksLibrary.load();
     try {
       return new RocksEntryStore(directory, sizes, health, mode);
     } catch (IOException | RocksDBException e) {

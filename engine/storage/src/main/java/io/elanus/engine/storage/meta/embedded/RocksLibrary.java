@@ -1,98 +1,95 @@
 package io.elanus.engine.storage.meta.embedded;
 
+import io.elanus.base.fs.LocalDirectory;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.JarURLConnection;
-import java.net.URL;
-import java.net.URLConnection;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
-import java.util.jar.JarEntry;
-import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDB;
 import org.rocksdb.util.Environment;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Loads RocksDB's native library from a cached copy in the store's directory. By default RocksDB
-/// extracts the library on every start, which dominates the time to open a store. That default is
-/// the fallback if the cache is unusable.
+/// Loads RocksDB's native library, which always comes from the installation and never from data.
+///
+/// Extracting the library from its jar dominates the time to open a store, so the launcher may name
+/// a directory with a copy. Otherwise a temporary copy is deleted as soon as it is loaded, unlike
+/// that of RocksDB's own loader, which a killed process leaves behind.
 ///
 /// Thread-safe.
-final class RocksLibrary {
+public final class RocksLibrary {
   private static final Logger log = LoggerFactory.getLogger(RocksLibrary.class);
+  private static final String DIRECTORY_PROPERTY = "elanus.native";
+
+  /// The name that `RocksDB.loadLibrary(paths)` expects.
+  private static final String FILE = Environment.getJniLibraryFileName("rocksdbjni");
+
   private static boolean loaded;
 
   private RocksLibrary() {}
 
+  /// Durably extracts the library into the directory in the system property `elanus.native`, if
+  /// that is set. Running processes keep the copy that they have loaded.
+  public static void install() throws IOException {
+    String directory = System.getProperty(DIRECTORY_PROPERTY);
+    if (directory != null && extractTo(Files.createDirectories(Path.of(directory)))) {
+      try (FileChannel file =
+          FileChannel.open(Path.of(directory, FILE), StandardOpenOption.WRITE)) {
+        file.force(true);
+      }
+    }
+  }
+
   /// Loads the library once per process. Must be called before any RocksDB object is created.
-  static synchronized void load(Path cache) {
+  static synchronized void load() {
     if (loaded) {
       return;
     }
-    Path directory = ensureUnpacked(cache);
-    if (directory != null) {
-      try {
-        RocksDB.loadLibrary(List.of(directory.toAbsolutePath().toString()));
-        loaded = true;
-        return;
-      } catch (UnsatisfiedLinkError e) {
-        // For example, the file system is mounted noexec.
-        log.atDebug().setCause(e).log("cannot load the cached native library");
-      }
+    String installed = System.getProperty(DIRECTORY_PROPERTY);
+    if (installed == null || !tryLoad(Path.of(installed))) {
+      loadTemporaryCopy();
     }
-    RocksDB.loadLibrary();
+    RocksDB.loadLibrary(); // Has no effect if one of the copies was loaded.
     loaded = true;
   }
 
-  /// Extracts the library unless this exact build is cached. Returns its directory, or null on
-  /// failure.
-  private static @Nullable Path ensureUnpacked(Path cache) {
-    String resource = Environment.getJniLibraryFileName("rocksdb");
-    URL url = RocksDB.class.getClassLoader().getResource(resource);
-    if (url == null) {
-      return null;
-    }
+  private static void loadTemporaryCopy() {
     try {
-      URLConnection connection = url.openConnection();
-      if (!(connection instanceof JarURLConnection jar)) {
-        return null;
+      Path directory = Files.createTempDirectory("elanus-rocksdb");
+      try {
+        if (extractTo(directory)) {
+          tryLoad(directory);
+        }
+      } finally {
+        LocalDirectory.deleteTree(directory);
       }
-      JarEntry entry = jar.getJarEntry();
-      if (entry == null || entry.getSize() <= 0) {
-        return null;
-      }
-      Path directory = cache.resolve(Long.toHexString(entry.getCrc()));
-      // RocksDB.loadLibrary(paths) expects this file name.
-      Path library = directory.resolve(Environment.getJniLibraryFileName("rocksdbjni"));
-      if (!Files.isRegularFile(library) || Files.size(library) != entry.getSize()) {
-        unpack(connection, library);
-      }
-      return directory;
     } catch (IOException e) {
-      log.atDebug().setCause(e).log("cannot cache the native library");
-      return null;
+      log.atDebug().setCause(e).log("cannot extract or delete the native library");
     }
   }
 
-  private static void unpack(URLConnection connection, Path library) throws IOException {
-    Path directory = library.resolveSibling("");
-    Files.createDirectories(directory);
-    Path temp = directory.resolve("unpacking");
+  private static boolean tryLoad(Path directory) {
     try {
-      try (InputStream in = connection.getInputStream()) {
-        Files.copy(in, temp, StandardCopyOption.REPLACE_EXISTING);
+      RocksDB.loadLibrary(List.of(directory.toAbsolutePath().toString()));
+      return true;
+    } catch (UnsatisfiedLinkError e) {
+      log.atDebug().setCause(e).log("cannot load the native library from {}", directory);
+      return false;
+    }
+  }
+
+  /// Returns false if the jar has no library for this platform.
+  private static boolean extractTo(Path directory) throws IOException {
+    try (InputStream in =
+        RocksDB.class.getResourceAsStream("/" + Environment.getJniLibraryFileName("rocksdb"))) {
+      if (in != null) {
+        Files.copy(in, directory.resolve(FILE), StandardCopyOption.REPLACE_EXISTING);
       }
-      try (FileChannel file = FileChannel.open(temp, StandardOpenOption.WRITE)) {
-        file.force(true);
-      }
-      Files.move(temp, library, StandardCopyOption.ATOMIC_MOVE);
-    } finally {
-      Files.deleteIfExists(temp); // Do not leave a partial file on a full disk.
+      return in != null;
     }
   }
 }
