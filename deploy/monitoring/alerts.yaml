@@ -66,6 +66,11 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The clock of {{ $labels.instance }} has stepped forward. Correct it before the process follows it."
+      - alert: ElanusTimestampsAhead
+        expr: elanus_clock_lead_seconds > 60
+        labels: {severity: critical}
+        annotations:
+          summary: "The timestamps are ahead of the clock of {{ $labels.instance }}. Correct the clock, or reset them."
       - alert: ElanusTasksFailing
         expr: sum by (job, task_type) (increase(elanus_datanode_tasks_total{status="fail",task_type=~"index|compaction|match"}[15m])) > 5
         for: 5m

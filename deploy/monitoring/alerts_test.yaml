@@ -80,9 +80,16 @@ tests:
     input_series:
       - {series: 'elanus_scrub_damaged_files{job="elanus"}', values: 0x10 1x5}
       - {series: 'elanus_clock_step_seconds{job="elanus",instance="a"}', values: 0x10 3600x5}
+      - {series: 'elanus_clock_lead_seconds{job="elanus",instance="a"}', values: 4x10 3600x5}
     alert_rule_test:
       - {alertname: ElanusDataDamaged, eval_time: 10m, exp_alerts: []}
       - {alertname: ElanusClockStepped, eval_time: 10m, exp_alerts: []}
+      - {alertname: ElanusTimestampsAhead, eval_time: 10m, exp_alerts: []}
+      - alertname: ElanusTimestampsAhead
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: elanus, instance: a}
+            exp_annotations: {summary: "The timestamps are ahead of the clock of a. Correct the clock, or reset them."}
       - alertname: ElanusDataDamaged
         eval_time: 12m
         exp_alerts:

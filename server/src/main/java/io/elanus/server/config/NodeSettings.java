@@ -110,6 +110,7 @@ public record NodeSettings(Frontend frontend, Coord coord, Workers workers, Memo
     records.add(CoordConfig.Roles.class);
     records.add(CoordConfig.Drops.class);
     records.add(CoordConfig.Writes.class);
+    records.add(CoordConfig.Time.class);
     records.add(PrivilegeGroupConfig.class);
     records.add(DataCoordConfig.Indexing.class);
     records.add(DataCoordConfig.Compaction.class);

@@ -87,7 +87,8 @@ public final class Reconciliation {
     }
     shards.forEach(this::reconcile);
     // Ids start at a timestamp and are consumed more slowly than timestamps advance.
-    raise(Tso.ID_KEY, clock.wallMs() << HybridTs.LOGICAL_BITS);
+    HybridTs ids = new HybridTs(get(Tso.ID_KEY, Long.class).orElse(0L));
+    raise(Tso.ID_KEY, ids.atMs(clock.wallMs()).value());
   }
 
   /// A shard that restarts at the end of the log.

@@ -43,6 +43,7 @@ final class CoordinatorMeters {
   private final MultiGauge imports;
   private final MultiGauge unindexedRows;
   private final MultiGauge failedIndexes;
+  private final MultiGauge timestampLead;
 
   @GuardedBy("this")
   private Deadline nextRefresh;
@@ -64,6 +65,8 @@ final class CoordinatorMeters {
             "Flushed rows that wait for an index, summed over all indexes");
     this.failedIndexes =
         gauge(registry, "elanus_index_failed", "Number of indexes with a failed build");
+    this.timestampLead =
+        gauge(registry, "elanus_clock_lead_seconds", "Lead of the timestamps over the clock");
   }
 
   private MultiGauge gauge(MeterRegistry registry, String name, String description) {
@@ -93,6 +96,7 @@ final class CoordinatorMeters {
     CallContext context = new CallContext(Deadline.after(clock, TIMEOUT), "metrics");
     set(collections, active.catalogView().collections().size());
     set(loaded, active.catalogView().loads().size());
+    set(timestampLead, active.timestampLeadMs() / 1000);
     return CompletableFuture.allOf(
         active
             .dataCoord()

@@ -57,6 +57,7 @@ class GoldenRecordsTest {
       catalog/start role.coord.catalog.Catalog$StartPositions
       catalog/user wire.meta.UserMeta
       coord/group-nodes role.coord.resourcegroup.ResourceGroupManager$GroupNodes
+      tso/timeline role.coord.context.Timeline
       import/begun role.coord.imports.InFlightFile
       import/end wire.message.Message$EndImport
       import/file role.coord.imports.ImportedFile

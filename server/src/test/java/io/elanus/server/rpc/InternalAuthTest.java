@@ -32,6 +32,11 @@ class InternalAuthTest {
     }
 
     @Override
+    public CompletableFuture<TimestampRange> timestampAt(CallContext context, TimeOfDay request) {
+      throw new AssertionError("not expected");
+    }
+
+    @Override
     public CompletableFuture<IdRange> allocId(CallContext context, AllocId request) {
       reached = true;
       return CompletableFuture.completedFuture(new IdRange(1, 1));

@@ -67,6 +67,11 @@ class RpcConnectionTest {
     }
 
     @Override
+    public CompletableFuture<TimestampRange> timestampAt(CallContext context, TimeOfDay request) {
+      throw new AssertionError("not expected");
+    }
+
+    @Override
     public CompletableFuture<IdRange> allocId(CallContext context, AllocId request) {
       return ids.apply(request);
     }

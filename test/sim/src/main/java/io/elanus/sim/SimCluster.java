@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -401,6 +402,15 @@ final class SimCluster implements Deployment {
                   crash(host);
                   jumpClock(host, -60_000);
                 }));
+  }
+
+  /// Returns what fails the health check of the active coordinator.
+  List<String> damage() {
+    return slots.values().stream()
+        .map(slot -> slot.process == null ? null : slot.process.coordinatorOrNull())
+        .filter(Objects::nonNull)
+        .flatMap(coordinator -> coordinator.damage().stream())
+        .toList();
   }
 
   void crashCoordinators() {

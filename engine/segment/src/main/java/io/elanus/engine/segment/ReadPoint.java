@@ -6,8 +6,8 @@ import io.elanus.base.time.HybridTs;
 /// not deleted at `readTs`.
 ///
 /// @param expired the TTL cutoff or the tick of a truncation, or zero if there is neither
-/// @param cutoffMs the TTL cutoff in epoch milliseconds, or 0. It also hides the replicated rows
-///   that the primary wrote by then.
+/// @param cutoffMs the TTL cutoff in epoch milliseconds, or 0. It also hides the rows of later
+///   eras, and the replicated rows, that were written by then.
 public record ReadPoint(HybridTs readTs, HybridTs expired, long cutoffMs) {
   /// Returns a snapshot in which rows do not expire.
   public static ReadPoint at(HybridTs readTs) {
@@ -34,6 +34,14 @@ public record ReadPoint(HybridTs readTs, HybridTs expired, long cutoffMs) {
   /// Returns whether a row with this timestamp is neither too new nor expired.
   public boolean covers(long rowTs) {
     return Long.compareUnsigned(rowTs, readTs.value()) <= 0
-        && Long.compareUnsigned(rowTs, expired.value()) > 0;
+        && Long.compareUnsigned(rowTs, expired.value()) > 0
+        && (cutoffMs == 0 || new HybridTs(rowTs).physicalMs() > cutoffMs);
+  }
+
+  /// Returns true only if [#covers] holds for all timestamps from `min` to `max`.
+  public boolean coversAll(HybridTs min, HybridTs max) {
+    return readTs.isAtLeast(max)
+        && covers(min.value())
+        && (cutoffMs == 0 || min.era() == max.era());
   }
 }

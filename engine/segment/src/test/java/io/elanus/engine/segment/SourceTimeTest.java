@@ -97,6 +97,34 @@ class SourceTimeTest {
   }
 
   @Test
+  void expiresRowsOfEveryEraByTheirOwnTime() {
+    HybridTs era = HybridTs.ZERO.nextEra();
+    GrowingRows mixed =
+        new GrowingRowStore(MemoryBudget.unlimited()).open(new SegmentId(2), HybridTs.ZERO, SCHEMA);
+    GrowingSegment unflushed = new GrowingSegment(mixed);
+    for (int i = 0; i < 4; i++) {
+      Column key = Column.fixed(DataType.INT64, 0, 1, MemorySegment.ofArray(new long[] {i}), null);
+      unflushed.append(
+          new ColumnBatch(1, Map.of(KEY.id(), key)),
+          (i < 2 ? HybridTs.ZERO : era).atMs(START_MS + i));
+    }
+    SegmentWriter writer = new SegmentWriter(store, "mixed", SCHEMA);
+    mixed.forEachChunk(writer::add);
+    writer.finish();
+    SealedSegment sealed = SealedSegment.open(store, "mixed");
+
+    for (Segment segment : List.of(unflushed, sealed)) {
+      for (int ms = -1; ms < 4; ms++) {
+        ReadPoint point = ReadPoint.of(era.atMs(NOW.physicalMs()), 2 * LAG_MS - ms);
+        assertThat(segment.select(point, null).toRows())
+            .isEqualTo(IntStream.range(ms + 1, 4).toArray());
+      }
+    }
+    sealed.release();
+    unflushed.release();
+  }
+
+  @Test
   void expiresAReplicatedImportByTheCommitOfThePrimary() {
     SegmentWriter.rewriteTimestamps(store, "segment", NOW, START_MS + 5);
     SealedSegment sealed = SealedSegment.open(store, "segment");

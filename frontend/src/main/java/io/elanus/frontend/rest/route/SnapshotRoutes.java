@@ -62,6 +62,8 @@ final class SnapshotRoutes {
 
   private CompletableFuture<ObjectNode> create(RestCall call) {
     JsonNode asOf = call.body().get("asOf");
+    History.Time time =
+        asOf == null || asOf.isNull() ? null : History.parse(JsonMembers.asString(asOf));
     return proxy
         .ddl(
             call.context(),
@@ -70,7 +72,8 @@ final class SnapshotRoutes {
                 call.collectionName(),
                 call.requireString("snapshotName"),
                 call.getString("description", ""),
-                asOf == null || asOf.isNull() ? null : History.parse(JsonMembers.asString(asOf))))
+                time == null ? null : time.ts(),
+                time != null && time.isTimeOfDay()))
         .thenApply(_ -> RestJson.data(NODES.objectNode()));
   }
 

@@ -55,6 +55,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -139,7 +140,8 @@ public final class Coordinator implements AutoCloseable {
                     runtime.tracer(), new BroadcasterMetrics(runtime.metrics()))),
             deps.config().broadcasts(),
             callbacks);
-    CoordinatorContext context = new CoordinatorContext(deps, store, rootCoord.catalog(), tso);
+    CoordinatorContext context =
+        new CoordinatorContext(deps, store, rootCoord.catalog(), tso, tso::timeline);
     this.dataCoord = new DataCoord(context, options.segments());
     this.queryCoord =
         new QueryCoord(
@@ -197,7 +199,7 @@ public final class Coordinator implements AutoCloseable {
         // A stale membership would make live nodes look as if they had lost their work.
         .thenCompose(_ -> deps.nodes().streaming().refresh())
         .thenCompose(_ -> channels.load())
-        .thenCompose(_ -> tso.start())
+        .thenCompose(_ -> tso.start(deps.config().time().resetOn()))
         .thenCompose(_ -> rootCoord.load())
         // DataCoord starts before channel assignment because StreamingNodes fetch checkpoints from
         // it while opening channels.
@@ -345,9 +347,15 @@ public final class Coordinator implements AutoCloseable {
         });
   }
 
-  /// Describes the damaged data that has been found; empty if there is none. Does not block.
+  /// Describes the damaged data that has been found, and timestamps that are ahead of the clock;
+  /// empty if there is neither. Does not block.
   public List<String> damage() {
-    return dataCoord.scrubber().problems();
+    return Stream.concat(dataCoord.scrubber().problems().stream(), tso.problem().stream()).toList();
+  }
+
+  /// Returns the time by which the timestamps are ahead of the clock. Does not block.
+  public long timestampLeadMs() {
+    return tso.leadMs();
   }
 
   /// Returns the StreamingNode that serves `pchannel`, or null while it is unassigned.

@@ -179,7 +179,8 @@ class CoordinatorTest {
             CoordConfig.DEFAULT.roles(),
             CoordConfig.DEFAULT.groups(),
             CoordConfig.DEFAULT.drops(),
-            CoordConfig.DEFAULT.writes());
+            CoordConfig.DEFAULT.writes(),
+            CoordConfig.DEFAULT.time());
 
     CoordinatorFixture.Instance instance = fixture.start();
     instance.threads.pump();

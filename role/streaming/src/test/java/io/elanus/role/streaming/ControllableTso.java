@@ -113,6 +113,11 @@ public final class ControllableTso implements TsoService {
   }
 
   @Override
+  public CompletableFuture<TimestampRange> timestampAt(CallContext context, TimeOfDay request) {
+    throw new AssertionError("not expected");
+  }
+
+  @Override
   public synchronized CompletableFuture<IdRange> allocId(CallContext context, AllocId request) {
     IdRange range = new IdRange(lastId + 1, request.count());
     lastId += request.count();

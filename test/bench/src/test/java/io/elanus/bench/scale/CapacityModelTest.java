@@ -100,6 +100,11 @@ class CapacityModelTest {
     }
 
     @Override
+    public CompletableFuture<TimestampRange> timestampAt(CallContext context, TimeOfDay request) {
+      throw new AssertionError("not expected");
+    }
+
+    @Override
     public CompletableFuture<IdRange> allocId(CallContext context, AllocId request) {
       throw new AssertionError("the batcher allocates no ids");
     }

@@ -6,6 +6,7 @@ import io.elanus.base.time.HybridTs;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.OffsetDateTime;
+import java.util.function.LongFunction;
 
 /// The period in which a collection can be read as it was (rule C-10).
 public final class History {
@@ -14,18 +15,26 @@ public final class History {
 
   private History() {}
 
+  /// The time of a read as a client gave it.
+  ///
+  /// @param isTimeOfDay whether only the physical part of `ts` counts, which the TSO must convert
+  public record Time(HybridTs ts, boolean isTimeOfDay) {
+    public long epochMs() {
+      return ts.physicalMs();
+    }
+  }
+
   /// Parses a hybrid timestamp, or an ISO 8601 time with an offset, which includes its whole
   /// millisecond. Throws PARAMETER_INVALID for anything else.
-  public static HybridTs parse(String text) {
+  public static Time parse(String text) {
     try {
-      return text.matches("[0-9]+")
-          ? new HybridTs(Long.parseUnsignedLong(text))
-          : HybridTs.of(
-              Math.clamp(
-                  OffsetDateTime.parse(text).toInstant().toEpochMilli(),
-                  0,
-                  HybridTs.MAX.physicalMs()),
-              HybridTs.LOGICAL_MASK);
+      if (text.matches("[0-9]+")) {
+        return new Time(new HybridTs(Long.parseUnsignedLong(text)), /* isTimeOfDay= */ false);
+      }
+      long timeMs = OffsetDateTime.parse(text).toInstant().toEpochMilli();
+      return new Time(
+          HybridTs.of(Math.clamp(timeMs, 0, HybridTs.MAX.physicalMs()), HybridTs.LOGICAL_MASK),
+          /* isTimeOfDay= */ true);
     } catch (NumberFormatException | DateTimeException | ArithmeticException e) {
       throw DbException.invalid(
               AS_OF,
@@ -37,9 +46,12 @@ public final class History {
 
   /// Returns the oldest timestamp that compactions must keep readable at `nowMs`, or [HybridTs#MAX]
   /// if the collection has no history.
-  public static HybridTs start(CollectionMeta collection, long nowMs) {
+  ///
+  /// @param timestampAt converts epoch milliseconds
+  public static HybridTs start(
+      CollectionMeta collection, long nowMs, LongFunction<HybridTs> timestampAt) {
     long historyMs = PropertyKeys.historyMs(collection.options().properties());
-    return historyMs == 0 ? HybridTs.MAX : HybridTs.of(nowMs, 0).minusMs(historyMs);
+    return historyMs == 0 ? HybridTs.MAX : timestampAt.apply(Math.max(0, nowMs - historyMs));
   }
 
   /// Returns the timestamp of a read as of `requested`.
@@ -48,7 +60,7 @@ public final class History {
   ///   the oracle can lag behind the client's clock
   /// @throws DbException PARAMETER_INVALID if the time is outside the history
   public static HybridTs resolve(CollectionMeta collection, HybridTs requested, HybridTs now) {
-    HybridTs start = start(collection, now.physicalMs());
+    HybridTs start = start(collection, now.physicalMs(), requested::atMs);
     if (start.equals(HybridTs.MAX)) {
       throw DbException.invalid(
           "time travel is disabled for collection "
@@ -59,7 +71,7 @@ public final class History {
     if (start.isAfter(requested)) {
       throw DbException.invalid(tooOld(requested, start) + " by " + PropertyKeys.HISTORY_SECONDS);
     }
-    if (requested.minusMs(1000).isAfter(now)) {
+    if (requested.era() > now.era() || requested.physicalMs() - 1000 > now.physicalMs()) {
       throw DbException.invalid(
           "cannot read as of " + format(requested) + ", because the time is " + format(now));
     }
@@ -70,12 +82,10 @@ public final class History {
   /// without the property accepts any, as in Milvus, whose SDKs resume iterators from a file. The
   /// maximum age of iterators applies in addition.
   ///
-  /// @param oldestPin the snapshot of the oldest open iterator
-  /// @throws DbException PARAMETER_INVALID if it precedes both that snapshot and the history
-  public static void checkPage(
-      CollectionMeta collection, HybridTs requested, HybridTs oldestPin, long nowMs) {
-    HybridTs oldest =
-        HybridTs.min(oldestPin, HybridTs.min(start(collection, nowMs), HybridTs.of(nowMs + 1, 0)));
+  /// @param oldest the start of the history, the snapshot of the oldest open iterator or the
+  ///   present, whichever is first
+  /// @throws DbException PARAMETER_INVALID if it precedes `oldest`
+  public static void checkPage(CollectionMeta collection, HybridTs requested, HybridTs oldest) {
     if (collection.options().properties().containsKey(PropertyKeys.HISTORY_SECONDS)
         && oldest.isAfter(requested)) {
       throw DbException.invalid(

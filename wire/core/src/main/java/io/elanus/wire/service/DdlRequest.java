@@ -390,16 +390,18 @@ public sealed interface DdlRequest {
   sealed interface Snapshots extends DdlRequest {}
 
   /// Captures the collection as the snapshot `name`, with a free-text `description`, as of the past
-  /// time `asOf` or, if that is null, now.
+  /// time `asOf` or, if that is null, now. With `isTimeOfDay`, only the physical part of `asOf`
+  /// counts.
   record CreateSnapshot(
       String database,
       String collection,
       String name,
       String description,
-      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable HybridTs asOf)
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable HybridTs asOf,
+      @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean isTimeOfDay)
       implements Snapshots {
     public CreateSnapshot(String database, String collection, String name, String description) {
-      this(database, collection, name, description, /* asOf= */ null);
+      this(database, collection, name, description, /* asOf= */ null, /* isTimeOfDay= */ false);
     }
   }
 

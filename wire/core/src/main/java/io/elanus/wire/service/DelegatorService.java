@@ -55,12 +55,15 @@ public interface DelegatorService {
   /// @param indexes the collection's index definitions
   /// @param view the sealed segments, which must already be loaded
   /// @param replica the replica that the delegator belongs to
+  /// @param clockReset the first timestamp after the last reset of the timestamps (rule T-08); zero
+  ///   or null if there was none
   record WatchShard(
       DataCoordService.ChannelRecovery recovery,
       LoadMeta load,
       List<IndexMeta> indexes,
       QueryView view,
-      int replica) {}
+      int replica,
+      @Nullable HybridTs clockReset) {}
 
   /// Requests that `replica` no longer serve the shard `vchannel`. Delayed watches of views below
   /// `version` are rejected from then on.

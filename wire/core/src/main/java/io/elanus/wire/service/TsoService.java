@@ -19,6 +19,13 @@ public interface TsoService {
   /// Allocates consecutive ids that are unique for the lifetime of the cluster.
   CompletableFuture<IdRange> allocId(CallContext context, AllocId request);
 
+  /// Returns one timestamp that follows all that were allocated until the end of a millisecond, and
+  /// precedes all later ones (rule T-07). Fails with `PARAMETER_INVALID` if it is unknown.
+  CompletableFuture<TimestampRange> timestampAt(CallContext context, TimeOfDay request);
+
+  /// The time `epochMs` by the coordinator's clock.
+  record TimeOfDay(long epochMs) {}
+
   /// Requests timestamps.
   ///
   /// @param count from 1 to 2^18

@@ -427,11 +427,6 @@ public final class SealedSegment implements Segment {
     return columns.rowTsAt(row);
   }
 
-  /// Returns whether every row's timestamp is within the snapshot.
-  private boolean coversAll(ReadPoint point) {
-    return point.readTs().isAtLeast(manifest.maxTs()) && manifest.minTs().isAfter(point.expired());
-  }
-
   private boolean coversNone(ReadPoint point) {
     return rows() == 0
         || manifest.minTs().isAfter(point.readTs())
@@ -488,7 +483,7 @@ public final class SealedSegment implements Segment {
       return selectKeys(point, filter, filter.lookup());
     }
     RowSet visible = deletes.visible(rows(), point.readTs().value());
-    boolean all = coversAll(point);
+    boolean all = point.coversAll(manifest.minTs(), manifest.maxTs());
     if (filter == null && all) {
       return visible == null ? Selection.all(rows()) : Selection.of(visible);
     }

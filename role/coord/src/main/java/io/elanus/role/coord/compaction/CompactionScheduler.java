@@ -15,6 +15,7 @@ import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.role.coord.context.CatalogView;
+import io.elanus.role.coord.context.Timeline;
 import io.elanus.role.coord.segment.AttemptTracker;
 import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.DataCoordConfig;
@@ -144,6 +145,7 @@ public final class CompactionScheduler {
   private final DataCoordConfig.Compaction config;
   private final Observer observer;
   private final Supplier<Set<SegmentId>> excluded;
+  private final Supplier<Timeline> timeline;
   private final AttemptTracker attempts;
   private final ReadPins pins;
   private final DataNodeSlots slots;
@@ -168,7 +170,9 @@ public final class CompactionScheduler {
       SchedulerDeps deps,
       DataCoordConfig.Compaction config,
       Observer observer,
-      Supplier<Set<SegmentId>> excluded) {
+      Supplier<Set<SegmentId>> excluded,
+      Supplier<Timeline> timeline) {
+    this.timeline = timeline;
     this.loop = deps.loop();
     this.catalog = deps.catalog();
     this.segments = deps.segments();
@@ -200,10 +204,14 @@ public final class CompactionScheduler {
   /// @throws DbException PARAMETER_INVALID if a client's timestamp is too old to be pinned
   public void pinReads(CollectionMeta collection, HybridTs readTs, boolean fromClient) {
     if (fromClient) {
-      History.checkPage(collection, readTs, pins.oldest(collection.id()), loop.wallMs());
+      long nowMs = loop.wallMs();
+      History.checkPage(
+          collection,
+          readTs,
+          HybridTs.min(oldestRead(collection.id(), nowMs), timeline.get().floor(nowMs + 1)));
     }
     if (readTs.isAtLeast(collection.createdTs())) { // No row is visible before the creation.
-      HybridTs oldest = oldestPinnable(collection);
+      HybridTs oldest = oldestPinnable(collection, loop.wallMs());
       if (oldest.isAfter(readTs)) {
         throw DbException.invalid(
             History.tooOld(readTs, oldest) + " by elanus.iterator.maxAge; start a new iterator");
@@ -214,10 +222,9 @@ public final class CompactionScheduler {
 
   /// The age of a pin is derived from its timestamp, so that neither another iterator nor a restart
   /// resets it. It counts from the start of the history, where a new iterator may begin.
-  private HybridTs oldestPinnable(CollectionMeta collection) {
-    long nowMs = loop.wallMs();
-    return HybridTs.min(History.start(collection, nowMs), HybridTs.of(nowMs, /* logical= */ 0))
-        .minusMs(config.iteratorMaxAge().toMillis());
+  private HybridTs oldestPinnable(CollectionMeta collection, long nowMs) {
+    long historyMs = PropertyKeys.historyMs(collection.options().properties());
+    return timeline.get().floor(Math.max(0, nowMs - historyMs - config.iteratorMaxAge().toMillis()));
   }
 
   /// Checks a collection whose schema or properties have changed. The failed compactions of older
@@ -283,8 +290,9 @@ public final class CompactionScheduler {
       backfillOnly(collection);
       return;
     }
-    HybridTs retained =
-        HybridTs.of(loop.wallMs() - config.retention().toMillis(), /* logical= */ 0);
+    long trustedMs = timeline.get().trustedMs(loop.wallMs());
+    long nowMs = hasExpiry(collection) ? trustedMs : loop.wallMs();
+    HybridTs retained = timeline.get().floor(nowMs - config.retention().toMillis());
     DeleteMatchPlanner deletes = new DeleteMatchPlanner(config, segments.of(id), retained);
     List<SegmentRecord> unmatched = deletes.plan(reservedSegments(id));
     List<SegmentRecord> due =
@@ -303,14 +311,16 @@ public final class CompactionScheduler {
           });
       return;
     }
-    HybridTs horizon = HybridTs.min(retained, oldestRead(id));
+    HybridTs horizon = HybridTs.min(retained, oldestRead(id, trustedMs));
     CompactionPlanner planner =
         new CompactionPlanner(
             config, segments.of(id), CompactionPlanner.Mode.AUTO, horizon, collection);
     logAbandoned(id);
     boolean awaitsRetry = awaitsRetry(id) || !unmatched.isEmpty();
     for (CompactionPlan plan : planner.plan(ineligibleSegments(id))) {
-      if (tasks.size() < MAX_TASKS) {
+      if (isPremature(plan, nowMs)) {
+        awaitsRetry = true;
+      } else if (tasks.size() < MAX_TASKS) {
         submit(plan, CompletionHook.NONE);
       }
     }
@@ -337,6 +347,7 @@ public final class CompactionScheduler {
       }
     }
     manualPlanner(id, CompactionPlanner.Mode.AUTO).plan(skipped).stream()
+        .filter(plan -> !isPremature(plan, timeline.get().trustedMs(loop.wallMs())))
         .limit(Math.max(0, MAX_TASKS - tasks.size()))
         .forEach(plan -> submit(plan, CompletionHook.NONE));
   }
@@ -410,19 +421,35 @@ public final class CompactionScheduler {
         .planClustering(reservedSegments(id), clusteringKey);
   }
 
+  /// Returns whether `plan` would expire rows by a timestamp that stems from a wrong clock.
+  private boolean isPremature(CompactionPlan plan, long nowMs) {
+    CollectionMeta collection = catalog.collection(plan.collection());
+    return collection != null
+        && hasExpiry(collection)
+        && plan.readTs().physicalMs() - nowMs > HybridTs.MAX_LEAD_MS;
+  }
+
+  private static boolean hasExpiry(CollectionMeta collection) {
+    return collection.ttlMs() > 0 || collection.expiryField() != null;
+  }
+
   private CompactionPlanner manualPlanner(CollectionId id, CompactionPlanner.Mode mode) {
     return new CompactionPlanner(
-        config, segments.of(id), mode, oldestRead(id), catalog.collection(id));
+        config, segments.of(id), mode, oldestRead(id, loop.wallMs()), catalog.collection(id));
   }
 
   /// Returns the oldest timestamp that an iterator or a read of the past may use.
-  private HybridTs oldestRead(CollectionId id) {
+  private HybridTs oldestRead(CollectionId id, long nowMs) {
     CollectionMeta collection = catalog.collection(id);
-    return collection == null
-        ? HybridTs.MAX
-        : HybridTs.min(
-            HybridTs.max(pins.oldest(id), oldestPinnable(collection)),
-            History.start(collection, loop.wallMs()));
+    if (collection == null) {
+      return HybridTs.MAX;
+    }
+    Timeline times = timeline.get();
+    HybridTs pin = HybridTs.max(pins.oldest(id), oldestPinnable(collection, nowMs));
+    // A client can pin a future time of an earlier era, by which no rows may expire.
+    return HybridTs.min(
+        pin.era() < times.at(loop.wallMs()).era() ? HybridTs.min(pin, pin.atMs(nowMs)) : pin,
+        History.start(collection, nowMs, times::floor));
   }
 
   /// Returns the collection's live segments that no compaction or other task has reserved.
@@ -528,6 +555,12 @@ public final class CompactionScheduler {
   }
 
   private void submit(CompactionPlan plan, CompletionHook hook) {
+    if (isPremature(plan, loop.wallMs())) {
+      hook.onFailed(
+          DbException.invalid(
+              "rows would expire too early, because the collection's timestamps are ahead of the clock"));
+      return;
+    }
     Task task = new Task(plan, hook);
     tasks.add(task);
     tasksByCollection.computeIfAbsent(plan.collection(), _ -> new LinkedHashSet<>()).add(task);

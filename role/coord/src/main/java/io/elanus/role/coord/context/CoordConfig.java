@@ -3,6 +3,7 @@ package io.elanus.role.coord.context;
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Key;
 import io.elanus.base.config.Settings;
+import io.elanus.base.error.DbException;
 import io.elanus.wire.meta.UserMeta;
 import io.elanus.wire.meta.WritePolicy;
 import java.time.Duration;
@@ -18,7 +19,8 @@ public record CoordConfig(
     Roles roles,
     PrivilegeGroupConfig groups,
     Drops drops,
-    Writes writes) {
+    Writes writes,
+    Time time) {
   public static final CoordConfig DEFAULT = bind(Settings.EMPTY);
 
   /// Reads the configuration, using defaults for missing keys.
@@ -34,7 +36,8 @@ public record CoordConfig(
         ConfigBinder.bind(Roles.class, settings),
         ConfigBinder.bind(PrivilegeGroupConfig.class, settings),
         ConfigBinder.bind(Drops.class, settings),
-        ConfigBinder.bind(Writes.class, settings));
+        ConfigBinder.bind(Writes.class, settings),
+        ConfigBinder.bind(Time.class, settings));
   }
 
   /// The number and the balancing of PChannels, and their names: `<clusterPrefix>-<dmlPrefix>_<i>`.
@@ -173,6 +176,22 @@ public record CoordConfig(
         properties.put(WritePolicy.REQUEST_IDS, "true");
       }
       return properties;
+    }
+  }
+
+  /// The recovery from a wrong clock.
+  public record Time(
+      @Key(
+              value = "elanus.clock.resetOn",
+              defaultValue = "",
+              doc =
+                  "Today's date in UTC, such as `2026-01-31`. If a coordinator starts on that date by its"
+                      + " clock, and the timestamps are more than a minute ahead, it resets them to the clock.")
+          String resetOn) {
+    public Time {
+      if (!resetOn.matches("([0-9]{4}-[0-9]{2}-[0-9]{2})?")) {
+        throw DbException.invalid("elanus.clock.resetOn", "a date such as 2026-01-31", resetOn);
+      }
     }
   }
 

@@ -13,6 +13,7 @@ import io.elanus.role.coord.compaction.CompactionScheduler;
 import io.elanus.role.coord.context.CatalogView;
 import io.elanus.role.coord.context.CoordinatorContext;
 import io.elanus.role.coord.context.SubCoordinator;
+import io.elanus.role.coord.context.Timeline;
 import io.elanus.role.coord.gc.GarbageCollector;
 import io.elanus.role.coord.index.IndexScheduler;
 import io.elanus.role.coord.scrub.OnlineRepair;
@@ -81,6 +82,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   private final OnlineRepair repair;
   private final WriteMetrics metrics;
   private final DataCoordConfig config;
+  private final Supplier<Timeline> timeline;
   private volatile SegmentListener listener = (_, _) -> {};
   private volatile SegmentUsage usage = (_, _, _) -> false;
   private volatile ImportHolds holds = ImportHolds.NONE;
@@ -92,6 +94,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
     this.loop = DataLoop.of(context.deps().runtime().threads(), "coord/data", MAILBOX_CAPACITY);
     this.config = config;
     this.catalog = context.catalog();
+    this.timeline = context.timeline();
     this.segments = new SegmentCatalog(context.store(), loop);
     this.metrics = new WriteMetrics(context.deps().runtime().metrics(), segments);
     // QueryCoord attaches itself after construction, so these read the fields on every call.
@@ -111,7 +114,11 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
         .register(context.deps().runtime().metrics());
     this.compaction =
         new CompactionScheduler(
-            deps, config.compaction(), new CompactionObserver(), () -> holds.unreadySegments());
+            deps,
+            config.compaction(),
+            new CompactionObserver(),
+            () -> holds.unreadySegments(),
+            timeline);
     this.jobs = new CompactionJobs(context.store(), loop, segments, compaction, ids);
     this.queries =
         new SegmentQueries(catalog, segments, indexing, compaction, config.indexing().minRows());
@@ -425,6 +432,10 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   ///   CHANNEL_NOT_FOUND if it is not a shard of a collection
   public ChannelRecovery recovery(VChannel vchannel) {
     return queries.recovery(vchannel);
+  }
+
+  public Timeline timeline() {
+    return timeline.get();
   }
 
   // Requests.

@@ -9,6 +9,7 @@ import io.elanus.role.coord.context.CatalogListener;
 import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.role.coord.context.CoordinatorDeps;
 import io.elanus.role.coord.context.MetadataBudget;
+import io.elanus.role.coord.tso.Tso;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.ClusterVersion;
@@ -47,6 +48,7 @@ final class DropRetention implements CatalogListener {
   private final Catalog catalog;
   private final DdlRunner runner;
   private final CoordinatorDeps deps;
+  private final Tso tso;
   private final CoordConfig.Drops config;
   private final AtomicBoolean isChecking = new AtomicBoolean();
   private final BooleanSupplier isSecondaryShort;
@@ -55,7 +57,12 @@ final class DropRetention implements CatalogListener {
   private int shortageBatch = 1;
 
   DropRetention(
-      Catalog catalog, DdlRunner runner, CoordinatorDeps deps, BooleanSupplier isSecondaryShort) {
+      Catalog catalog,
+      DdlRunner runner,
+      CoordinatorDeps deps,
+      Tso tso,
+      BooleanSupplier isSecondaryShort) {
+    this.tso = tso;
     this.isSecondaryShort = isSecondaryShort;
     this.catalog = catalog;
     this.runner = runner;
@@ -119,7 +126,7 @@ final class DropRetention implements CatalogListener {
   }
 
   private long expiresMs(Catalog.Retention retention) {
-    return retention.sinceMs() + config.retention().toMillis();
+    return tso.correctedMs(retention.sinceMs()) + config.retention().toMillis();
   }
 
   /// Returns a retained collection, or throws COLLECTION_NOT_FOUND.
@@ -174,11 +181,12 @@ final class DropRetention implements CatalogListener {
   private void check() {
     List<Catalog.Retention> retained =
         catalog.replicationState().isPrimary() ? catalog.retentions() : List.of();
-    long nowMs = deps.runtime().clock().wallMs();
-    long expired = retained.stream().filter(each -> nowMs >= expiresMs(each)).count();
+    long nowMs = tso.timeline().trustedMs(deps.runtime().clock().wallMs());
+    List<Catalog.Retention> expired =
+        retained.stream().filter(each -> nowMs >= expiresMs(each)).toList();
     String shortage = shortage();
-    if (expired > 0) {
-      expire(retained, expired, "its retention has ended", Duration.ZERO);
+    if (!expired.isEmpty()) {
+      expire(expired, expired.size(), "its retention has ended", Duration.ZERO);
     } else if (retained.size() > config.maxCollections()) {
       expire(
           retained,

@@ -181,7 +181,7 @@ public final class RootCoord {
     ReplicationDdl replication = new ReplicationDdl(catalog, runner, replicator, tso);
     RbacDdl access = new RbacDdl(catalog, runner, deps.config(), defaults.builtInRoleNames());
     DropRetention retention =
-        new DropRetention(catalog, runner, deps, replicator::isSecondaryShortOfSpace);
+        new DropRetention(catalog, runner, deps, tso, replicator::isSecondaryShortOfSpace);
     addListener(retention);
     startedServing.thenRun(retention::start);
     IndexReplacer replacer = new IndexReplacer(catalog, runner, dataCoord);

@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.time.Clock;
+import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.storage.object.ObjectVerifier;
 import io.elanus.role.coord.catalog.Catalog;
@@ -117,8 +118,12 @@ final class SnapshotDdl {
     if (context.idempotencyKey().isEmpty()) {
       checkNameUnused(collection, request.name());
     }
+    HybridTs asOf = request.asOf();
+    if (asOf != null && request.isTimeOfDay()) {
+      asOf = tso.timeline().endOf(asOf.physicalMs());
+    }
     return dataCoord
-        .capture(context, collection, request.asOf())
+        .capture(context, collection, asOf)
         .thenCompose(contents ->
             runner.run(
                 context,
@@ -129,7 +134,12 @@ final class SnapshotDdl {
                     request.database(),
                     request.collection(),
                     new CreateSnapshot(
-                        "", "", request.name(), request.description(), request.asOf())),
+                        "",
+                        "",
+                        request.name(),
+                        request.description(),
+                        request.asOf(),
+                        /* isTimeOfDay= */ false)),
                 () -> checkCreate(request, collection, contents)));
   }
 

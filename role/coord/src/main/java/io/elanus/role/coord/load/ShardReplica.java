@@ -329,7 +329,13 @@ final class ShardReplica implements QueryViewPlanner.Availability {
     QueryView queryView = next.toQueryView(context.nextVersion(), planner.readableFrom(next));
     session.watch(
         owner,
-        new WatchShard(recovery, loadOf(next), next.indexes(), queryView, placement.number()),
+        new WatchShard(
+            recovery,
+            loadOf(next),
+            next.indexes(),
+            queryView,
+            placement.number(),
+            context.dataCoord.timeline().reset()),
         next,
         shard::notifyUsageChanged);
   }

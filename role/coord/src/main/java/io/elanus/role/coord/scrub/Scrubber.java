@@ -149,7 +149,7 @@ public final class Scrubber {
         outcome -> {
           long lastMs = outcome instanceof CallOutcome.Success<Long>(var ms) ? ms : 0;
           if (!pass.isRunning) {
-            schedulePass(config.interval().minusMillis(loop.wallMs() - lastMs));
+            schedulePass(config.interval().minusMillis(Math.abs(loop.wallMs() - lastMs)));
           }
         });
   }

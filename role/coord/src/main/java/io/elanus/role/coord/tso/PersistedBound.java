@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 /// Thread-safe: `bound` is volatile and monotonic; all other state is guarded by `lock`.
 final class PersistedBound {
   private static final Logger log = LoggerFactory.getLogger(PersistedBound.class);
-  private static final ExponentialBackoff BACKOFF =
+  static final ExponentialBackoff BACKOFF =
       new ExponentialBackoff(Duration.ofMillis(10), Duration.ofSeconds(1));
 
   /// A fault that outlasts this many retries, about two seconds, is reported to impatient waiters.

@@ -10,22 +10,29 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.role.coord.context.FencedStore;
 import io.elanus.role.coord.context.Leadership;
+import io.elanus.role.coord.context.Timeline;
+import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.TsoService;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// The timestamp oracle (rules T-01 to T-03) and id allocator.
 ///
-/// An allocation is one compare-and-set and starts at `max(last + 1, wall clock)`. If the clock
-/// steps back, the logical counter keeps increasing; more than 2^18 timestamps in a millisecond
-/// carry into the physical time.
+/// An allocation is one compare-and-set. It starts after the last one, and no earlier than the
+/// [Timeline] says for the wall clock. If the timestamps are ahead of that, as after a restart or a
+/// backward step of the clock, a new timeline is persisted first (rules T-07 and T-08).
 ///
 /// Timestamps stay below a [PersistedBound] that is kept about three seconds ahead, and a restart
 /// continues from that bound. Allocation stops when the leader lease expires, so a coordinator's
@@ -38,10 +45,27 @@ import org.jspecify.annotations.Nullable;
 public final class Tso implements TsoService, AutoCloseable {
   public static final String TIMESTAMP_KEY = "tso/timestamp";
   public static final String ID_KEY = "tso/id";
+  private static final String TIMELINE_KEY = "tso/timeline";
+
+  private static final Logger log = LoggerFactory.getLogger(Tso.class);
 
   /// The distance by which the persisted bound is moved ahead: three seconds, in hybrid timestamp
   /// units.
   private static final long WINDOW = 3_000L << HybridTs.LOGICAL_BITS;
+
+  /// The distance if the bound is already a window ahead, so that restarts do not add up.
+  private static final long MIN_WINDOW = WINDOW / 30;
+
+  /// The lead over the timeline that is left to bursts of allocations.
+  private static final long TOLERANCE_MS = 20;
+
+  /// The skew of another cluster's clock that is waited out instead of being recorded.
+  private static final long MAX_WAIT_MS = 1000;
+
+  /// A longer downtime may be a wrong clock, and expired data is then kept for [#HOLD].
+  private static final Duration LONG_DOWNTIME = Duration.ofDays(1);
+
+  private static final Duration HOLD = Duration.ofHours(1);
 
   private static final int MAILBOX_CAPACITY = 65_536;
   private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(1);
@@ -65,6 +89,12 @@ public final class Tso implements TsoService, AutoCloseable {
   private final AtomicBoolean extendingIds = new AtomicBoolean();
   private final LongAdder calls = new LongAdder();
   private final LongAdder granted = new LongAdder();
+  private final AtomicBoolean isReported = new AtomicBoolean();
+  private volatile Timeline timeline = Timeline.INITIAL;
+
+  /// Confined to the loop.
+  private CompletableFuture<Void> lastChange = CompletableFuture.completedFuture(null);
+
   private volatile boolean open;
   private volatile Timers.@Nullable Cancellable refreshTimer;
 
@@ -81,9 +111,7 @@ public final class Tso implements TsoService, AutoCloseable {
     this.terms = terms;
     this.loop = threads.loop("coord/tso", MAILBOX_CAPACITY);
     this.scheduler = Scheduler.onLoop(threads, loop);
-    this.timestampBound =
-        new PersistedBound(
-            TIMESTAMP_KEY, store, scheduler, needed -> Math.max(needed, now()) + WINDOW);
+    this.timestampBound = new PersistedBound(TIMESTAMP_KEY, store, scheduler, this::boundFor);
     this.idBound = new PersistedBound(ID_KEY, store, scheduler, needed -> needed + ID_RANGE);
     FunctionCounter.builder("elanus_rootcoord_timestamp_calls", calls, LongAdder::sum)
         .description("Number of successful timestamp allocation calls.")
@@ -95,19 +123,35 @@ public final class Tso implements TsoService, AutoCloseable {
 
   /// Returns the wall clock as a hybrid timestamp with a logical counter of zero.
   private long now() {
-    return clock.wallMs() << HybridTs.LOGICAL_BITS;
+    return timeline.floor(clock.wallMs()).value();
+  }
+
+  private long boundFor(long needed) {
+    long now = now();
+    return Math.max(needed + MIN_WINDOW, Math.clamp(needed, now, now + WINDOW / 2) + WINDOW);
+  }
+
+  private HybridTs last() {
+    return new HybridTs(lastTimestamp.get());
   }
 
   /// Loads and extends the persisted bounds. Allocations fail with SERVICE_NOT_READY until this
   /// completes.
-  public CompletableFuture<Void> start() {
+  ///
+  /// @param resetOn the date in UTC on which timestamps that are far ahead of the clock are reset
+  public CompletableFuture<Void> start(String resetOn) {
     CompletableFuture<Void> timestamps =
-        timestampBound
-            .load()
+        store
+            .get(TIMELINE_KEY)
+            .thenCompose(stored -> {
+              stored.ifPresent(entry -> timeline = WireJson.read(entry.value(), Timeline.class));
+              return timestampBound.load();
+            })
             .thenCompose(bound -> {
-              lastTimestamp.set(bound - 1);
-              return timestampBound.extend(Math.max(bound, now()) + 1);
-            });
+              lastTimestamp.set(Math.max(0, bound - 1));
+              return save(timelineAtStart(resetOn));
+            })
+            .thenCompose(_ -> timestampBound.extend(Math.max(lastTimestamp.get(), now()) + 2));
     CompletableFuture<Void> ids =
         idBound
             .load()
@@ -118,19 +162,118 @@ public final class Tso implements TsoService, AutoCloseable {
     return CompletableFuture.allOf(timestamps, ids)
         .thenRun(() -> {
           open = true;
-          refreshTimer = scheduler.every(REFRESH_INTERVAL, this::extendWindowIfLow);
+          refreshTimer = scheduler.every(REFRESH_INTERVAL, this::refresh);
         });
   }
 
-  /// Extends the window while idle, so that the next caller does not wait for a write.
-  private void extendWindowIfLow() {
-    if (now() + WINDOW / 2 > timestampBound.bound()) {
-      extendWindow();
+  private Timeline timelineAtStart(String resetOn) {
+    long nowMs = clock.wallMs();
+    // A predecessor may have stopped between storing a timeline and storing its bound.
+    lastTimestamp.accumulateAndGet(timeline.reset().value(), Math::max);
+    HybridTs last = last();
+    if (leadMs() > HybridTs.MAX_LEAD_MS
+        && last.era() < HybridTs.MAX_ERA
+        && Instant.ofEpochMilli(nowMs).toString().startsWith(resetOn + "T")) {
+      log.atWarn().addKeyValue("leadMs", leadMs()).log("resetting the timestamps to the clock");
+      Timeline reset = timeline.resetAfter(last, nowMs);
+      lastTimestamp.set(reset.reset().value());
+      return reset;
     }
+    Timeline next = aligned(/* toleranceMs= */ 0);
+    if (last.value() != 0 && nowMs - last.physicalMs() > LONG_DOWNTIME.toMillis()) {
+      log.warn(
+          "by the clock, the server was down from {} to {}. If that is wrong, stop it and correct the clock; expired data is removed after {} minutes",
+          Instant.ofEpochMilli(last.physicalMs()),
+          Instant.ofEpochMilli(nowMs),
+          HOLD.toMinutes());
+      return next.holding(last, nowMs, HOLD);
+    }
+    return next;
   }
 
-  private void extendWindow() {
-    if (extendingWindow.compareAndSet(false, true)) {
+  /// Returns whether the timeline fails to explain that `last` was allocated before `timeMs`.
+  private boolean isAhead(HybridTs last, long timeMs) {
+    Timeline current = timeline;
+    return last.isAtLeast(current.at(timeMs)) && last.isAtLeast(current.exactFrom());
+  }
+
+  /// Returns a timeline that explains the last timestamp.
+  private Timeline aligned(long toleranceMs) {
+    HybridTs last = last();
+    long nowMs = clock.wallMs();
+    return isAhead(last, nowMs + toleranceMs) ? timeline.continuedAfter(last, nowMs) : timeline;
+  }
+
+  /// Persists the timeline that `next` supplies once the earlier changes have taken effect.
+  private CompletableFuture<Void> change(Supplier<Timeline> next) {
+    return loop.submit(
+        () -> {
+          lastChange = lastChange.thenCompose(_ -> save(next.get()));
+          return lastChange;
+        },
+        this::notServing);
+  }
+
+  private CompletableFuture<Void> save(Timeline next) {
+    if (next.equals(timeline)) {
+      return CompletableFuture.completedFuture(null);
+    }
+    return scheduler
+        .retry(
+            () -> store.put(TIMELINE_KEY, WireJson.write(next)),
+            (_, retries) -> {
+              if (store.isDeposed()) {
+                throw notServing();
+              }
+              return PersistedBound.BACKOFF.delay(retries);
+            })
+        .thenRun(() -> timeline = next);
+  }
+
+  public Timeline timeline() {
+    return timeline;
+  }
+
+  /// Returns the time by which the timestamps are ahead of the clock, or 0.
+  public long leadMs() {
+    return Math.max(0, last().physicalMs() - clock.wallMs());
+  }
+
+  /// Describes timestamps that are far ahead of the clock, and the remedy.
+  public Optional<String> problem() {
+    long leadMs = leadMs();
+    return leadMs <= HybridTs.MAX_LEAD_MS
+        ? Optional.empty()
+        : Optional.of(
+            "the timestamps are %d s ahead of the clock, which shows %s, so rows expire too early. Correct the clock if it is wrong. If it was wrong earlier, %s"
+                .formatted(
+                    leadMs / 1000,
+                    Instant.ofEpochMilli(clock.wallMs()),
+                    last().era() < HybridTs.MAX_ERA
+                        ? "restart the server or the coordinators with elanus.clock.resetOn set to today's date in UTC"
+                        : "no further reset is possible; migrate the data to a new server"));
+  }
+
+  /// Returns a recorded time of day, or the time of the reset if a wrong clock put it in the
+  /// future.
+  public long correctedMs(long recordedMs) {
+    HybridTs reset = timeline.reset();
+    long latestMs = Math.max(last().physicalMs(), clock.wallMs()) + HybridTs.MAX_LEAD_MS;
+    return recordedMs > latestMs && reset.value() != 0 ? reset.physicalMs() : recordedMs;
+  }
+
+  private void refresh() {
+    Optional<String> problem = problem();
+    if (!isReported.getAndSet(problem.isPresent())) {
+      problem.ifPresent(log::error);
+    }
+    // While idle too, so that the next caller does not wait for a write.
+    extendWindowIfEndsBy(clock.wallMs() + 1500);
+  }
+
+  private void extendWindowIfEndsBy(long timeMs) {
+    if (timeline.at(timeMs).value() > timestampBound.bound()
+        && extendingWindow.compareAndSet(false, true)) {
       timestampBound
           .extend(timestampBound.bound() + 1)
           .whenComplete((_, _) -> extendingWindow.set(false));
@@ -155,8 +298,17 @@ public final class Tso implements TsoService, AutoCloseable {
     ChannelTerm owner = request.tickFor();
     while (open) {
       long first = tryGrant(count);
+      if (first == 0) {
+        return retryAfter(change(() -> aligned(TOLERANCE_MS)), context, request);
+      }
       if (first < 0) {
-        return waitForWindow(context, request, -first);
+        // Background work has no deadline, and waits until the metadata store recovers.
+        return retryAfter(
+            context.deadline().isNone()
+                ? timestampBound.extend(-first)
+                : timestampBound.extendOrFail(-first),
+            context,
+            request);
       }
       // Check the term and the lease after allocating. If they were checked first, a new owner or
       // coordinator could obtain a smaller timestamp in between.
@@ -173,12 +325,16 @@ public final class Tso implements TsoService, AutoCloseable {
     return CompletableFuture.failedFuture(notServing());
   }
 
-  /// Returns the first of `count` timestamps, or the negated required bound if they exceed the
-  /// window.
+  /// Returns the first of `count` timestamps, the negated required bound if they exceed the window,
+  /// or 0 if the timeline must change first.
   private long tryGrant(int count) {
     while (true) {
       long previous = lastTimestamp.get();
-      long first = Math.max(previous + 1, now());
+      long nowMs = clock.wallMs();
+      if (isAhead(new HybridTs(previous), nowMs + TOLERANCE_MS)) {
+        return 0;
+      }
+      long first = Math.max(previous + 1, timeline.at(nowMs).value());
       long end = first + count;
       long bound = timestampBound.bound();
       if (end > bound) {
@@ -186,24 +342,24 @@ public final class Tso implements TsoService, AutoCloseable {
       }
       if (lastTimestamp.compareAndSet(previous, end - 1)) {
         // Extend in the background before the window runs out.
-        if (bound - end < WINDOW / 3) {
-          extendWindow();
-        }
+        extendWindowIfEndsBy(nowMs + 1000);
         return first;
       }
     }
   }
 
-  private CompletableFuture<TimestampRange> waitForWindow(
-      CallContext context, AllocTimestamp request, long needed) {
-    // Background work has no deadline, and waits until the metadata store recovers.
-    CompletableFuture<?> extended =
-        context.deadline().isNone()
-            ? timestampBound.extend(needed)
-            : timestampBound.extendOrFail(needed);
+  private CompletableFuture<TimestampRange> retryAfter(
+      CompletableFuture<?> write, CallContext context, AllocTimestamp request) {
     CompletableFuture<TimestampRange> granted =
-        extended.thenComposeAsync(_ -> allocTimestamp(context, request), loop);
+        write.thenComposeAsync(_ -> allocTimestamp(context, request), loop);
     return scheduler.withDeadline(context.deadline(), granted);
+  }
+
+  @Override
+  public CompletableFuture<TimestampRange> timestampAt(CallContext context, TimeOfDay request) {
+    // The allocation brings the timeline up to date, and checks the leadership.
+    return allocTimestamp(context, new AllocTimestamp(1, /* tickFor= */ null))
+        .thenApply(_ -> new TimestampRange(timeline.endOf(request.epochMs()), 1));
   }
 
   private static DbException deposedOwner(ChannelTerm owner) {
@@ -240,8 +396,16 @@ public final class Tso implements TsoService, AutoCloseable {
 
   /// Makes all later timestamps exceed `ts`, a timestamp of another cluster whose data is adopted.
   public CompletableFuture<Void> advanceTo(HybridTs ts) {
-    return timestampBound
-        .extend(ts.value() + 1)
+    long nowMs = clock.wallMs();
+    long waitMs = ts.physicalMs() - nowMs;
+    // A constant skew would otherwise add to the timeline with every heartbeat.
+    CompletableFuture<?> waited =
+        isAhead(ts, nowMs + 1) && waitMs > 0 && waitMs <= MAX_WAIT_MS
+            ? scheduler.delay(Duration.ofMillis(waitMs))
+            : CompletableFuture.completedFuture(null);
+    return waited
+        .thenCompose(_ -> change(() -> timeline.withoutReset()))
+        .thenCompose(_ -> timestampBound.extend(ts.value() + 1))
         .thenRun(() -> lastTimestamp.accumulateAndGet(ts.value(), Math::max));
   }
 

@@ -93,7 +93,7 @@ final class BroadcastFixture {
       threads.await(store.acquireTerm());
       Tso tso =
           new Tso(threads, store, new ChannelTerms(), Leadership.SOLE, new SimpleMeterRegistry());
-      threads.await(tso.start());
+      threads.await(tso.start(/* resetOn= */ ""));
       AckCallbacks callbacks = new AckCallbacks();
       callbacks.on(Message.DropPartition.class, this::apply);
       callbacks.on(Message.AlterReplicateConfig.class, (m, _) -> alterReplication(m.after()));

@@ -238,7 +238,8 @@ class DdlValidationTest {
             defaults.roles(),
             defaults.groups(),
             defaults.drops(),
-            defaults.writes());
+            defaults.writes(),
+            defaults.time());
     CoordinatorFixture.Instance limited = small.start();
     limited.ddl(new CreateDatabase("other", Map.of()));
     DbException databases = limited.expectFailure(new CreateDatabase("third", Map.of()));
@@ -279,7 +280,8 @@ class DdlValidationTest {
             defaults.roles(),
             defaults.groups(),
             defaults.drops(),
-            defaults.writes());
+            defaults.writes(),
+            defaults.time());
     CoordinatorFixture.Instance limited = small.start();
     var sent =
         List.of(

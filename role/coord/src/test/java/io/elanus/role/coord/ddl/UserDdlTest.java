@@ -92,7 +92,8 @@ class UserDdlTest {
             defaults.roles(),
             defaults.groups(),
             defaults.drops(),
-            defaults.writes());
+            defaults.writes(),
+            defaults.time());
     Instance instance = fixture.start();
     instance.ddl(new CreateCredential("ann", "hash", ""));
 

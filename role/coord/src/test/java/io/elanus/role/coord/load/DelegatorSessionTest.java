@@ -89,7 +89,13 @@ class DelegatorSessionTest {
   private void watch() {
     session.watch(
         STREAMING_NODE,
-        new WatchShard(fixture.recovery(), LOAD, List.of(), nextView(), /* replica= */ 0),
+        new WatchShard(
+            fixture.recovery(),
+            LOAD,
+            List.of(),
+            nextView(),
+            /* replica= */ 0,
+            /* clockReset= */ null),
         PlannedView.EMPTY,
         () -> {});
     fixture.threads.pump();

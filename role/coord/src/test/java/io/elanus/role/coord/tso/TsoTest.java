@@ -20,11 +20,15 @@ import io.elanus.wire.service.TsoService.AllocId;
 import io.elanus.wire.service.TsoService.AllocTimestamp;
 import io.elanus.wire.service.TsoService.ChannelTerm;
 import io.elanus.wire.service.TsoService.IdRange;
+import io.elanus.wire.service.TsoService.TimeOfDay;
 import io.elanus.wire.service.TsoService.TimestampRange;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -36,6 +40,7 @@ import org.junit.jupiter.api.Test;
 /// ahead of the clock.
 class TsoTest {
   private static final PChannel CHANNEL = PChannel.of("c", 0);
+  private static final long YEAR_MS = Duration.ofDays(365).toMillis();
   private static final CallContext CONTEXT = CallContext.background("test");
 
   private final TestThreads threads = new TestThreads();
@@ -45,10 +50,14 @@ class TsoTest {
 
   /// Starts an oracle under a new term, which deposes the previous one.
   private Tso open() {
+    return open(/* resetOn= */ "");
+  }
+
+  private Tso open(String resetOn) {
     FencedStore store = new FencedStore(meta);
     threads.await(store.acquireTerm());
     Tso tso = new Tso(threads, store, terms, Leadership.SOLE, new SimpleMeterRegistry());
-    threads.await(tso.start());
+    threads.await(tso.start(resetOn));
     return tso;
   }
 
@@ -57,6 +66,136 @@ class TsoTest {
         threads.await(tso.allocTimestamp(CONTEXT, new AllocTimestamp(count, /* tickFor= */ null)));
     assertThat(range.count()).isEqualTo(count);
     return range.first();
+  }
+
+  private HybridTs timestampAt(Tso tso, long timeMs) {
+    return threads.await(tso.timestampAt(CONTEXT, new TimeOfDay(timeMs))).first();
+  }
+
+  private long nowMs() {
+    return threads.clock().wallMs();
+  }
+
+  private String today() {
+    return Instant.ofEpochMilli(nowMs()).toString().substring(0, 10);
+  }
+
+  @Test
+  void timesOfDaySeparateTheGrantsAcrossRestartsAndOtherClusters() {
+    Tso tso = open();
+    Map<Long, HybridTs> grants = new TreeMap<>();
+    for (int i = 0; i < 400; i++) {
+      if (i % 100 < 30) {
+        tso.close();
+        tso = open();
+      } else if (i % 100 == 90) {
+        HybridTs foreign = HybridTs.of(nowMs() + (i < 200 ? 300 : 9000), 7);
+        threads.await(tso.advanceTo(foreign), Duration.ofSeconds(1));
+        assertThat(alloc(tso, 1)).isGreaterThan(foreign);
+        threads.advance(Duration.ofMillis(1));
+      }
+      grants.put(nowMs(), alloc(tso, 1));
+      assertThat(tso.problem()).isEmpty();
+      threads.advance(Duration.ofMillis(i % 100 < 40 ? 1 + i % 7 : 400));
+    }
+
+    Tso last = open();
+    grants.forEach((timeMs, granted) -> {
+      assertThat(timestampAt(last, timeMs)).isGreaterThanOrEqualTo(granted);
+      assertThat(timestampAt(last, timeMs - 1)).isLessThan(granted);
+    });
+  }
+
+  @Test
+  void timeOfDayCoversGrantsAfterASmallBackwardStep() {
+    Tso tso = open();
+    alloc(tso, 1);
+    threads.clock().setWallMs(nowMs() - 5000);
+
+    HybridTs first = alloc(tso, 1);
+    threads.advance(Duration.ofMillis(1));
+    HybridTs second = alloc(tso, 1);
+
+    assertThat(timestampAt(tso, nowMs() - 1)).isBetween(first, second.plus(-1));
+  }
+
+  @Test
+  void rejectsTimesOfDayWhoseRestartIsForgotten() {
+    open().close();
+    long firstMs = nowMs();
+    for (int i = 0; i < 300; i++) {
+      threads.advance(Duration.ofSeconds(1));
+      open().close();
+    }
+    Tso tso = open();
+
+    assertThatThrownBy(() -> timestampAt(tso, firstMs + 1000)).hasMessageContaining("too often");
+    assertThat(timestampAt(tso, nowMs() - 100_000)).isLessThan(alloc(tso, 1));
+  }
+
+  @Test
+  void reportsAClockThatIsBehindUntilItIsCorrected() {
+    String today = today();
+    long realMs = nowMs();
+    open().close();
+    threads.clock().setWallMs(realMs - YEAR_MS);
+
+    Tso tso = open(today);
+
+    assertThat(tso.problem()).isPresent();
+    assertThatThrownBy(() -> timestampAt(tso, nowMs())).hasMessageContaining("clock was wrong");
+    threads.clock().setWallMs(realMs + 10_000);
+    assertThat(tso.problem()).isEmpty();
+    assertThat(alloc(tso, 1)).isEqualTo(HybridTs.of(nowMs(), 0));
+  }
+
+  @Test
+  void resetsOnlyOnTheGivenDateAndOnlyOnce() {
+    long realMs = nowMs();
+    threads.clock().setWallMs(realMs + YEAR_MS);
+    HybridTs wrong = alloc(open(), 1);
+    threads.clock().setWallMs(realMs);
+    assertThat(open().problem()).isPresent();
+    assertThat(open("2001-01-01").problem()).isPresent();
+
+    Tso resetting = open(today());
+    HybridTs reset = alloc(resetting, 1);
+    resetting.close();
+    threads.advance(Duration.ofSeconds(10));
+    Tso tso = open(today());
+
+    assertThat(reset).isGreaterThan(wrong);
+    assertThat(reset.physicalMs()).isEqualTo(realMs);
+    assertThat(alloc(tso, 1)).isEqualTo(reset.atMs(nowMs()));
+    assertThat(tso.problem()).isEmpty();
+    assertThatThrownBy(() -> timestampAt(tso, realMs - 1000)).hasMessageContaining("was wrong");
+  }
+
+  @Test
+  void followsAnotherClusterIntoItsEra() {
+    Tso tso = open();
+    HybridTs foreign = HybridTs.of(nowMs() - YEAR_MS, 0).nextEra();
+
+    threads.await(tso.advanceTo(foreign));
+
+    assertThat(alloc(tso, 1)).isEqualTo(foreign.atMs(nowMs()));
+    tso.close();
+    threads.advance(Duration.ofSeconds(10));
+    assertThat(alloc(open(), 1)).isEqualTo(foreign.atMs(nowMs()));
+  }
+
+  @Test
+  void longDowntimeIsHealthyAndTrustedAfterAnHour() {
+    long stoppedMs = nowMs();
+    open().close();
+    threads.clock().setWallMs(stoppedMs + YEAR_MS);
+    open().close();
+
+    Tso tso = open();
+
+    assertThat(tso.problem()).isEmpty();
+    assertThat(tso.timeline().trustedMs(nowMs())).isBetween(stoppedMs, stoppedMs + 5000);
+    assertThat(tso.timeline().trustedMs(nowMs() + 3_600_000)).isEqualTo(nowMs() + 3_600_000);
   }
 
   @Test
@@ -75,7 +214,7 @@ class TsoTest {
     FencedStore store = new FencedStore(meta);
     threads.await(store.acquireTerm());
     Tso tso = new Tso(threads, store, terms, held::get, new SimpleMeterRegistry());
-    threads.await(tso.start());
+    threads.await(tso.start(/* resetOn= */ ""));
     HybridTs last = alloc(tso, 1);
 
     held.set(false);
@@ -242,7 +381,7 @@ class TsoTest {
       FencedStore store = new FencedStore(new MemoryMetaStore(system.clock(), system.timers()));
       store.acquireTerm().join();
       Tso tso = new Tso(system, store, terms, Leadership.SOLE, new SimpleMeterRegistry());
-      tso.start().join();
+      tso.start(/* resetOn= */ "").join();
       // The first and last timestamp of each allocation.
       List<long[]> ranges = new ArrayList<>();
       CountDownLatch ended = new CountDownLatch(4);

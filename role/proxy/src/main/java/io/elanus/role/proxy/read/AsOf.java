@@ -26,21 +26,21 @@ public final class AsOf {
 
   private AsOf() {}
 
-  public static @Nullable HybridTs of(SearchRequest request) {
+  public static History.@Nullable Time of(SearchRequest request) {
     return of(request.params(), request.target());
   }
 
   /// All sub-searches read the same snapshot, so the time of one applies to all.
-  public static @Nullable HybridTs of(HybridSearchRequest request) {
-    HybridTs time = of(request.rankParams(), request.target());
+  public static History.@Nullable Time of(HybridSearchRequest request) {
+    History.Time time = of(request.rankParams(), request.target());
     for (SearchRequest search : request.searches()) {
       time = merge(time, of(search));
     }
     return time;
   }
 
-  public static @Nullable HybridTs of(Map<String, String> params, ReadTarget target) {
-    HybridTs time = in(params);
+  public static History.@Nullable Time of(Map<String, String> params, ReadTarget target) {
+    History.Time time = in(params);
     String json = params.getOrDefault("params", "");
     if (json.contains(History.AS_OF) || json.contains(TRAVEL_TIMESTAMP)) {
       time = merge(time, in(Objects.requireNonNullElse(JsonText.members(json), Map.of())));
@@ -58,7 +58,7 @@ public final class AsOf {
     return PRESENT.contains(travelTimestamp.replace("\"", ""));
   }
 
-  private static @Nullable HybridTs in(Map<String, String> params) {
+  private static History.@Nullable Time in(Map<String, String> params) {
     String travel = params.getOrDefault(TRAVEL_TIMESTAMP, "").replace("\"", "");
     String asOf = params.get(History.AS_OF);
     return merge(
@@ -66,10 +66,10 @@ public final class AsOf {
         asOf == null ? null : History.parse(asOf.replace("\"", "")));
   }
 
-  private static @Nullable HybridTs merge(@Nullable HybridTs a, @Nullable HybridTs b) {
+  private static History.@Nullable Time merge(History.@Nullable Time a, History.@Nullable Time b) {
     if (a != null && b != null && !a.equals(b)) {
       throw DbException.invalid(
-          "a request can read as of only one time, but has " + a + " and " + b);
+          "a request can read as of only one time, but has " + a.ts() + " and " + b.ts());
     }
     return a == null ? b : a;
   }

@@ -27,6 +27,7 @@ import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
+import io.elanus.wire.service.TsoService;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -78,7 +79,7 @@ public final class ShardReader {
       CallContext context,
       CachedCollection collection,
       Consistency consistency,
-      @Nullable HybridTs asOf,
+      History.@Nullable Time asOf,
       boolean iterating) {
     boolean isLaterPage = iterating && !GuaranteeTs.isFirstPage(consistency);
     // The pin of an iterator keeps its snapshot after that has left the history.
@@ -87,7 +88,9 @@ public final class ShardReader {
             ? resolve(context, collection, consistency, iterating)
             : deps.timestamps()
                 .next(context)
-                .thenApply(now -> History.resolve(collection.meta(), asOf, now))
+                .thenCompose(now ->
+                    timestampOf(context, asOf)
+                        .thenApply(ts -> History.resolve(collection.meta(), ts, now)))
                 .thenApply(ts -> GuaranteeTs.at(ts, collection.meta().updateTs()));
     if (!iterating) {
       return resolved;
@@ -109,6 +112,15 @@ public final class ShardReader {
         .thenApply(snapshot ->
             new ReadRequest.Guarantee(
                 snapshot.guaranteeTs(), snapshot.readTs(), /* iterating= */ true));
+  }
+
+  private CompletableFuture<HybridTs> timestampOf(CallContext context, History.Time time) {
+    return time.isTimeOfDay()
+        ? deps.services()
+            .tso()
+            .timestampAt(context, new TsoService.TimeOfDay(time.epochMs()))
+            .thenApply(TsoService.TimestampRange::first)
+        : CompletableFuture.completedFuture(time.ts());
   }
 
   private CompletableFuture<ReadRequest.Guarantee> resolve(

@@ -42,6 +42,12 @@ class TimestampBatcherTest {
             }
 
             @Override
+            public CompletableFuture<TimestampRange> timestampAt(
+                CallContext context, TimeOfDay request) {
+              throw new AssertionError("not expected");
+            }
+
+            @Override
             public CompletableFuture<IdRange> allocId(CallContext context, AllocId request) {
               throw new AssertionError("not expected");
             }

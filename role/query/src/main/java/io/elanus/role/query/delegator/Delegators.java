@@ -166,9 +166,10 @@ public final class Delegators implements DelegatorService, AutoCloseable {
         return created.caughtUp().copy();
       }
     }
-    // The shard is already watched, for example after a coordinator restart. Only the view can be
-    // newer.
+    // The shard is already watched, for example after a coordinator restart. Only the view and the
+    // reset can be newer.
     ShardDelegator shard = existing;
+    shard.setClockReset(request.clockReset());
     UpdateView update =
         new UpdateView(vchannel, request.load(), request.indexes(), request.view(), key.replica);
     return shard.update(update).thenCompose(switched -> shard.caughtUp());

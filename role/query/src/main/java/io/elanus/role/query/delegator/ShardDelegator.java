@@ -103,6 +103,8 @@ final class ShardDelegator implements WalTail.Listener {
   /// before the view without it is published.
   private volatile HybridTs partitionRemovedAt = HybridTs.ZERO;
 
+  private volatile @Nullable HybridTs clockReset;
+
   private record PendingUpdate(
       UpdateView request, CompletableFuture<CompletableFuture<Void>> result) {}
 
@@ -136,6 +138,7 @@ final class ShardDelegator implements WalTail.Listener {
         ShardSchema.of(
                 request.recovery().collection(), request.load(), request.indexes(), List.of())
             .withTruncation(request.recovery().checkpoint().truncationTick());
+    this.clockReset = request.clockReset();
     this.queryView = request.view();
     if (!request.load().wholeCollection()) {
       // An earlier load may have included more partitions.
@@ -151,6 +154,24 @@ final class ShardDelegator implements WalTail.Listener {
 
   int replica() {
     return replica;
+  }
+
+  void setClockReset(@Nullable HybridTs reset) {
+    clockReset = reset;
+  }
+
+  /// Returns the tick up to which `current` hides all rows at `readTs`. Rows that a wrong clock
+  /// dated in the future expire as if they were written at the reset.
+  HybridTs hiddenUpTo(ShardSchema current, HybridTs readTs) {
+    HybridTs truncated = current.truncationTick(readTs);
+    HybridTs reset = clockReset;
+    long cutoffMs = readTs.physicalMs() - current.ttlMs();
+    return current.ttlMs() > 0
+            && reset != null
+            && readTs.isAtLeast(reset)
+            && cutoffMs >= reset.physicalMs()
+        ? HybridTs.max(truncated, reset.atMs(cutoffMs))
+        : truncated;
   }
 
   HybridTs serviceTime() {
@@ -546,7 +567,7 @@ final class ShardDelegator implements WalTail.Listener {
       read.startNow();
       return read.result();
     }
-    long lagMs = requiredTs.physicalMs() - now.physicalMs();
+    long lagMs = requiredTs.monotonicMs() - now.monotonicMs();
     if (lagMs > deps.config().maxTimestampLag().toMillis()) {
       return CompletableFuture.failedFuture(
           DbException.withExactMessage(

@@ -302,7 +302,8 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
   /// Returns the snapshot that remote nodes must read at.
   ReadSnapshot readSnapshot() {
     ShardSchema schema = view().schema();
-    return new ReadSnapshot(readTs, schema.truncationTick(readTs), schema.schema(), schema.ttlMs());
+    return new ReadSnapshot(
+        readTs, shard.hiddenUpTo(schema, readTs), schema.schema(), schema.ttlMs());
   }
 
   /// Builds the request to query `segments` on a remote node.
@@ -315,7 +316,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
   private List<SegmentTarget> targets(@Nullable SegmentFilter compiled) {
     ShardSchema schema = view().schema();
     ReadPoint readPoint =
-        ReadPoint.of(readTs, schema.ttlMs()).hidingRowsUpTo(schema.truncationTick(readTs));
+        ReadPoint.of(readTs, schema.ttlMs()).hidingRowsUpTo(shard.hiddenUpTo(schema, readTs));
     List<PartitionId> partitions = request.scope().partitions();
     List<SegmentTarget> targets = new ArrayList<>(view().local().size());
     int skipped = 0;

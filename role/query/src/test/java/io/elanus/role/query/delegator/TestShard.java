@@ -403,7 +403,8 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
             List.of(),
             List.of());
     return delegators.watch(
-        CallContext.background("watch"), new WatchShard(recovery, load, indexes, view(), replica));
+        CallContext.background("watch"),
+        new WatchShard(recovery, load, indexes, view(), replica, /* clockReset= */ null));
   }
 
   /// Sends the next view version, built from `viewSegments` and `replaced`.

@@ -450,10 +450,10 @@ public final class Flusher {
     if (deltas.isEmpty()) {
       return false;
     }
-    long nowMs = clock.wallMs();
-    return nowMs - deltas.firstTick().physicalMs() >= config.deltaMaxAge().toMillis()
+    long nowMs = HybridTs.max(processedTick, pendingTick).atMs(clock.wallMs()).monotonicMs();
+    return nowMs - deltas.firstTick().monotonicMs() >= config.deltaMaxAge().toMillis()
         || (!config.idleTimeout().isZero()
-            && nowMs - deltas.lastTick().physicalMs() >= config.idleTimeout().toMillis());
+            && nowMs - deltas.lastTick().monotonicMs() >= config.idleTimeout().toMillis());
   }
 
   /// Applies a message and acknowledges it if required. Returns the work to wait for, or null if

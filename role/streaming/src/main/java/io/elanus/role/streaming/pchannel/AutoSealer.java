@@ -7,6 +7,7 @@ import io.elanus.role.streaming.shard.GrowingBudget;
 import io.elanus.role.streaming.shard.GrowingSegmentState;
 import io.elanus.role.streaming.shard.SegmentAssigner;
 import io.elanus.role.streaming.shard.ShardState;
+import io.elanus.role.streaming.timetick.TickWatermark;
 import io.elanus.wire.message.Message;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,10 +27,12 @@ final class AutoSealer {
   private final SegmentAssigner assigner;
   private final GrowingBudget growing;
   private final Clock clock;
+  private final TickWatermark ticks;
   private long reportedBytes;
   private long appendedBytes;
 
-  AutoSealer(SequencerDeps.Sealing sealing, Clock clock) {
+  AutoSealer(SequencerDeps.Sealing sealing, Clock clock, TickWatermark ticks) {
+    this.ticks = ticks;
     this.assigner = sealing.assigner();
     this.growing = sealing.growing();
     this.clock = clock;
@@ -67,14 +70,14 @@ final class AutoSealer {
     for (GrowingSegmentState segment : assigner.findLargestOverBudget(working, growing)) {
       chosen.put(segment.id(), segment);
     }
+    long nowMs = ticks.allocated().atMs(clock.wallMs()).monotonicMs();
     int idleShards = 0;
     for (ShardState shard : working.shards()) {
-      if (idleShards < MAX_IDLE_SHARDS && assigner.isIdle(shard, clock.wallMs())) {
+      if (idleShards < MAX_IDLE_SHARDS && assigner.isIdle(shard, nowMs)) {
         idleShards++;
         shard.growing().forEach(segment -> chosen.put(segment.id(), segment));
       }
-      for (GrowingSegmentState segment :
-          assigner.findStale(shard, clock.wallMs(), working.channelBytes())) {
+      for (GrowingSegmentState segment : assigner.findStale(shard, nowMs, working.channelBytes())) {
         chosen.put(segment.id(), segment);
       }
     }

@@ -130,7 +130,6 @@ public final class PChannelSequencer {
     this.faults = services.faults();
     this.metrics = services.metrics();
     this.clock = services.threads().clock();
-    this.sealer = new AutoSealer(services.sealing(), clock);
     this.timers = services.threads().timers();
     this.name = "streaming/sequencer/" + log.pchannel();
     this.loop = services.threads().loop(name, MAILBOX_CAPACITY);
@@ -140,6 +139,7 @@ public final class PChannelSequencer {
     this.watch = new LogWatch(confirmed.logState(), timers);
     this.vchannelCount = confirmed.shards().size();
     this.ticks = new TickWatermark(confirmed.lastTick());
+    this.sealer = new AutoSealer(services.sealing(), clock, ticks);
     this.conflicts =
         new WriteConflicts(
             confirmed.lastTick(),
@@ -590,6 +590,11 @@ public final class PChannelSequencer {
       return;
     }
     sealer.reportUsage(confirmed);
+    // A channel without readers or writers would not notice a reset of the timestamps.
+    if (ticks.allocatedMs() - clock.wallMs() > HybridTs.MAX_LEAD_MS
+        && publisher.refreshReaders(config.tickInterval())) {
+      pump();
+    }
     if (!workingStale && !sealer.segmentsToSeal(working).isEmpty()) {
       sealDue = true;
       pump();

@@ -271,8 +271,8 @@ public final class ChannelState {
       return known;
     }
     // A new writer means that a proxy has started, so evict those that have probably stopped.
-    HybridTs oldest = lastTick.minusMs(WRITER_IDLE_TIMEOUT.toMillis());
-    writers.values().removeIf(each -> oldest.isAfter(each.lastTick()));
+    long oldestMs = lastTick.physicalMs() - WRITER_IDLE_TIMEOUT.toMillis();
+    writers.values().removeIf(each -> each.lastTick().physicalMs() < oldestMs);
     WriterState created = new WriterState();
     writers.put(id, created);
     return created;

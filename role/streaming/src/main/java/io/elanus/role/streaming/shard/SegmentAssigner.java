@@ -5,6 +5,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.time.HybridTs;
 import io.elanus.role.streaming.memory.WalMemory;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;
@@ -122,11 +123,12 @@ public final class SegmentAssigner {
   }
 
   /// Returns the segments that are idle, too old, or keep too much of the log from being truncated.
+  /// `nowMs` is a [HybridTs#monotonicMs], here and in [#isIdle].
   public List<GrowingSegmentState> findStale(ShardState shard, long nowMs, long channelBytes) {
     List<GrowingSegmentState> stale = new ArrayList<>();
     for (GrowingSegmentState segment : shard.growing()) {
-      long idleMs = nowMs - segment.lastTick().physicalMs();
-      long ageMs = nowMs - segment.createdTick().physicalMs();
+      long idleMs = nowMs - segment.lastTick().monotonicMs();
+      long ageMs = nowMs - segment.createdTick().monotonicMs();
       boolean idle =
           idleMs >= config.maxIdleTime().toMillis() && segment.bytes() >= config.minIdleSizeBytes();
       boolean holdsLog = channelBytes - segment.origin().channelBytes() >= config.maxReplayBytes();
@@ -144,7 +146,7 @@ public final class SegmentAssigner {
     List<GrowingSegmentState> growing = shard.growing();
     return timeoutMs > 0
         && !growing.isEmpty()
-        && growing.stream().allMatch(each -> nowMs - each.lastTick().physicalMs() >= timeoutMs);
+        && growing.stream().allMatch(each -> nowMs - each.lastTick().monotonicMs() >= timeoutMs);
   }
 
   /// Returns the segments to seal, largest first, because the node exceeds `budget`.
