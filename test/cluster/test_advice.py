@@ -320,6 +320,23 @@ def test_advice_on_a_damaged_primary(tmp_path):
         assert keys_of(east, "notes") == [1, 2]
 
 
+def test_a_link_asks_for_a_resync_after_a_repair_of_the_wal(tmp_path):
+    with standalone(tmp_path / "east") as east, standalone(tmp_path / "west", WEST) as west:
+        east.run("replication", "add", "--target", west.uri)
+        create(east, "notes", [1])
+        for key in 2, 3, 4:
+            east.rest("entities/insert", collectionName="notes", data=[{"id": key, "vector": [1, key], "text": f"row number {key}"}])
+        east.kill()
+        for file in east.data.glob("wal/*/*.wal"):
+            file.write_bytes(file.read_bytes().replace(b"row number 3", b"row number ?"))
+        assert "Kept: 2 unflushed rows" in offline("repair", "--data", east.data, "--yes")
+        restart(east)
+        assert keys_of(east, "notes") == [1, 2]
+        assert "a repair has removed records" in east.run("replication", "status", status=1).stdout
+        east.run("replication", "resync", "--target", west.uri, "--yes")
+        assert keys_of(west, "notes") == [1, 2]
+
+
 def test_advice_of_a_repair_that_cannot_proceed(tmp_path):
     with standalone(tmp_path) as server:
         create(server, "notes", [1])

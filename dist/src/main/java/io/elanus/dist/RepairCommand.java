@@ -37,7 +37,7 @@ final class RepairCommand implements Command {
     Without --data, repairs a running server or cluster. This requires an administrator.
 
       --data DIR             Repairs the directory of a stopped standalone server. This also
-                             resets the shards of a damaged or lost WAL to their last flush.
+                             resets the shards of a damaged WAL to their last intact write.
       --yes                  Repairs without asking.
 
     """;

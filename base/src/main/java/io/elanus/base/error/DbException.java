@@ -16,22 +16,25 @@ public final class DbException extends RuntimeException {
   private final ErrorCode code;
   private final ErrorType type;
   private final boolean retriable;
+  private final @Nullable String objectKey;
 
   private DbException(
       ErrorCode code,
       String message,
       ErrorType type,
       boolean retriable,
-      @Nullable Throwable cause) {
+      @Nullable Throwable cause,
+      @Nullable String objectKey) {
     super(ErrorText.abbreviate(message), cause);
     this.code = code;
     this.type = type;
     this.retriable = retriable;
+    this.objectKey = objectKey == null && cause instanceof DbException e ? e.objectKey : objectKey;
   }
 
   /// Creates an error with exactly this message.
   public static DbException withExactMessage(ErrorCode code, String message) {
-    return new DbException(code, message, code.type(), code.isRetriable(), null);
+    return new DbException(code, message, code.type(), code.isRetriable(), null, null);
   }
 
   /// Creates an error with the message `context: base text`.
@@ -85,35 +88,58 @@ public final class DbException extends RuntimeException {
             .formatted(ErrorText.abbreviate(message), actual, from, to));
   }
 
+  /// Creates a `DATA_INTEGRITY` error that [blames][#objectKey] the object `key`.
+  public static DbException corruptObject(String key, String detail) {
+    return withMessageSuffix(ErrorCode.DATA_INTEGRITY, "object " + key + ": " + detail)
+        .withObjectKey(key);
+  }
+
   /// Wraps an unanticipated exception as `UNEXPECTED`, keeping the cause for the log.
   public static DbException unexpected(String message, Throwable cause) {
-    return new DbException(ErrorCode.UNEXPECTED, message, ErrorType.SYSTEM, false, cause);
+    return new DbException(ErrorCode.UNEXPECTED, message, ErrorType.SYSTEM, false, cause, null);
   }
 
   /// Returns a copy whose message is prefixed with `context` and a colon.
   public DbException inContext(String context) {
     return new DbException(
-        code, ErrorText.abbreviate(context) + ": " + getMessage(), type, retriable, this);
+        code,
+        ErrorText.abbreviate(context) + ": " + getMessage(),
+        type,
+        retriable,
+        this,
+        objectKey);
   }
 
   /// Returns a copy with this cause.
   public DbException causedBy(Throwable cause) {
-    return new DbException(code, String.valueOf(getMessage()), type, retriable, cause);
+    return new DbException(code, String.valueOf(getMessage()), type, retriable, cause, objectKey);
   }
 
   /// Returns a copy that is retriable regardless of its code, unless it is an input error.
   public DbException asRetriable() {
-    return new DbException(code, String.valueOf(getMessage()), type, true, getCause());
+    return new DbException(code, String.valueOf(getMessage()), type, true, getCause(), objectKey);
   }
 
   /// Returns a copy that is not retriable regardless of its code.
   public DbException asNonRetriable() {
-    return new DbException(code, String.valueOf(getMessage()), type, false, getCause());
+    return new DbException(code, String.valueOf(getMessage()), type, false, getCause(), objectKey);
   }
 
   /// Returns a copy that is an input error, and therefore not retriable.
   public DbException asInput() {
-    return new DbException(code, String.valueOf(getMessage()), ErrorType.INPUT, false, getCause());
+    return new DbException(
+        code, String.valueOf(getMessage()), ErrorType.INPUT, false, getCause(), objectKey);
+  }
+
+  /// Returns a copy that [blames][#objectKey] the object `key`.
+  public DbException withObjectKey(String key) {
+    return new DbException(code, String.valueOf(getMessage()), type, retriable, getCause(), key);
+  }
+
+  /// Returns the key of the stored object that this error or its cause blames, or null. The [#code]
+  /// tells whether the object is damaged.
+  public @Nullable String objectKey() {
+    return objectKey;
   }
 
   public ErrorCode code() {

@@ -44,12 +44,6 @@ public final class LocalDirectory implements FileDirectory {
     return new LocalDirectory(root, health);
   }
 
-  /// Returns whether `error` reports EIO, for which Java has no exception type. A read fails in
-  /// this way on a bad sector.
-  public static boolean isMediumError(Exception error) {
-    return String.valueOf(error.getMessage()).contains("Input/output error");
-  }
-
   /// Deletes `directory` with its content, if it exists. Symbolic links are not followed.
   public static void deleteTree(Path directory) throws IOException {
     if (Files.exists(directory)) {

@@ -34,15 +34,14 @@ import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.meta.ReplicateCheckpoint;
 import io.elanus.wire.meta.ReplicationState;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
-import io.elanus.wire.service.StreamingService.UnflushedSegment;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -91,49 +90,33 @@ public final class Reconciliation {
     raise(Tso.ID_KEY, ids.atMs(clock.wallMs()).value());
   }
 
-  /// A shard that restarts at the end of the log.
+  /// The state of a channel at the end of its log.
   ///
-  /// @param flushedTo the tick after which its writes are lost
-  /// @param segments its unflushed segments as far as the channel's state knows them
-  public record Restart(VChannel vchannel, HybridTs flushedTo, List<UnflushedSegment> segments) {}
+  /// @param state has the shards that can be replayed; the others restart at the end of the log
+  /// @param intact those of its shards that have not lost a message
+  /// @param isComplete whether the log still has everything that its replication source has sent
+  public record Replayed(ChannelState.Snapshot state, Set<VChannel> intact, boolean isComplete) {}
 
-  /// Returns the shards that [#reconcile] would restart, or nothing if the channel recovers without
-  /// it. Changes no metadata. No term may have opened the log yet.
-  public Optional<List<Restart>> plan(PChannel pchannel, Map<VChannel, CollectionMeta> catalog) {
-    RecoveryStore.Checkpoint stored =
-        new RecoveryStore(meta, pchannel, /* term= */ 0).read().join();
-    try (WalLog walLog = wal.open(pchannel, /* term= */ 0, WalOpenOptions.DEFAULT).join()) {
-      boolean continues = contains(walLog, stored.state().position().next());
-      ChannelState.Snapshot replayed =
-          continues || stored.state().position().isNone() ? replay(stored.state(), walLog) : null;
-      // Judged without the catalog, which lags behind the log while a broadcast is unfinished.
-      if (continues
-          && replayed != null
-          && replayed.shards().stream()
-              .allMatch(shard -> hasUnflushedRecords(walLog, stored, shard))) {
-        return Optional.empty();
-      }
-      Set<VChannel> intact = intactShards(catalog, stored, replayed, walLog).keySet();
-      Map<VChannel, List<UnflushedSegment>> unflushed = new TreeMap<>();
-      Objects.requireNonNullElse(replayed, stored.state())
-          .shards()
-          .forEach(shard -> unflushed.put(shard.vchannel(), shard.unflushed()));
-      List<Restart> restarts = new ArrayList<>();
-      catalog.forEach((vchannel, collection) -> {
-        if (!intact.contains(vchannel)) {
-          restarts.add(
-              new Restart(
-                  vchannel,
-                  checkpointOf(vchannel, collection).tick(),
-                  unflushed.getOrDefault(vchannel, List.of())));
-        }
-      });
-      return Optional.of(restarts);
-    }
+  private void reconcile(PChannel pchannel, Map<VChannel, CollectionMeta> catalog) {
+    reconcile(
+        pchannel,
+        catalog,
+        (stored, walLog) -> {
+          ChannelState.Snapshot state = catalog.isEmpty() ? null : replay(stored.state(), walLog);
+          Map<VChannel, ShardState.Snapshot> intact = intactShards(catalog, stored, state, walLog);
+          ChannelState.Snapshot base = Objects.requireNonNullElse(state, stored.state());
+          return new Replayed(
+              base.with(intact.values(), base.lastTick()),
+              intact.keySet(),
+              state != null && intact.size() == catalog.size());
+        });
   }
 
   /// Makes the checkpoints of one channel agree with its log and with `catalog`, its shards.
-  public void reconcile(PChannel pchannel, Map<VChannel, CollectionMeta> catalog) {
+  public void reconcile(
+      PChannel pchannel,
+      Map<VChannel, CollectionMeta> catalog,
+      BiFunction<RecoveryStore.Checkpoint, WalLog, Replayed> replay) {
     String key = ChannelAssignment.PREFIX + pchannel.name();
     // Terms count assignments, so the time exceeds any that the log has seen.
     long term =
@@ -144,33 +127,35 @@ public final class Reconciliation {
     RecoveryStore store = new RecoveryStore(meta, pchannel, term);
     RecoveryStore.Checkpoint stored = store.claim().join();
     try (WalLog walLog = wal.open(pchannel, term, WalOpenOptions.DEFAULT).join()) {
-      ChannelState.Snapshot replayed = catalog.isEmpty() ? null : replay(stored.state(), walLog);
-      Map<VChannel, ShardState.Snapshot> intact = intactShards(catalog, stored, replayed, walLog);
-      List<ShardState.Snapshot> shards = new ArrayList<>();
-      catalog.forEach((vchannel, collection) ->
-          shards.add(
-              intact.containsKey(vchannel)
-                  ? intact.get(vchannel)
-                  : restart(store, vchannel, collection, walLog.lastId().next())));
-      ChannelState.Snapshot base = replayed == null ? stored.state() : replayed;
+      Replayed replayed = replay.apply(stored, walLog);
+      ChannelState.Snapshot base = replayed.state();
+      Set<VChannel> intact = replayed.intact();
+      Map<VChannel, ShardState.Snapshot> shards = new TreeMap<>();
+      base.shards().forEach(shard -> shards.put(shard.vchannel(), shard));
+      MessageId end = walLog.lastId().next();
+      catalog.forEach((vchannel, collection) -> {
+        // The coordinator learns of a flush point before it is stored, so it may know a later one.
+        if (!shards.containsKey(vchannel)
+            || checkpointOf(vchannel, collection).position().isAfter(end)) {
+          shards.put(vchannel, restart(store, vchannel, collection, end));
+        }
+      });
       raise(Tso.TIMESTAMP_KEY, base.lastTick().value() + 1);
       // A retry of a lost write must be applied again.
       store.deleteReceiptsBefore(HybridTs.MAX).join();
       LostCopies.markUnappended(
-          meta, each -> each.pchannel().equals(pchannel) && !intact.containsKey(each));
+          meta, each -> each.pchannel().equals(pchannel) && !intact.contains(each));
       store
           .saveState(
               new ChannelState.Snapshot(
                   walLog.lastId(),
                   base.lastTick(),
                   base.channelBytes(),
-                  shards,
+                  List.copyOf(shards.values()),
                   base.broadcasts().stream()
-                      .filter(each -> intact.containsKey(each.vchannel()))
+                      .filter(each -> intact.contains(each.vchannel()))
                       .toList(),
-                  replayed != null && intact.size() == catalog.size()
-                      ? base.source()
-                      : sourceAfterLoss(),
+                  replayed.isComplete() ? base.source() : sourceAfterLoss(),
                   /* writers= */ List.of(),
                   base.logBytes(),
                   base.salvage()))

@@ -8,7 +8,6 @@ import io.elanus.base.fs.FileDirectory;
 import io.elanus.base.fs.LocalDirectory;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.SegmentId;
-import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.random.Rng;
@@ -23,6 +22,7 @@ import io.elanus.engine.storage.meta.embedded.RocksMetaStore;
 import io.elanus.engine.storage.object.LocalObjectStore;
 import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.role.coord.replication.ProgressStore;
 import io.elanus.role.coord.scrub.DataFile;
 import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.server.identity.Reconciliation;
@@ -33,7 +33,6 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.FileResourceMeta;
 import io.elanus.wire.meta.SegmentMeta;
-import io.elanus.wire.service.StreamingService.UnflushedSegment;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -92,7 +91,9 @@ public final class Repair {
   /// The intact contents of damaged file resources, by key.
   private final Map<String, byte[]> originals = new TreeMap<>();
 
-  private final List<PChannel> resetChannels = new ArrayList<>();
+  /// The states at the ends of the new logs that the checkpoints do not fit.
+  private final Map<PChannel, Reconciliation.Replayed> newStates = new TreeMap<>();
+
   private boolean losesDeletes;
 
   private Repair(Inspection found, Threads threads) {
@@ -277,50 +278,35 @@ public final class Repair {
       return;
     }
     Rng salts = new Rng(threads.clock().nanoTime());
-    for (LogSalvage log : found.damagedLogs.values()) {
-      log.copyTo(staging, salts);
-    }
-    Set<SegmentId> flushed =
-        found.catalog.segments().values().stream()
-            .map(SegmentRecord::id)
-            .collect(Collectors.toSet());
-    try (MetaStore meta = RocksMetaStore.openReadOnly(directory.meta(), threads);
-        WalBackend wal = openWal(staging)) {
-      for (PChannel pchannel : found.damagedLogs.keySet()) {
-        Map<VChannel, CollectionMeta> shards = found.catalog.shardsOf(pchannel);
-        Optional<List<Reconciliation.Restart>> restarts =
-            reconciliation(meta, wal).plan(pchannel, shards);
-        restarts.ifPresent(_ -> resetChannels.add(pchannel));
-        if (restarts.orElse(List.of()).isEmpty() && !isUnfinished(directory)) {
+    try (MetaStore meta = RocksMetaStore.openReadOnly(directory.meta(), threads)) {
+      for (Map.Entry<PChannel, LogSalvage> log : found.damagedLogs.entrySet()) {
+        PChannel pchannel = log.getKey();
+        LogRepair repair = new LogRepair(pchannel, log.getValue(), meta, found.catalog);
+        repair.writeTo(staging, salts).ifPresent(state -> newStates.put(pchannel, state));
+        if (repair.losses().isEmpty() && !isUnfinished(directory)) {
           consequences.add("The log of " + pchannel + " is rewritten without losing a write.");
         }
-        for (Reconciliation.Restart restart : restarts.orElse(List.of())) {
-          long rows =
-              restart.segments().stream()
-                  .filter(each -> !flushed.contains(each.id()))
-                  .mapToLong(UnflushedSegment::rows)
-                  .sum();
-          consequences.add(
-              "LOST: all unflushed writes to collection %s (shard %s) since %s: the %d rows that its last checkpoint counted, all later rows, and all deletes."
-                  .formatted(
-                      nameOf(Objects.requireNonNull(shards.get(restart.vchannel()))),
-                      restart.vchannel(),
-                      DataFile.timeOf(restart.flushedTo()),
-                      rows));
-          losesDeletes = true;
-          warnOfFlushedDeletes(restart);
-        }
+        repair.losses().forEach(this::announce);
       }
     }
   }
 
-  /// The delete of an upsert can be flushed before its row.
-  private void warnOfFlushedDeletes(Reconciliation.Restart restart) {
+  private void announce(ShardRepair.Loss loss) {
+    consequences.add(
+        "LOST: unflushed writes to collection %s (shard %s) since %s: those in the unreadable records and after them, with at least %d rows and %d deletes. Kept: %d unflushed rows."
+            .formatted(
+                nameOf(loss.collection()),
+                loss.vchannel(),
+                DataFile.timeOf(loss.since()),
+                loss.rows(),
+                loss.deletes(),
+                loss.keptRows()));
+    losesDeletes = true;
+    // The delete of an upsert can be flushed before its row.
     long deletes =
         found.catalog.deltas().values().stream()
             .filter(each ->
-                each.vchannel().equals(restart.vchannel())
-                    && each.maxTs().isAfter(restart.flushedTo()))
+                each.vchannel().equals(loss.vchannel()) && each.maxTs().isAfter(loss.since()))
             .mapToLong(DeltaLogMeta::entries)
             .sum();
     if (deletes > 0) {
@@ -361,9 +347,16 @@ public final class Repair {
   }
 
   private void replaceLogs(MetaStore meta) throws IOException {
+    if (!newStates.isEmpty()) {
+      // A link would pass over the placeholders in the new logs.
+      ProgressStore.endLinks(
+          meta, found.catalog.replication().targets(), "a repair has removed records from the WAL");
+    }
     try (WalBackend wal = openWal(staging)) {
-      resetChannels.forEach(
-          each -> reconciliation(meta, wal).reconcile(each, found.catalog.shardsOf(each)));
+      Reconciliation reconciliation =
+          new Reconciliation(meta, wal, threads.clock(), /* isForeignWal= */ false);
+      newStates.forEach((pchannel, state) ->
+          reconciliation.reconcile(pchannel, found.catalog.shardsOf(pchannel), (_, _) -> state));
     }
     move(staging, readyLogs(directory));
     for (PChannel pchannel : found.damagedLogs.keySet()) {
@@ -384,10 +377,6 @@ public final class Repair {
 
   private WalBackend openWal(Path root) {
     return new EmbeddedWal(root, threads, EmbeddedWalOptions.DEFAULT);
-  }
-
-  private Reconciliation reconciliation(MetaStore meta, WalBackend wal) {
-    return new Reconciliation(meta, wal, threads.clock(), /* isForeignWal= */ false);
   }
 
   /// Each store has its own quarantine, because it may be a file system of its own, and an

@@ -56,6 +56,7 @@ final class InternalFrames {
   private static final int FAILURE = 1;
   private static final int FLAG_INPUT_ERROR = 1;
   private static final int FLAG_RETRIABLE = 2;
+  private static final int FLAG_OBJECT_KEY = 4;
   private static final long NO_DEADLINE = -1;
 
   private InternalFrames() {}
@@ -153,16 +154,19 @@ final class InternalFrames {
       // The caller gets only the message.
       LOG.atError().setCause(fault).log("internal call failed unexpectedly");
     }
+    String key = error.objectKey();
     int flags =
         (error.type() == ErrorType.INPUT ? FLAG_INPUT_ERROR : 0)
-            | (error.isRetriable() ? FLAG_RETRIABLE : 0);
-    return ByteBuffer.wrap(
+            | (error.isRetriable() ? FLAG_RETRIABLE : 0)
+            | (key != null ? FLAG_OBJECT_KEY : 0);
+    ByteWriter out =
         new ByteWriter(128)
             .u8(FAILURE)
             .varint(error.code().number())
             .u8(flags)
-            .string(String.valueOf(error.getMessage()))
-            .toArray());
+            .string(String.valueOf(error.getMessage()));
+    // Earlier versions ignore the flag and the bytes after the message.
+    return ByteBuffer.wrap((key == null ? out : out.string(key)).toArray());
   }
 
   /// Returns the body of a success frame, or throws the error of a failure frame.
@@ -174,6 +178,9 @@ final class InternalFrames {
     ErrorCode code = errorCodeOf(in.count());
     int flags = in.u8();
     DbException failure = DbException.withExactMessage(code, in.string());
+    if ((flags & FLAG_OBJECT_KEY) != 0) {
+      failure = failure.withObjectKey(in.string());
+    }
     if ((flags & FLAG_INPUT_ERROR) != 0) {
       throw failure.asInput();
     }

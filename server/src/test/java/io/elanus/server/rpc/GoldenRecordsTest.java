@@ -58,6 +58,7 @@ class GoldenRecordsTest {
       catalog/user wire.meta.UserMeta
       coord/group-nodes role.coord.resourcegroup.ResourceGroupManager$GroupNodes
       tso/timeline role.coord.context.Timeline
+      coord/scrub role.coord.scrub.ScrubStore$Entry
       import/begun role.coord.imports.InFlightFile
       import/end wire.message.Message$EndImport
       import/file role.coord.imports.ImportedFile

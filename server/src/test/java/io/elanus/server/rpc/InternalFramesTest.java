@@ -71,6 +71,17 @@ class InternalFramesTest {
   }
 
   @Test
+  void failureCarriesTheKeyOfItsObject() {
+    DbException error =
+        DbException.corruptObject("deltas/1", "bad").inContext("load").asRetriable();
+
+    assertThatThrownBy(() -> InternalFrames.readResponse(InternalFrames.writeFailure(error)))
+        .hasMessage(error.getMessage())
+        .isInstanceOfSatisfying(
+            DbException.class, e -> assertThat(e.objectKey()).isEqualTo("deltas/1"));
+  }
+
+  @Test
   void attachesArraysAfterTheJson() {
     byte[] frame = encode(new Pair(new int[] {1, 2}, new float[] {1.5f}), Pair.class);
 

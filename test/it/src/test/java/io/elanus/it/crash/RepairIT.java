@@ -27,7 +27,10 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
@@ -53,6 +56,9 @@ class RepairIT {
           "indexCoord.segment.minSegmentNumRowsToEnableIndex", "100",
           "rootCoord.dmlChannelNum", "3",
           "wal.segmentSize", "1");
+
+  private static final Pattern MAIN_LOSS =
+      Pattern.compile("default.main .* at least (\\d+) rows.* Kept: (\\d+)");
 
   private static final String SEGMENT = "objects/segments/.*/compound";
   private static final String INDEX = "objects/indexes/.*";
@@ -171,8 +177,12 @@ class RepairIT {
       }
     }
     if (announced.contains("unflushed writes to collection default.main")) {
-      assertThat(announced).contains("the " + ROWS + " rows", "deleted rows may return");
-      expected.removeAll(range(3 * ROWS, 4 * ROWS));
+      Matcher counts = MAIN_LOSS.matcher(announced);
+      assertThat(counts.find()).as(announced).isTrue();
+      int kept = Integer.parseInt(counts.group(2));
+      assertThat(Integer.parseInt(counts.group(1))).isEqualTo(ROWS - kept);
+      assertThat(announced).contains("deleted rows may return");
+      expected.removeAll(range(3 * ROWS + kept, 4 * ROWS));
     }
     if (!name.endsWith(".wal")) {
       assertThat(announced).doesNotContain("unflushed");
@@ -180,7 +190,8 @@ class RepairIT {
     if (!problems.isEmpty() && fault != Fault.REMOVE && !name.endsWith("identity")) {
       assertThat(files(name.replaceFirst("/", "/.quarantine/.*/"))).hasSize(1);
     }
-    assertServes(expected, announced.contains("default.other") ? Set.of() : Set.of(0L));
+    assertServes(
+        expected, announced.matches("(?s).*default.other[^\n]*Kept: 0.*") ? Set.of() : Set.of(0L));
   }
 
   @Test
@@ -214,7 +225,7 @@ class RepairIT {
     assertThatThrownBy(this::repair).isInstanceOf(IOException.class);
     Files.delete(obstacle);
 
-    assertThat(repair()).contains("the " + ROWS + " rows").doesNotContain("without losing");
+    assertThat(repair()).contains("at least " + ROWS + " rows").doesNotContain("without losing");
     assertThat(repair()).isEmpty();
   }
 
@@ -258,10 +269,89 @@ class RepairIT {
     }
   }
 
+  @Test
+  void knownDamageSurvivesARestartUntilItIsRepaired() throws Exception {
+    try (Elanus db = Elanus.start(data, SETTINGS);
+        RestClient rest = new RestClient(db.uri())) {
+      rest.postOk("collections/release", MAIN);
+      damage(files(SEGMENT).getFirst(), Fault.FLIP, 5000);
+      assertThat(verify(rest).get("damagedCount").getAsInt()).isOne();
+    }
+    assertThat(knownDamageAfterAStart()).isOne();
+    repair();
+    assertThat(knownDamageAfterAStart()).isZero();
+  }
+
+  private int knownDamageAfterAStart() throws IOException {
+    try (Elanus db = Elanus.start(data, SETTINGS);
+        RestClient rest = new RestClient(db.uri())) {
+      return rest.postOk("storage/verify", "{}").getAsJsonObject().get("damagedCount").getAsInt();
+    }
+  }
+
+  /// With fewer rows or dimensions, AUTOINDEX would be a scan or a graph.
+  @Test
+  @Tag("full")
+  void damagedDefaultIndexIsRebuiltAndNeverMisleadsASearch() throws Exception {
+    Rng rng = new Rng(1);
+    List<String> vectors =
+        Stream.generate(
+                () -> IntStream.range(0, 64).mapToObj(_ -> rng.nextInt(100)).toList().toString())
+            .limit(3000)
+            .toList();
+    LocalDirectory.deleteTree(data);
+    try (Elanus db = Elanus.start(data);
+        RestClient rest = new RestClient(db.uri())) {
+      rest.postOk(
+          "collections/create",
+          "{\"collectionName\": \"main\", \"dimension\": 64, \"metricType\": \"L2\"}");
+      String rows =
+          IntStream.range(0, vectors.size())
+              .mapToObj(id -> "{\"id\": %d, \"vector\": %s}".formatted(id, vectors.get(id)))
+              .collect(Collectors.joining(","));
+      rest.postOk("entities/insert", "{\"collectionName\": \"main\", \"data\": [" + rows + "]}");
+      rest.postOk("collections/flush", MAIN);
+      awaitIntact(rest, /* files= */ 2);
+    }
+    for (int round = 0; round < Scale.of(4, 24); round++) {
+      Path index = files(INDEX).getLast();
+      int size = (int) Files.size(index);
+      assertThat(size / vectors.size()).as("the bytes per row of clustered codes").isBetween(8, 48);
+      damage(index, Fault.values()[round % 3], rng.nextInt(size));
+      boolean isDetected = !problems().isEmpty(); // Padding has no checksum.
+      if (round % 2 == 1) {
+        assertThat(repair().contains("Rebuilt at the next start")).isEqualTo(isDetected);
+      }
+      try (Elanus db = Elanus.start(data);
+          RestClient rest = new RestClient(db.uri())) {
+        rest.awaitLoaded("main");
+        assertFindsEach(rest, vectors);
+        awaitIntact(rest, /* files= */ 2);
+        assertFindsEach(rest, vectors);
+      }
+      assertThat(problems()).isEmpty();
+      assertThat(files(INDEX).getLast().equals(index)).isEqualTo(!isDetected);
+    }
+  }
+
+  private static void assertFindsEach(RestClient rest, List<String> vectors) {
+    List<Integer> ids = IntStream.range(0, vectors.size() / 30).mapToObj(i -> 30 * i).toList();
+    String search =
+        "{\"collectionName\": \"main\", \"limit\": 1, \"data\": %s}"
+            .formatted(ids.stream().map(vectors::get).toList());
+    assertThat(rest.postOk("entities/search", search).getAsJsonArray())
+        .map(hit -> hit.getAsJsonObject().get("id").getAsInt())
+        .isEqualTo(ids);
+  }
+
   /// Waits for three segments with three indexes each, and the delta log.
   private static void awaitIntact(RestClient rest) {
+    awaitIntact(rest, /* files= */ 13);
+  }
+
+  private static void awaitIntact(RestClient rest, int files) {
     JsonObject status = verify(rest);
-    while (status.get("files").getAsInt() < 13 || status.get("damagedCount").getAsInt() > 0) {
+    while (status.get("files").getAsInt() < files || status.get("damagedCount").getAsInt() > 0) {
       status = verify(rest);
     }
   }

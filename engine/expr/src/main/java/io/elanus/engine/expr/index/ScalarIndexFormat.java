@@ -4,7 +4,6 @@ import io.elanus.base.bytes.ByteReader;
 import io.elanus.base.bytes.ByteSource;
 import io.elanus.base.bytes.ByteWriter;
 import io.elanus.base.error.DbException;
-import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.FormatErrors;
 import io.elanus.base.memory.BlockChecksums;
 import io.elanus.base.memory.PagedMemory;
@@ -219,6 +218,6 @@ public final class ScalarIndexFormat {
   }
 
   private static DbException corrupt(String key, String reason) {
-    return DbException.withMessageSuffix(ErrorCode.DATA_INTEGRITY, "object " + key + ": " + reason);
+    return DbException.corruptObject(key, reason);
   }
 }

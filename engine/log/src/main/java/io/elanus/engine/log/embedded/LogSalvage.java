@@ -1,47 +1,67 @@
 package io.elanus.engine.log.embedded;
 
 import io.elanus.base.fs.FileDirectory;
-import io.elanus.base.fs.FileHandle;
 import io.elanus.base.fs.LocalDirectory;
+import io.elanus.base.fs.OsError;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.random.Rng;
+import io.elanus.engine.log.WalRecord;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
-import java.util.Objects;
 import java.util.TreeSet;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// Verifies every record of a closed log without changing it, and copies its *intact suffix*: the
-/// records after the last gap, with their positions.
+/// Verifies every record of a closed log without changing it, and builds a new log from the intact
+/// ones.
 ///
 /// As in recovery, an interrupted append, roll or truncation is not damage.
 ///
 /// Not thread-safe. Methods block, and hold one segment file in memory.
 public final class LogSalvage {
-  /// Where the end of a log is lost, its successor skips this many positions, so that none that a
-  /// checkpoint or a secondary may know is used again.
-  private static final long LOST_END_GAP = 1L << 32;
+  /// The successor of a log without files skips this many positions, so that none that a checkpoint
+  /// or a secondary may know is used again.
+  private static final long LOST_LOG_GAP = 1L << 32;
+
+  /// The records before a longer gap are given up, because a new log would have to fill it.
+  private static final long MAX_GAP = 1 << 22;
+
+  /// The unit in which a disk fails.
+  private static final int SECTOR_BYTES = 4096;
 
   private final Path directory;
   private final PChannel pchannel;
   private final List<String> problems = new ArrayList<>();
   private final NavigableSet<Long> bases = new TreeSet<>();
 
-  /// The byte range of the intact suffix in each file, in log order.
-  private final List<Extent> suffix = new ArrayList<>();
+  private final List<Gap> gaps = new ArrayList<>();
 
-  /// The sequences of the intact suffix are `[first, next)`.
+  /// The byte ranges of the intact records, in log order.
+  private final List<Extent> extents = new ArrayList<>();
+
+  /// The sequences of the intact records and of the gaps are `[first, next)`.
   private long first;
 
   private long next;
   private long lastDurable;
+
+  /// The positions `[from, to)`, whose records cannot be read.
+  public record Gap(long from, long to) {}
+
+  /// Derives the records of a new log. Both methods return the payloads of its next positions.
+  public interface Editor {
+    /// Receives the next intact records, which are consecutive.
+    List<ByteBuffer> edit(List<WalRecord> records);
+
+    List<ByteBuffer> finish();
+  }
 
   private record Extent(Path file, int salt, int from, int to) {}
 
@@ -63,7 +83,7 @@ public final class LogSalvage {
             root.resolve(EmbeddedWal.directoryName(pchannel)), pchannel, highWater.value());
     if (Files.notExists(log.directory)) {
       log.problems.add(log.directory + " is missing");
-      log.restartAt(log.lastDurable + LOST_END_GAP);
+      log.restartAt(log.lastDurable + LOST_LOG_GAP);
     } else {
       log.scanFiles(LocalDirectory.openOrCreate(log.directory));
     }
@@ -80,14 +100,27 @@ public final class LogSalvage {
     return bases.isEmpty() && lastDurable < 0;
   }
 
+  /// Returns the first position that is intact or in a [gap][#gaps]. Earlier ones are gone.
+  public long first() {
+    return first;
+  }
+
+  /// Returns the position after the last record that is known to have existed.
+  public long end() {
+    return next;
+  }
+
+  /// Returns the gaps in log order.
+  public List<Gap> gaps() {
+    return List.copyOf(gaps);
+  }
+
   private static @Nullable DurableMark openMark(FileDirectory files) throws IOException {
     try {
       return DurableMark.open(files);
     } catch (IOException e) {
-      if (LocalDirectory.isMediumError(e)) {
-        return null;
-      }
-      throw e;
+      rethrowUnlessMediumError(e);
+      return null;
     }
   }
 
@@ -97,7 +130,7 @@ public final class LogSalvage {
     DurableMark mark = names.contains(DurableMark.NAME) ? openMark(files) : null;
     if (mark == null) {
       problems.add(files.pathOf(DurableMark.NAME) + " is missing or corrupt");
-      restartAt(bases.isEmpty() ? lastDurable + LOST_END_GAP : bases.first());
+      restartAt(bases.isEmpty() ? lastDurable + LOST_LOG_GAP : bases.first());
     } else {
       mark.close();
       lastDurable = Math.max(lastDurable, mark.state().lastDurable());
@@ -105,53 +138,77 @@ public final class LogSalvage {
       bases.headSet(first).clear();
     }
     for (long base : List.copyOf(bases)) {
-      try {
-        scanFile(files, base);
-      } catch (IOException e) {
-        if (!LocalDirectory.isMediumError(e)) {
-          throw e;
-        }
-        skipFile(base, " is unreadable");
-      }
+      scanFile(base);
     }
     // Even a log without records has a file, once it has had any.
     if (next <= lastDurable || (mark != null && bases.isEmpty() && first > 0)) {
       reportGap(lastDurable + 1);
-      restartAt(lastDurable + LOST_END_GAP);
+      skipTo(lastDurable + (bases.isEmpty() ? LOST_LOG_GAP : 1));
     }
   }
 
-  private void scanFile(FileDirectory files, long base) throws IOException {
+  private void scanFile(long base) throws IOException {
     Path path = pathOf(base);
-    LogSegmentHeader header;
-    try (FileHandle file = files.open(LogSegment.nameOf(base))) {
-      header = LogSegmentHeader.read(file, path.toString());
-    }
-    if (header == null && base == bases.last() && base > lastDurable && base == next) {
+    int knownProblems = problems.size();
+    byte[] bytes = read(path, () -> problems.add(path + " is unreadable"));
+    LogSegmentHeader header = LogSegmentHeader.parse(bytes, bytes.length, path.toString());
+    if (problems.size() == knownProblems
+        && header == null
+        && base == bases.last()
+        && base > lastDurable
+        && base == next) {
       bases.remove(base); // An unfinished roll.
-      return;
-    }
-    if (header == null || header.base() != base || !header.pchannel().equals(pchannel.name())) {
-      skipFile(base, " has a corrupt header");
       return;
     }
     if (base != next) {
       reportGap(base);
-      restartAt(base);
-    } else if (!suffix.isEmpty() && Files.size(suffix.getLast().file()) != header.previousBytes()) {
-      problems.add(suffix.getLast().file() + " has bytes after its last record");
+      skipTo(base);
+    } else if (header != null
+        && !extents.isEmpty()
+        && Files.size(extents.getLast().file()) != header.previousBytes()) {
+      problems.add(extents.getLast().file() + " has bytes after its last record");
     }
-    scanRecords(path, header);
+    if (header != null && header.base() == base && header.pchannel().equals(pchannel.name())) {
+      scanRecords(path, bytes, header);
+      return;
+    }
+    problems.add(path + " has a corrupt header");
+    LogSegmentHeader guess = LogSegmentHeader.guess(bytes, base, pchannel.name());
+    if (bytes.length > guess.bytes()) {
+      lastDurable = Math.max(lastDurable, base);
+    }
+    if (header == null) { // A valid header would belong to another log.
+      scanRecords(path, bytes, guess);
+    }
   }
 
-  private void skipFile(long base, String problem) {
-    problems.add(pathOf(base) + problem);
-    restartAt(
-        Objects.requireNonNullElse(bases.higher(base), Math.max(base, lastDurable) + LOST_END_GAP));
+  /// Returns the contents of a file, with zeros in the place of bad sectors.
+  private static byte[] read(Path path, Runnable onBadSectors) throws IOException {
+    try {
+      return Files.readAllBytes(path);
+    } catch (IOException e) {
+      rethrowUnlessMediumError(e);
+    }
+    onBadSectors.run();
+    byte[] bytes = new byte[Math.toIntExact(Files.size(path))];
+    for (int offset = 0; offset < bytes.length; offset += SECTOR_BYTES) {
+      try (FileChannel file = FileChannel.open(path)) {
+        file.read(
+            ByteBuffer.wrap(bytes, offset, Math.min(SECTOR_BYTES, bytes.length - offset)), offset);
+      } catch (IOException e) {
+        rethrowUnlessMediumError(e);
+      }
+    }
+    return bytes;
   }
 
-  private void scanRecords(Path path, LogSegmentHeader header) throws IOException {
-    byte[] bytes = Files.readAllBytes(path);
+  private static void rethrowUnlessMediumError(IOException error) throws IOException {
+    if (!OsError.EIO.isCauseOf(error)) {
+      throw error;
+    }
+  }
+
+  private void scanRecords(Path path, byte[] bytes, LogSegmentHeader header) {
     ByteBuffer in = RecordFrame.littleEndian(bytes);
     CRC32C crc = new CRC32C();
     int from = header.bytes();
@@ -174,21 +231,22 @@ public final class LogSalvage {
       }
       if (followsGap) {
         problems.add("%s is corrupt at offset %d: %s".formatted(path, to, lostUpTo(sequence)));
-        restartAt(sequence);
+        extents.add(new Extent(path, header.salt(), from, to));
+        skipTo(sequence);
         from = offset;
       }
       next++;
       offset += RecordFrame.HEADER_BYTES + length;
       to = offset;
     }
-    suffix.add(new Extent(path, header.salt(), from, to));
+    extents.add(new Extent(path, header.salt(), from, to));
   }
 
   /// Reports that the records from [#next] to `end`, exclusive, are in no file.
   private void reportGap(long end) throws IOException {
     String cause = pathOf(next) + " is missing";
-    if (!suffix.isEmpty()) {
-      Extent last = suffix.getLast();
+    if (!extents.isEmpty()) {
+      Extent last = extents.getLast();
       String damaged = last.file() + " is corrupt or truncated at offset " + last.to();
       cause = Files.size(last.file()) > last.to() ? damaged : cause + ", or " + damaged;
     }
@@ -199,8 +257,18 @@ public final class LogSalvage {
     return (end - next) + " of the log's records cannot be read";
   }
 
+  private void skipTo(long sequence) {
+    if (sequence < next || sequence - next > MAX_GAP) {
+      restartAt(sequence);
+    } else {
+      gaps.add(new Gap(next, sequence));
+      next = sequence;
+    }
+  }
+
   private void restartAt(long sequence) {
-    suffix.clear();
+    extents.clear();
+    gaps.clear();
     first = sequence;
     next = sequence;
   }
@@ -209,21 +277,21 @@ public final class LogSalvage {
     return directory.resolve(LogSegment.nameOf(base));
   }
 
-  /// Writes the intact suffix durably as a new log in the WAL directory `root`, which has none of
-  /// this PChannel.
-  public void copyTo(Path root, Rng salts) throws IOException {
+  /// Durably writes a new log that starts at the position `origin` to the WAL directory `root`,
+  /// which has none of this PChannel. `editor` receives the intact records from that position on.
+  public void rewrite(Path root, long origin, Rng salts, Editor editor) throws IOException {
     FileDirectory target =
         LocalDirectory.openOrCreate(root.resolve(EmbeddedWal.directoryName(pchannel)));
     SegmentedLog log =
         SegmentedLog.createAt(
             new SegmentedLog.Deps(
                 pchannel, target, EmbeddedWalOptions.DEFAULT, () -> (int) salts.nextLong() | 1),
-            first);
+            origin);
     try {
-      for (Extent extent : suffix) {
-        byte[] bytes = Files.readAllBytes(extent.file());
+      for (Extent extent : extents) {
+        byte[] bytes = read(extent.file(), () -> {});
         ByteBuffer in = RecordFrame.littleEndian(bytes);
-        List<ByteBuffer> records = new ArrayList<>();
+        List<WalRecord> records = new ArrayList<>();
         CRC32C crc = new CRC32C();
         for (int offset = extent.from(); offset < extent.to(); ) {
           // The copy gets new checksums, which must not cover up a read that differs from the
@@ -232,11 +300,15 @@ public final class LogSalvage {
             throw new IOException(extent.file() + " has changed since it was verified");
           }
           int length = RecordFrame.length(in, offset);
-          records.add(in.slice(offset + RecordFrame.HEADER_BYTES, length));
+          MessageId id = new MessageId(RecordFrame.sequence(in, offset));
+          if (id.value() >= origin) {
+            records.add(new WalRecord(id, bytes, offset + RecordFrame.HEADER_BYTES, length));
+          }
           offset += RecordFrame.HEADER_BYTES + length;
         }
-        log.append(records);
+        log.append(editor.edit(records));
       }
+      log.append(editor.finish());
     } finally {
       log.close();
     }

@@ -55,7 +55,19 @@ record LogSegmentHeader(
   /// OPERATION_UNSUPPORTED, citing `name`, if a newer version wrote it.
   static @Nullable LogSegmentHeader read(FileHandle file, String name) throws IOException {
     byte[] bytes = new byte[(int) Math.min(MAX_BYTES, file.size())];
-    int bytesRead = FileReads.readFully(file, ByteBuffer.wrap(bytes), 0);
+    return parse(bytes, FileReads.readFully(file, ByteBuffer.wrap(bytes), 0), name);
+  }
+
+  /// Guesses the header of a file that starts with a corrupt one. The checksums of its records show
+  /// whether the salt has survived.
+  static LogSegmentHeader guess(byte[] file, long base, String pchannel) {
+    int salt = file.length < FIXED_BYTES ? 0 : RecordFrame.littleEndian(file).getInt(40);
+    return new LogSegmentHeader(
+        base, /* previousBase= */ -1, /* previousBytes= */ 0, salt, pchannel);
+  }
+
+  /// Like [#read], for the first `bytesRead` bytes of a file.
+  static @Nullable LogSegmentHeader parse(byte[] bytes, int bytesRead, String name) {
     ByteBuffer in = RecordFrame.littleEndian(bytes);
     if (bytesRead < FIXED_BYTES + 4 || in.getLong(0) != MAGIC) {
       return null;

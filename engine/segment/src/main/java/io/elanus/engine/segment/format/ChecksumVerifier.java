@@ -6,7 +6,7 @@ import io.elanus.base.bytes.Sha256;
 import io.elanus.base.column.ContentSummary;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
-import io.elanus.base.fs.LocalDirectory;
+import io.elanus.base.fs.OsError;
 import io.elanus.engine.expr.index.ScalarIndexFormat;
 import io.elanus.engine.index.vector.spi.IndexFileReader;
 import io.elanus.engine.segment.format.SegmentManifest.FileEntry;
@@ -138,7 +138,8 @@ public final class ChecksumVerifier implements ObjectVerifier {
             .size(key)
             .orElseThrow(() ->
                 DbException.withExactMessage(
-                    ErrorCode.IO_KEY_NOT_FOUND, "object " + key + " is missing"));
+                        ErrorCode.IO_KEY_NOT_FOUND, "object " + key + " is missing")
+                    .withObjectKey(key));
     return new Source(store, key, sizeBytes, onRead);
   }
 
@@ -153,7 +154,7 @@ public final class ChecksumVerifier implements ObjectVerifier {
       try {
         return length == 0 ? new byte[0] : store.getRange(key, offset, length);
       } catch (DbException e) {
-        throw !e.isRetriable() && LocalDirectory.isMediumError(e)
+        throw !e.isRetriable() && OsError.EIO.isCauseOf(e)
             ? SegmentManifest.corrupt(key, "unreadable after offset " + offset).causedBy(e)
             : e;
       }

@@ -4,7 +4,6 @@ import io.elanus.base.bytes.ByteReader;
 import io.elanus.base.bytes.ByteWriter;
 import io.elanus.base.column.ContentSummary;
 import io.elanus.base.error.DbException;
-import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.FormatErrors;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
@@ -271,6 +270,6 @@ public record SegmentManifest(
 
   /// Returns a DATA_INTEGRITY error that names the object `key`.
   public static DbException corrupt(String key, String detail) {
-    return DbException.withMessageSuffix(ErrorCode.DATA_INTEGRITY, "object " + key + ": " + detail);
+    return DbException.corruptObject(key, detail);
   }
 }

@@ -43,6 +43,7 @@ public final class SegmentObjects {
     String detail = cause.code() == ErrorCode.IO_KEY_NOT_FOUND ? "is missing" : cause.getMessage();
     return DbException.withMessageSuffix(
             ErrorCode.SEGMENT_LOAD_FAILED, "object " + key + " " + detail)
+        .withObjectKey(key)
         .causedBy(cause);
   }
 }

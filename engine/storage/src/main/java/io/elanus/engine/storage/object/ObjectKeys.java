@@ -73,14 +73,15 @@ public final class ObjectKeys {
 
   /// Returns IO_KEY_NOT_FOUND for a missing object.
   public static DbException notFound(String key) {
-    return DbException.withFields(ErrorCode.IO_KEY_NOT_FOUND, "key", key);
+    return DbException.withFields(ErrorCode.IO_KEY_NOT_FOUND, "key", key).withObjectKey(key);
   }
 
   /// Returns IO_UNEXPECTED_EOF for a byte range outside an object.
   public static DbException beyondEnd(String key, long offset, long length, long sizeBytes) {
     return DbException.withMessageSuffix(
-        ErrorCode.IO_UNEXPECTED_EOF,
-        "object " + key + " has " + sizeBytes + " bytes, requested " + length + " at " + offset);
+            ErrorCode.IO_UNEXPECTED_EOF,
+            "object " + key + " has " + sizeBytes + " bytes, requested " + length + " at " + offset)
+        .withObjectKey(key);
   }
 
   /// Returns PARAMETER_INVALID for a key that would be both an object and a directory.

@@ -12,16 +12,16 @@ import java.util.function.Predicate;
 public final class LostCopies {
   private LostCopies() {}
 
-  /// Makes the next coordinator append again each unacknowledged copy on the VChannels that
-  /// `isLost` accepts. No consumer would ever acknowledge the original. Blocks, and no coordinator
-  /// may be active.
+  /// Makes the next coordinator append again the copies on the VChannels that `isLost` accepts. No
+  /// consumer would ever acknowledge the originals, and their shards have been reset to the
+  /// catalog, which lacks even an acknowledged one. Blocks, and no coordinator may be active.
   public static void markUnappended(MetaStore meta, Predicate<VChannel> isLost) {
     for (KeyValue entry : meta.range(KeyRange.prefix(BroadcastTaskCodec.PREFIX)).join().entries()) {
       if (BroadcastTaskCodec.decode(entry) instanceof BroadcastTaskCodec.Unfinished(var task)) {
         List<BroadcastTask.Copy> copies =
             task.copies().stream()
                 .map(copy ->
-                    !copy.acked && isLost.test(copy.vchannel)
+                    !(copy.acked && copy.vchannel.isControlChannel()) && isLost.test(copy.vchannel)
                         ? new BroadcastTask.Copy(copy.vchannel)
                         : copy)
                 .toList();

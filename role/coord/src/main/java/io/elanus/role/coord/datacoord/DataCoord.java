@@ -161,18 +161,19 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
 
   @Override
   public CompletableFuture<Void> start() {
-    return CompletableFuture.allOf(segments.open(), jobs.open())
-        .thenCompose(_ -> loop.run(this::resumeBackgroundWork));
+    CompletableFuture<Runnable> startScrubber = scrubber.open();
+    return CompletableFuture.allOf(segments.open(), jobs.open(), startScrubber)
+        .thenCompose(_ -> loop.run(() -> resumeBackgroundWork(startScrubber.join())));
   }
 
   /// Derives the pending index builds, drops and compactions from the recovered state.
-  private void resumeBackgroundWork() {
+  private void resumeBackgroundWork(Runnable startScrubber) {
     started = true;
     for (CollectionSegments state : List.copyOf(segments.all())) {
       resumeBackgroundWork(state.id());
     }
     jobs.resume();
-    scrubber.start();
+    startScrubber.run();
   }
 
   private void resumeBackgroundWork(CollectionId id) {

@@ -264,9 +264,8 @@ final class SegmentLoadScheduler {
     LoadFailure previous = distribution.failures.get(copy);
     String reason = String.valueOf(error.getMessage());
     Set<String> skipped = new TreeSet<>(previous == null ? Set.of() : previous.skippedIndexes());
-    String corruptPath =
-        isCorruption(error) ? pathNamedIn(pathsOf(request.segment()), reason) : null;
-    if (corruptPath != null) {
+    String corruptPath = isCorruption(error) ? error.objectKey() : null;
+    if (corruptPath != null && pathsOf(request.segment()).contains(corruptPath)) {
       skipped.add(corruptPath);
       loadContext.reportCorruptIndex(collection, copy.segment(), corruptPath, reason);
       int count = previous == null ? 0 : previous.count();
@@ -281,7 +280,7 @@ final class SegmentLoadScheduler {
     }
     int count = previous == null ? 1 : previous.count() + 1;
     if (isCorruption(error) && RetryPolicy.isWorthLogging(count)) {
-      loadContext.dataCoord.scrubber().suspect(collection, reason);
+      loadContext.dataCoord.scrubber().suspect(collection, request, error);
     }
     Duration delay = loadContext.backoff.delayAfterFailures(count);
     distribution.failures.put(
@@ -302,15 +301,6 @@ final class SegmentLoadScheduler {
     return error.code() == ErrorCode.SEGMENT_LOAD_FAILED
         || error.code() == ErrorCode.DATA_INTEGRITY
         || error.code() == ErrorCode.IO_KEY_NOT_FOUND;
-  }
-
-  private static @Nullable String pathNamedIn(Set<String> paths, String reason) {
-    for (String path : paths) {
-      if (reason.contains(path)) {
-        return path;
-      }
-    }
-    return null;
   }
 
   /// Returns the error message of a failing segment load, or null if there is none.

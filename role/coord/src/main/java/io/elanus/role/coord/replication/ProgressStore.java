@@ -1,8 +1,11 @@
 package io.elanus.role.coord.replication;
 
+import io.elanus.engine.storage.meta.MetaStore;
+import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.context.FencedStore;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.ReplicationState.Target;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -10,7 +13,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 /// Keeps each [LinkProgress] under `replication/progress/<target>` in the metadata store, as JSON.
 ///
 /// Confined to the replication loop, once [#load] has completed. [#of] is thread-safe.
-final class ProgressStore {
+public final class ProgressStore {
   private static final String PREFIX = "replication/progress/";
 
   private final FencedStore store;
@@ -23,6 +26,25 @@ final class ProgressStore {
 
   ProgressStore(FencedStore store) {
     this.store = store;
+  }
+
+  /// Ends the links to `targets`, so that they ask for a resync. Blocks, and no coordinator may be
+  /// active.
+  public static void endLinks(MetaStore meta, List<Target> targets, String reason) {
+    for (Target target : targets) {
+      String key = PREFIX + target.cluster().id();
+      LinkProgress old =
+          meta.get(key)
+              .join()
+              .map(entry -> WireJson.read(entry.value(), LinkProgress.class))
+              .filter(progress -> progress.linkId() == target.id())
+              .orElse(LinkProgress.initial(target));
+      if (old.epoch() != 0 && old.ended() == null) {
+        LinkProgress ended =
+            new LinkProgress(old.linkId(), old.epoch(), old.channels(), reason, old.superseded());
+        meta.txn(Txn.put(key, WireJson.write(ended))).join();
+      }
+    }
   }
 
   CompletableFuture<Void> load() {

@@ -19,40 +19,44 @@ import io.elanus.role.coord.task.CallOutcome;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataCoordService.DamagedFile;
 import io.elanus.wire.service.DataCoordService.ScrubStatus;
 import io.elanus.wire.service.QueryNodeService;
+import io.elanus.wire.service.QueryNodeService.LoadSegment;
 import io.elanus.wire.service.ServiceRegistry;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Verifies all flushed data periodically and on request, one file at a time. It has damaged
 /// indexes rebuilt and damaged segments quarantined, and reports other damage until the file is
-/// intact or unreferenced.
+/// intact or unreferenced. The next coordinator inherits that damage and an unfinished pass.
 ///
 /// Confined to the coordinator's data loop, except for [#verifyAll] and [#problems].
 public final class Scrubber {
@@ -63,6 +67,11 @@ public final class Scrubber {
 
   /// Keeps a pass from competing with recovery, and spaces the passes while there is damage.
   private static final Duration MIN_DELAY = Duration.ofHours(1);
+
+  /// Much shorter than [#MIN_DELAY], so that frequent restarts cannot keep a pass from finishing.
+  private static final Duration RESUME_DELAY = Duration.ofMinutes(1);
+
+  private static final Duration POSITION_INTERVAL = Duration.ofSeconds(1);
 
   /// How long a pass stays unthrottled after it was polled.
   private static final Duration ATTENTION = Duration.ofSeconds(10);
@@ -82,6 +91,7 @@ public final class Scrubber {
   private final DataLoop loop;
   private final SchedulerDeps deps;
   private final FencedStore store;
+  private final ScrubStore saved;
   private final ObjectVerifier verifier;
   private final DataCoordConfig.Scrub config;
   private final BiConsumer<SegmentMeta, String> rebuildIndex;
@@ -123,6 +133,7 @@ public final class Scrubber {
     this.loop = deps.loop();
     this.deps = deps;
     this.store = context.store();
+    this.saved = new ScrubStore(store, loop, findings);
     this.verifier = context.deps().stores().verifier();
     this.config = config;
     this.queryNodes = context.deps().nodes().queryNodes();
@@ -139,8 +150,19 @@ public final class Scrubber {
         .register(metrics);
   }
 
-  /// Schedules the first pass.
-  public void start() {
+  /// Reads what the previous coordinator has stored, and returns the action that starts the
+  /// scrubber once the catalogs are loaded.
+  public CompletableFuture<Runnable> open() {
+    return saved.load().thenApply(stored -> () -> start(stored));
+  }
+
+  private void start(ScrubStore.Stored stored) {
+    restore(stored.damage());
+    ScrubStore.Entry position = stored.position();
+    if (position != null) {
+      scheduleAfter(RESUME_DELAY, () -> beginPass(position));
+      return;
+    }
     loop.whenComplete(
         store
             .get(LAST_PASS_KEY)
@@ -154,6 +176,25 @@ public final class Scrubber {
         });
   }
 
+  /// Reports the stored damage at once, and verifies it again, since a file may have been put back.
+  private void restore(List<ScrubStore.Entry> damage) {
+    if (damage.isEmpty()) {
+      return;
+    }
+    Map<CollectionId, Map<String, DataFile>> referenced = new TreeMap<>();
+    for (ScrubStore.Entry entry : damage) {
+      DataFile file =
+          referenced.computeIfAbsent(entry.collection(), this::filesOf).get(entry.path());
+      if (file != null) {
+        DbException error = DbException.withExactMessage(ErrorCode.DATA_INTEGRITY, entry.problem());
+        findings.put(file.path(), new Finding(entry.collection(), file, error));
+        addSuspect(entry.collection(), file);
+      }
+    }
+    saved.saveDamage(() -> {});
+    startPruning();
+  }
+
   /// Cancels the current pass and the next one.
   public void stop() {
     nextPass.cancel();
@@ -161,26 +202,28 @@ public final class Scrubber {
   }
 
   private void schedulePass(Duration due) {
+    scheduleAfter(Collections.max(List.of(due, MIN_DELAY)), () -> beginPass(/* position= */ null));
+  }
+
+  private void scheduleAfter(Duration delay, Runnable begin) {
     nextPass.cancel();
     if (config.interval().isPositive()) {
-      long delayMs =
-          Math.min(config.interval().toMillis(), Math.max(due.toMillis(), MIN_DELAY.toMillis()));
-      nextPass = loop.schedule(Duration.ofMillis(delayMs), this::beginPass);
+      nextPass = loop.schedule(Collections.min(List.of(delay, config.interval())), begin);
     }
   }
 
-  private void beginPass() {
+  private void beginPass(ScrubStore.@Nullable Entry position) {
     stop();
     findings.values().removeIf(finding -> !finding.isLoss());
     pass = new Pass();
-    pass.begin();
+    pass.begin(position);
   }
 
   /// Returns the state of the pass, which first starts over if `restart` is set.
   public ScrubStatus poll(boolean restart) {
     attendedUntilNanos = loop.nanoTime() + ATTENTION.toNanos();
     if (restart) {
-      beginPass();
+      beginPass(/* position= */ null);
     }
     List<DamagedFile> damaged =
         findings.values().stream()
@@ -216,9 +259,18 @@ public final class Scrubber {
     });
   }
 
-  /// Verifies the file of `collection` that `error`, the message of a failed load, names.
-  public void suspect(CollectionId collection, String error) {
-    suspect(collection, (DataFile file) -> error.contains(file.path()));
+  /// Verifies the file that `error`, the failure of the load `request`, blames. If it blames none,
+  /// as with a QueryNode of an earlier version, all files of the load are verified.
+  public void suspect(CollectionId collection, LoadSegment request, DbException error) {
+    String key = error.objectKey();
+    if (key != null) {
+      suspect(collection, (DataFile file) -> (key + "/").startsWith(file.path() + "/"));
+      return;
+    }
+    suspect(collection, Set.of(request.segment().id()));
+    Set<String> deltas =
+        request.deltas().stream().map(DeltaLogMeta::path).collect(Collectors.toSet());
+    suspect(collection, (DataFile file) -> deltas.contains(file.path()));
   }
 
   /// Verifies the `segments` of a failed read with their indexes, unless known damage explains the
@@ -235,22 +287,21 @@ public final class Scrubber {
     if (suspects.size() + findings.size() >= MAX_REPORTED) {
       return;
     }
-    boolean isIdle = suspects.isEmpty();
     for (DataFile file : filesOf(collection).values()) {
       if (isSuspect.test(file) && !findings.containsKey(file.path())) {
-        suspects.putIfAbsent(
-            file.path(),
-            () ->
-                verify(
-                    collection,
-                    file,
-                    _ -> {},
-                    () -> {
-                      suspects.remove(file.path());
-                      verifyNextSuspect();
-                    }));
+        addSuspect(collection, file);
       }
     }
+  }
+
+  private void addSuspect(CollectionId collection, DataFile file) {
+    boolean isIdle = suspects.isEmpty();
+    Runnable next =
+        () -> {
+          suspects.remove(file.path());
+          verifyNextSuspect();
+        };
+    suspects.putIfAbsent(file.path(), () -> verify(collection, file, _ -> {}, next));
     if (isIdle) {
       verifyNextSuspect();
     }
@@ -326,10 +377,11 @@ public final class Scrubber {
         outcome -> {
           if (outcome instanceof CallOutcome.Failure<Boolean>(var error)) {
             onFailure(new Finding(collection, file, error));
-          } else {
-            findings.remove(file.path());
+          } else if (findings.remove(file.path()) == null) {
+            then.run();
+            return;
           }
-          quarantine(file, then);
+          quarantine(file, () -> saved.saveDamage(then));
         });
   }
 
@@ -372,16 +424,20 @@ public final class Scrubber {
     if (finding.isRebuilt()) {
       rebuildIndex.accept(Objects.requireNonNull(file.segment()), file.path());
     } else if (!isPruning) {
-      isPruning = true;
-      // Findings are kept only in memory, so a successor has to find them again.
+      // A successor repeats the pass soon, because only some of the findings are stored.
       store.delete(LAST_PASS_KEY);
       if (!pass.isRunning) {
         schedulePass(MIN_DELAY);
       }
-      loop.scheduler()
-          .poll(PRUNE_INTERVAL, this::prune, () -> false)
-          .thenRun(() -> isPruning = false);
+      startPruning();
     }
+  }
+
+  private void startPruning() {
+    isPruning = true;
+    loop.scheduler()
+        .poll(PRUNE_INTERVAL, this::prune, () -> false)
+        .thenRun(() -> isPruning = false);
   }
 
   private boolean isReferenced(Finding finding) {
@@ -399,35 +455,47 @@ public final class Scrubber {
   /// Forgets the damage in dropped data, and returns whether none remains.
   boolean prune() {
     Map<CollectionId, Map<String, DataFile>> referenced = new TreeMap<>();
-    findings
-        .values()
-        .removeIf(each ->
+    Predicate<Finding> isDropped =
+        each ->
             !each.isRebuilt()
                 && !referenced
                     .computeIfAbsent(each.collection(), this::filesOf)
-                    .containsKey(each.file().path()));
+                    .containsKey(each.file().path());
+    if (findings.values().removeIf(isDropped)) {
+      saved.saveDamage(() -> {});
+    }
     return findings.values().stream().noneMatch(Finding::isLoss);
   }
 
-  /// One walk through all collections. It lists the files of each only when it reaches it.
+  /// One walk through all collections in the order of their ids. It lists the files of each only
+  /// when it reaches it.
   private final class Pass {
     final Cancellation cancellation = new Cancellation();
     final AtomicLong bytes = new AtomicLong();
     long fileCount;
     long totalBytes;
     boolean isRunning;
-    private final Deque<CollectionId> collections = new ArrayDeque<>();
+    private final NavigableSet<CollectionId> collections = new TreeSet<>();
     private CollectionId current = NO_COLLECTION;
     private Iterator<DataFile> files = Collections.emptyIterator();
+    private long savedNanos;
 
-    void begin() {
+    /// Starts with the file after `position`, or with the first one if it is null.
+    void begin(ScrubStore.@Nullable Entry position) {
       isRunning = true;
-      collections.add(NO_COLLECTION);
+      savedNanos = loop.nanoTime();
+      current = position == null ? NO_COLLECTION : position.collection();
+      files =
+          new TreeMap<>(filesOf(current))
+              .tailMap(position == null ? "" : position.path(), /* inclusive= */ false)
+              .values()
+              .iterator();
       for (CollectionMeta collection : deps.catalog().storedCollections()) {
         collections.add(collection.id());
         totalBytes +=
             filesOf(collection.id()).values().stream().mapToLong(DataFile::sizeBytes).sum();
       }
+      collections.headSet(current, /* inclusive= */ true).clear();
       verifyNext();
     }
 
@@ -436,12 +504,13 @@ public final class Scrubber {
         return;
       }
       while (!files.hasNext() && !collections.isEmpty()) {
-        current = collections.remove();
+        current = collections.removeFirst();
         files = filesOf(current).values().iterator();
       }
       if (files.hasNext()) {
         long before = bytes.get();
-        verify(current, files.next(), this::onRead, () -> throttle(bytes.get() - before));
+        DataFile file = files.next();
+        verify(current, file, this::onRead, () -> onVerified(file, bytes.get() - before));
       } else {
         finish();
       }
@@ -452,15 +521,22 @@ public final class Scrubber {
       bytes.addAndGet(length);
     }
 
-    private void throttle(long fileBytes) {
+    private void onVerified(DataFile file, long fileBytes) {
       fileCount++;
       long delayMs = 1000 * Math.max(MIN_FILE_BYTES, fileBytes) / ((long) config.rateMb() << 20);
       boolean isAttended = loop.nanoTime() - attendedUntilNanos < 0;
-      loop.schedule(Duration.ofMillis(isAttended ? 0 : delayMs), this::verifyNext);
+      Duration pause = Duration.ofMillis(isAttended ? 0 : delayMs);
+      if (!cancellation.isCancelled()
+          && pause.plusNanos(loop.nanoTime() - savedNanos).compareTo(POSITION_INTERVAL) >= 0) {
+        savedNanos = loop.nanoTime();
+        saved.savePosition(new ScrubStore.Entry(current, file.path(), /* problem= */ ""));
+      }
+      loop.schedule(pause, this::verifyNext);
     }
 
     private void finish() {
       isRunning = false;
+      saved.savePosition(null);
       prune();
       log.atInfo()
           .addKeyValue("files", fileCount)

@@ -100,9 +100,7 @@ public final class SegmentLoader {
   }
 
   private static DbException unreadable(String path, InternalError fault) {
-    return DbException.withMessageSuffix(
-            ErrorCode.DATA_INTEGRITY, "object " + path + " is truncated or unreadable")
-        .causedBy(fault);
+    return DbException.corruptObject(path, "it is truncated or unreadable").causedBy(fault);
   }
 
   /// Returns whether loads wait for a remote store.
@@ -238,7 +236,8 @@ public final class SegmentLoader {
   private void attachTerms(LoadedSegment loaded, String path, LoadMode requested) {
     FileMode mode = defaults.resolve(DataKind.SCALAR_FIELD, requested);
     MemorySegment object = withPathInErrors(path, () -> loaded.files.openIndex(path, mode));
-    MappedFile file = TermFile.open(path, object, loaded.segment().rows());
+    MappedFile file =
+        withPathInErrors(path, () -> TermFile.open(path, object, loaded.segment().rows()));
     switch (defaults.resolve(DataKind.SCALAR_FIELD, requested, object.byteSize()).warmup()) {
       case SYNC -> file.verify();
       case ASYNC -> loaded.warmUpLater(file::verify);
@@ -328,7 +327,7 @@ public final class SegmentLoader {
               .log("failed to read index, falling back to scans");
           if ((error.code() == ErrorCode.DATA_INTEGRITY
                   || error.code() == ErrorCode.IO_KEY_NOT_FOUND)
-              && reason.contains(path)) {
+              && path.equals(error.objectKey())) {
             loaded.corruptIndexes.add(path);
           }
         };
@@ -337,18 +336,13 @@ public final class SegmentLoader {
         : new LazyIndex<>(opener, onFailure);
   }
 
-  /// Ensures that errors contain `path`, from which the coordinator identifies the index to
-  /// discard. Opening an index can also find its column corrupt, which is not the index's fault.
+  /// Blames errors on the index at `path`, so that the coordinator discards it. Opening an index
+  /// can also find its column corrupt, which is not the index's fault.
   private static <T> T withPathInErrors(String path, Supplier<T> open) {
     try {
       return open.get();
     } catch (DbException e) {
-      String message = String.valueOf(e.getMessage());
-      boolean isNamed =
-          message.contains(path)
-              || e.code() == ErrorCode.IO_KEY_NOT_FOUND
-              || (e.code() == ErrorCode.DATA_INTEGRITY && message.contains("object "));
-      throw isNamed ? e : e.inContext("object " + path);
+      throw e.objectKey() != null ? e : e.inContext("object " + path).withObjectKey(path);
     } catch (InternalError e) {
       throw unreadable(path, e);
     }

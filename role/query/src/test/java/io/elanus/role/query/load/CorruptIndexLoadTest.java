@@ -39,6 +39,7 @@ class CorruptIndexLoadTest {
             e -> {
               assertThat(e.code()).isEqualTo(ErrorCode.SEGMENT_LOAD_FAILED);
               assertThat(e.isRetriable()).isFalse();
+              assertThat(e.objectKey()).isEqualTo(INDEX_B.path());
             })
         .hasMessageContaining(INDEX_B.path())
         .hasMessageNotContaining(INDEX_A.path());

@@ -99,6 +99,20 @@ public final class ChannelState {
       // Absent from snapshots that predate write deduplication.
       writers = Objects.requireNonNullElse(writers, List.of());
     }
+
+    /// Returns a copy with other shards and another last tick.
+    public Snapshot with(Collection<ShardState.Snapshot> others, HybridTs tick) {
+      return new Snapshot(
+          position,
+          tick,
+          channelBytes,
+          List.copyOf(others),
+          broadcasts,
+          source,
+          writers,
+          logBytes,
+          salvage);
+    }
   }
 
   /// Restores a state from its snapshot.

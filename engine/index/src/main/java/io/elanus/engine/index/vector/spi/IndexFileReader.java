@@ -3,7 +3,6 @@ package io.elanus.engine.index.vector.spi;
 import io.elanus.base.bytes.ByteSource;
 import io.elanus.base.column.Column;
 import io.elanus.base.error.DbException;
-import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.FormatErrors;
 import io.elanus.base.memory.BlockChecksums;
 import io.elanus.base.memory.IntArray;
@@ -210,8 +209,7 @@ public final class IndexFileReader {
   }
 
   private static DbException corrupt(String key, String detail) {
-    return DbException.withMessageSuffix(
-        ErrorCode.DATA_INTEGRITY, "object " + key + ": vector index: " + detail);
+    return DbException.corruptObject(key, "vector index: " + detail);
   }
 
   /// Returns the error for a kind that is unknown, or invalid for the data type and metric.

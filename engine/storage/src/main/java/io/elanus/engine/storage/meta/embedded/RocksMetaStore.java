@@ -3,6 +3,7 @@ package io.elanus.engine.storage.meta.embedded;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.fs.OsError;
 import io.elanus.base.fs.StoreHealth;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.loop.WorkPool;
@@ -27,6 +28,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.Status;
 
 /// An embedded [MetaStore] on RocksDB. A commit thread evaluates queued transactions in order and
 /// writes them as one batch, so concurrent callers share an fsync. Reads run on the calling thread.
@@ -234,11 +237,15 @@ public final class RocksMetaStore implements MetaStore {
             });
   }
 
-  /// Java has no exception type for a full disk, and the message can be in any language.
   private boolean isDiskFull(DbException failure) {
-    String message = String.valueOf(failure.getMessage());
-    return message.contains("No space left")
-        || message.contains("quota exceeded")
+    Throwable cause = failure;
+    while (cause.getCause() != null) {
+      cause = cause.getCause();
+    }
+    Status status = cause instanceof RocksDBException e ? e.getStatus() : null;
+    return (status != null && status.getSubCode() == Status.SubCode.NoSpace)
+        || OsError.ENOSPC.isReportedBy(cause)
+        || OsError.EDQUOT.isReportedBy(cause)
         || entries.isLowOnSpace();
   }
 

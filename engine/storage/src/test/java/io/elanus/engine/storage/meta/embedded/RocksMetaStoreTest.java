@@ -32,6 +32,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -109,6 +111,9 @@ class RocksMetaStoreTest extends PersistentMetaStoreContract {
 
   @Test
   void givesUpOnLastingError() throws IOException {
+    // The error's message contains this path, which must not pass for a full disk.
+    store.close();
+    directory = directory.resolve("No space left on device");
     StoreHealth health = new StoreHealth("store", threads.clock());
     writeUntilFailure(health);
 
@@ -118,17 +123,18 @@ class RocksMetaStoreTest extends PersistentMetaStoreContract {
   }
 
   @Test
+  @EnabledOnOs(OS.LINUX)
   void waitsIndefinitelyForFullDisk() throws IOException {
-    // A full disk is recognized by the error message, which contains this path.
-    store.close();
-    directory = directory.resolve("No space left on device");
     StoreHealth health = new StoreHealth("store", threads.clock());
     writeUntilFailure(health);
+    // This file system has no free space.
+    Files.createSymbolicLink(directory.resolve("meta"), Path.of("/proc"));
 
     threads.advance(Duration.ofMinutes(2));
 
     assertThat(health.problem()).isPresent();
     assertThat(health.permanentFailure()).isNotDone();
+    Files.delete(directory.resolve("meta"));
   }
 
   @Test

@@ -1,0 +1,126 @@
+package io.elanus.role.coord.scrub;
+
+import io.elanus.base.id.CollectionId;
+import io.elanus.engine.storage.meta.KeyValue;
+import io.elanus.engine.storage.meta.Txn;
+import io.elanus.role.coord.context.FencedStore;
+import io.elanus.role.coord.task.DataLoop;
+import io.elanus.wire.codec.WireJson;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// Stores the known damage and the position of the running pass for the next coordinator.
+///
+/// Confined to the coordinator's data loop, once [#load] has completed.
+final class ScrubStore {
+  private static final String PREFIX = "coord/scrub/";
+  private static final String POSITION_KEY = PREFIX + "position";
+  private static final String DAMAGE = PREFIX + "damage/";
+
+  /// The next pass finds any further damage again.
+  private static final int MAX_DAMAGED = 1000;
+
+  private static final Duration RETRY_DELAY = Duration.ofSeconds(5);
+
+  /// A file that has been verified.
+  ///
+  /// @param problem why it is damaged; empty in a position
+  record Entry(CollectionId collection, String path, String problem) {}
+
+  /// What a predecessor has stored.
+  ///
+  /// @param position the last file of its unfinished pass, if it had one
+  record Stored(List<Entry> damage, @Nullable Entry position) {}
+
+  private final FencedStore store;
+  private final DataLoop loop;
+  private final Map<String, Scrubber.Finding> findings;
+  private Set<String> storedPaths = new TreeSet<>();
+  private CompletableFuture<?> lastSave = CompletableFuture.completedFuture(null);
+  private boolean isRetryDue;
+  private boolean hasPosition;
+
+  /// Creates a store for `findings`, a live view by path.
+  ScrubStore(FencedStore store, DataLoop loop, Map<String, Scrubber.Finding> findings) {
+    this.store = store;
+    this.loop = loop;
+    this.findings = findings;
+  }
+
+  CompletableFuture<Stored> load() {
+    return store
+        .prefix(PREFIX)
+        .thenApply(range -> {
+          List<Entry> damage = new ArrayList<>();
+          Entry position = null;
+          for (KeyValue each : range.entries()) {
+            Entry entry = WireJson.read(each.value(), Entry.class);
+            if (each.key().equals(POSITION_KEY)) {
+              position = entry;
+              hasPosition = true;
+            } else {
+              damage.add(entry);
+              storedPaths.add(entry.path());
+            }
+          }
+          return new Stored(damage, position);
+        });
+  }
+
+  /// Stores the position, or deletes it if it is null. A lost write only makes a successor repeat
+  /// some work.
+  void savePosition(@Nullable Entry position) {
+    if (position != null) {
+      store.put(POSITION_KEY, WireJson.write(position));
+    } else if (hasPosition) {
+      store.delete(POSITION_KEY);
+    }
+    hasPosition = position != null;
+  }
+
+  /// Stores the losses among the findings, and runs `then` after the first attempt.
+  void saveDamage(Runnable then) {
+    lastSave = lastSave.exceptionally(_ -> null).thenCompose(_ -> loop.submit(this::writeChanges));
+    CompletableFuture<?> save = lastSave;
+    loop.whenComplete(
+        save.thenApply(_ -> true),
+        _ -> {
+          if (save.isCompletedExceptionally() && !isRetryDue) {
+            isRetryDue = true;
+            loop.schedule(RETRY_DELAY, this::retry);
+          }
+          then.run();
+        });
+  }
+
+  private void retry() {
+    isRetryDue = false;
+    saveDamage(() -> {});
+  }
+
+  private CompletableFuture<Void> writeChanges() {
+    Txn.Builder changes = Txn.builder();
+    Set<String> paths = new TreeSet<>(storedPaths);
+    for (String path : storedPaths) {
+      if (!findings.containsKey(path)) {
+        paths.remove(path);
+        changes.delete(DAMAGE + path);
+      }
+    }
+    findings.forEach((path, finding) -> {
+      if (paths.size() < MAX_DAMAGED && finding.isLoss() && paths.add(path)) {
+        Entry entry = new Entry(finding.collection(), path, finding.report().problem());
+        changes.put(DAMAGE + path, WireJson.write(entry));
+      }
+    });
+    return paths.equals(storedPaths)
+        ? CompletableFuture.completedFuture(null)
+        : store.commit(changes, Txn.builder(), loop::post).thenRun(() -> storedPaths = paths);
+  }
+}
