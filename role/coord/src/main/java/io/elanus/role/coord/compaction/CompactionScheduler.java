@@ -31,7 +31,6 @@ import io.elanus.role.coord.task.DataNodeSlots;
 import io.elanus.role.coord.task.IdPool;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
-import io.elanus.wire.meta.History;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
@@ -145,9 +144,8 @@ public final class CompactionScheduler {
   private final DataCoordConfig.Compaction config;
   private final Observer observer;
   private final Supplier<Set<SegmentId>> excluded;
-  private final Supplier<Timeline> timeline;
   private final AttemptTracker attempts;
-  private final ReadPins pins;
+  private final ReadHorizon horizon;
   private final DataNodeSlots slots;
   private final DeleteMatchScheduler matches;
   private final Set<SegmentId> loggedAsFailed = new TreeSet<>();
@@ -172,7 +170,6 @@ public final class CompactionScheduler {
       Observer observer,
       Supplier<Set<SegmentId>> excluded,
       Supplier<Timeline> timeline) {
-    this.timeline = timeline;
     this.loop = deps.loop();
     this.catalog = deps.catalog();
     this.segments = deps.segments();
@@ -182,7 +179,7 @@ public final class CompactionScheduler {
     this.observer = observer;
     this.excluded = excluded;
     this.attempts = new AttemptTracker(deps, BACKOFF);
-    this.pins = new ReadPins(config.iteratorIdleTimeout(), loop::nanoTime);
+    this.horizon = new ReadHorizon(deps, config, timeline);
     this.slots = new DataNodeSlots(loop, nodes);
     this.matches =
         new DeleteMatchScheduler(deps, config, observer, attempts, this::reservedSegments);
@@ -199,32 +196,9 @@ public final class CompactionScheduler {
     }
   }
 
-  /// Keeps the rows that are visible at `readTs` in all later plans, until the pin expires.
-  ///
-  /// @throws DbException PARAMETER_INVALID if a client's timestamp is too old to be pinned
+  /// See [ReadHorizon#pin].
   public void pinReads(CollectionMeta collection, HybridTs readTs, boolean fromClient) {
-    if (fromClient) {
-      long nowMs = loop.wallMs();
-      History.checkPage(
-          collection,
-          readTs,
-          HybridTs.min(oldestRead(collection.id(), nowMs), timeline.get().floor(nowMs + 1)));
-    }
-    if (readTs.isAtLeast(collection.createdTs())) { // No row is visible before the creation.
-      HybridTs oldest = oldestPinnable(collection, loop.wallMs());
-      if (oldest.isAfter(readTs)) {
-        throw DbException.invalid(
-            History.tooOld(readTs, oldest) + " by elanus.iterator.maxAge; start a new iterator");
-      }
-      pins.pin(collection.id(), readTs);
-    }
-  }
-
-  /// The age of a pin is derived from its timestamp, so that neither another iterator nor a restart
-  /// resets it. It counts from the start of the history, where a new iterator may begin.
-  private HybridTs oldestPinnable(CollectionMeta collection, long nowMs) {
-    long historyMs = PropertyKeys.historyMs(collection.options().properties());
-    return timeline.get().floor(Math.max(0, nowMs - historyMs - config.iteratorMaxAge().toMillis()));
+    horizon.pin(collection, readTs, fromClient);
   }
 
   /// Checks a collection whose schema or properties have changed. The failed compactions of older
@@ -290,9 +264,7 @@ public final class CompactionScheduler {
       backfillOnly(collection);
       return;
     }
-    long trustedMs = timeline.get().trustedMs(loop.wallMs());
-    long nowMs = hasExpiry(collection) ? trustedMs : loop.wallMs();
-    HybridTs retained = timeline.get().floor(nowMs - config.retention().toMillis());
+    HybridTs retained = horizon.retainedFrom(collection);
     DeleteMatchPlanner deletes = new DeleteMatchPlanner(config, segments.of(id), retained);
     List<SegmentRecord> unmatched = deletes.plan(reservedSegments(id));
     List<SegmentRecord> due =
@@ -311,14 +283,14 @@ public final class CompactionScheduler {
           });
       return;
     }
-    HybridTs horizon = HybridTs.min(retained, oldestRead(id, trustedMs));
+    HybridTs oldest = HybridTs.min(retained, horizon.oldest(id, horizon.trustedMs()));
     CompactionPlanner planner =
         new CompactionPlanner(
-            config, segments.of(id), CompactionPlanner.Mode.AUTO, horizon, collection);
+            config, segments.of(id), CompactionPlanner.Mode.AUTO, oldest, collection);
     logAbandoned(id);
     boolean awaitsRetry = awaitsRetry(id) || !unmatched.isEmpty();
     for (CompactionPlan plan : planner.plan(ineligibleSegments(id))) {
-      if (isPremature(plan, nowMs)) {
+      if (horizon.isPremature(plan, horizon.trustedMs())) {
         awaitsRetry = true;
       } else if (tasks.size() < MAX_TASKS) {
         submit(plan, CompletionHook.NONE);
@@ -347,7 +319,7 @@ public final class CompactionScheduler {
       }
     }
     manualPlanner(id, CompactionPlanner.Mode.AUTO).plan(skipped).stream()
-        .filter(plan -> !isPremature(plan, timeline.get().trustedMs(loop.wallMs())))
+        .filter(plan -> !horizon.isPremature(plan, horizon.trustedMs()))
         .limit(Math.max(0, MAX_TASKS - tasks.size()))
         .forEach(plan -> submit(plan, CompletionHook.NONE));
   }
@@ -421,35 +393,9 @@ public final class CompactionScheduler {
         .planClustering(reservedSegments(id), clusteringKey);
   }
 
-  /// Returns whether `plan` would expire rows by a timestamp that stems from a wrong clock.
-  private boolean isPremature(CompactionPlan plan, long nowMs) {
-    CollectionMeta collection = catalog.collection(plan.collection());
-    return collection != null
-        && hasExpiry(collection)
-        && plan.readTs().physicalMs() - nowMs > HybridTs.MAX_LEAD_MS;
-  }
-
-  private static boolean hasExpiry(CollectionMeta collection) {
-    return collection.ttlMs() > 0 || collection.expiryField() != null;
-  }
-
   private CompactionPlanner manualPlanner(CollectionId id, CompactionPlanner.Mode mode) {
     return new CompactionPlanner(
-        config, segments.of(id), mode, oldestRead(id, loop.wallMs()), catalog.collection(id));
-  }
-
-  /// Returns the oldest timestamp that an iterator or a read of the past may use.
-  private HybridTs oldestRead(CollectionId id, long nowMs) {
-    CollectionMeta collection = catalog.collection(id);
-    if (collection == null) {
-      return HybridTs.MAX;
-    }
-    Timeline times = timeline.get();
-    HybridTs pin = HybridTs.max(pins.oldest(id), oldestPinnable(collection, nowMs));
-    // A client can pin a future time of an earlier era, by which no rows may expire.
-    return HybridTs.min(
-        pin.era() < times.at(loop.wallMs()).era() ? HybridTs.min(pin, pin.atMs(nowMs)) : pin,
-        History.start(collection, nowMs, times::floor));
+        config, segments.of(id), mode, horizon.oldest(id, loop.wallMs()), catalog.collection(id));
   }
 
   /// Returns the collection's live segments that no compaction or other task has reserved.
@@ -555,7 +501,7 @@ public final class CompactionScheduler {
   }
 
   private void submit(CompactionPlan plan, CompletionHook hook) {
-    if (isPremature(plan, loop.wallMs())) {
+    if (horizon.isPremature(plan, loop.wallMs())) {
       hook.onFailed(
           DbException.invalid(
               "rows would expire too early, because the collection's timestamps are ahead of the clock"));
