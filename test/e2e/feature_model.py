@@ -232,8 +232,8 @@ class ModeledCollection:
             return
         self.take_sent_texts()
         params = {"provider": "tei", "endpoint": f"http://127.0.0.1:{self.embedder.server_port}"}
-        self.call("collections/add_function",
-                  function={"name": "embed", "type": "TextEmbedding", "inputFieldNames": ["text"], "outputFieldNames": ["e"], "params": params})
+        function = {"name": "embed", "type": "TextEmbedding", "inputFieldNames": ["text"], "outputFieldNames": ["e"], "params": params}
+        self.call("collections/add_function", function=function)
         self.flush()
         wait_for("the backfill", lambda: self.call("indexes/describe", indexName="e")[0]["indexState"] == "Finished", **POLLING)
         missing = [version.row for version in self.versions if version.row.get("e") is None]
