@@ -2,6 +2,7 @@
 import concurrent.futures
 import itertools
 import json
+import shutil
 import subprocess
 import time
 
@@ -136,6 +137,25 @@ def test_a_restored_row_keeps_its_age(source):
     assert editions(source, copy) == {1: 1}
     source.rest("collections/alter_properties", collectionName=copy, properties={"collection.ttl.seconds": "2"})
     assert editions(source, copy) == {}
+
+
+def test_a_snapshot_from_after_a_reset_of_the_timestamps_keeps_its_older_rows(source, tmp_path):
+    name = with_versions(source)
+    source.rest("collections/alter_properties", collectionName=name, properties={"collection.ttl.seconds": "3600"})
+    request = export_snapshot(source, name)
+    file = source.data / "objects" / request["snapshotMetadataURI"]
+    manifest = json.loads(file.read_text())
+    manifest["snapshot"]["contents"]["ts"] += 1 << 60  # The next era.
+    file.write_text(json.dumps(manifest))
+    with pytest.raises(CallFailed, match="into a server without collections"):
+        restore(source, request)
+
+    with standalone(tmp_path) as empty:
+        shutil.copytree(file.parent, (empty.data / "objects" / request["snapshotMetadataURI"]).parent)
+        copy = restore(empty, request)
+        assert contents(empty, copy) == contents(source, name)
+        insert(empty, copy, 10, [0])
+        assert editions(empty, restore(empty, export_snapshot(empty, copy))) == editions(source, name) | {0: 10}
 
 
 def test_an_export_and_a_migration_keep_the_newest_row_of_a_key(source, tmp_path):

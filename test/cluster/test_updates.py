@@ -115,6 +115,14 @@ def test_an_update_embeds_only_new_and_changed_texts(server, model, nullable):
     assert notes.values("w") == {1: [8, 8], 2: [3, 1], 3: None, 4: [4, 1]}
 
 
+def test_an_import_computes_the_vectors_that_some_rows_omit(server, model):
+    notes = Collection(server, [TEXT, VECTOR], [embedding(model, "text", "v")], OWN_OUTPUTS)
+    rows = [{"id": 1, "text": "a", "v": [7, 7]}, {"id": 2, "text": "bb"}, {"id": 3, "text": "ccc", "v": None}, {"id": 4, "text": ""}]
+    assert server.import_job(notes.name, "mixed.json", json.dumps(rows).encode())["state"] == "Completed"
+    assert notes.values("v") == {1: [7, 7], 2: [2, 1], 3: [3, 1], 4: None}
+    assert model.texts == ["bb", "ccc"]
+
+
 def test_an_update_keeps_a_supplied_signature(server):
     min_hash = {"name": "f", "type": "MinHash", "inputFieldNames": ["text"], "outputFieldNames": ["hash"], "params": {"num_hashes": 1}}
     notes = Collection(server, [TEXT, field("hash", "BinaryVector", dim=32)], [min_hash], OWN_OUTPUTS,
@@ -165,7 +173,7 @@ def test_a_backfill_embeds_no_deleted_replaced_or_expired_row(server, model):
                        properties={"elanus.history.seconds": "3600", "ttl_field": "until"})
     expiry = (datetime.datetime.now(datetime.UTC) - datetime.timedelta(minutes=1)).isoformat()
     notes("entities/insert", data=[{"id": key, "text": text, "group": 1, "until": expiry if text == "expired" else None}
-                                   for key, text in enumerate(["kept", "deleted", "replaced", "expired", "unflushed"])])
+                                   for key, text in enumerate(["kept", "deleted", "replaced", "expired", "unflushed", ""])])
     notes("entities/delete", filter="id == 1")
     notes.update({"id": 2, "text": "new"})
     notes("collections/flush")
@@ -181,7 +189,11 @@ def test_a_backfill_embeds_no_deleted_replaced_or_expired_row(server, model):
     assert sorted(int(hit["id"]) for hit in notes("entities/search", annsField="new", data=["query"])) == [0, 2]
 
     notes("collections/drop_properties", propertyKeys=["ttl_field"])
-    wait_for("the row that came back", lambda: notes.compact() and notes.values("new") == {0: [4, 1], 2: [3, 1], 3: [7, 1]})
+    with pytest.raises(CallFailed, match="call compact"):
+        notes("entities/search", annsField="new", data=["query"])
+    assert len(notes("entities/search", annsField="new", data=["query"], filter="id != 3")) == 2
+    wait_for("the row that came back", lambda: notes.compact() and notes.values("new") == {0: [4, 1], 2: [3, 1], 3: [7, 1], 5: None})
+    assert len(notes("entities/search", annsField="new", data=["query"])) == 3
 
 
 def test_only_readers_see_the_details_of_stored_errors(server, model):

@@ -51,6 +51,18 @@ record KeyVersions(SortedKeyIndex index, IntToLongFunction rowTs, DeletedRows de
     }
   }
 
+  /// See [SealedSegment#lastRepeats].
+  int[] lastRepeats() {
+    int[] last = new int[index.size];
+    for (int position = index.size - 1; position >= 0; position--) {
+      int next = position + 1;
+      boolean isRepeated =
+          next < index.size && index.isSameKey(position, next) && tsAt(position) == tsAt(next);
+      last[index.rowAt(position)] = isRepeated ? last[index.rowAt(next)] : index.rowAt(position);
+    }
+    return last;
+  }
+
   /// Returns the position after the versions of key `i` whose timestamps satisfy `isEarly`.
   private int endOfVersions(int first, PrimaryKeys keys, int i, LongPredicate isEarly) {
     return endOfPrefix(

@@ -405,6 +405,12 @@ public final class SealedSegment implements Segment {
     }
   }
 
+  /// Returns, for each row, the last row with its primary key and timestamp, which reads take as
+  /// the newest of them.
+  public int[] lastRepeats() {
+    return versions().lastRepeats();
+  }
+
   private KeyVersions versions() {
     memory.repair();
     return new KeyVersions(columns.keyIndex(), columns::rowTsAt, deletes);

@@ -243,8 +243,25 @@ final class SnapshotDdl {
     // New auto-generated keys must exceed those that another cluster gave these rows.
     CompletableFuture<SnapshotMeta> snapshot = readExport(request.uri());
     return snapshot
+        .thenCompose(read -> adoptEra(read.contents().ts()))
         .thenCompose(_ -> tso.advanceIdsToNow())
         .thenCompose(_ -> restore(context, request, snapshot.join()));
+  }
+
+  /// The rows of a snapshot keep their order and their age only in its era or a later one. Moving
+  /// to that era changes all timestamps for good, so only an empty server does.
+  private CompletableFuture<Void> adoptEra(HybridTs snapshotTs) {
+    if (snapshotTs.era() <= tso.last().era()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    if (catalog.collectionCount() > 0
+        || !catalog.replicationState().isPrimary()
+        || snapshotTs.era() > HybridTs.MAX_ERA) {
+      throw DbException.invalid(
+          "the snapshot is from a server whose timestamps were reset more often than this one's;"
+              + " restore it into a server without collections, and migrate it from there");
+    }
+    return tso.advanceTo(snapshotTs.atMs(tso.last().physicalMs()));
   }
 
   /// Reads the manifest of an exported snapshot and checks that it is consistent. The proxy

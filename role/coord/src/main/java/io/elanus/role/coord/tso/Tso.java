@@ -131,7 +131,8 @@ public final class Tso implements TsoService, AutoCloseable {
     return Math.max(needed + MIN_WINDOW, Math.clamp(needed, now, now + WINDOW / 2) + WINDOW);
   }
 
-  private HybridTs last() {
+  /// Returns a timestamp that is at least the last one allocated.
+  public HybridTs last() {
     return new HybridTs(lastTimestamp.get());
   }
 

@@ -28,16 +28,16 @@ record EmbeddingFiller(
     Deadline deadline,
     Workspace workspace) {
 
-  /// Returns the TextEmbedding functions whose output column is missing from `rows`.
+  /// Returns the TextEmbedding functions whose output is missing from any of `rows`.
   static List<FunctionSchema> pendingFunctions(CollectionSchema schema, ColumnBatch rows) {
     return schema.functions().stream()
         .filter(function ->
             function.type() == FunctionType.TEXT_EMBEDDING
-                && rows.column(output(schema, function).id()) == null)
+                && !rows.isComplete(output(schema, function).id()))
         .toList();
   }
 
-  private static FieldSchema output(CollectionSchema schema, FunctionSchema function) {
+  static FieldSchema output(CollectionSchema schema, FunctionSchema function) {
     return Objects.requireNonNull(schema.field(function.outputs().getFirst()));
   }
 

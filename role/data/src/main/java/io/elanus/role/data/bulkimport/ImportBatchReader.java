@@ -186,7 +186,9 @@ final class ImportBatchReader implements AutoCloseable {
       assembler.put(key, RowPartitioner.autoIdColumn(key, firstKey, read.rows()));
     }
     ColumnBatch complete = assembler.build();
-    EmbeddingFiller.pendingFunctions(schema, complete)
+    EmbeddingFiller.pendingFunctions(schema, complete).stream()
+        // A nullable output is null for an empty text, as in an insert.
+        .filter(function -> !EmbeddingFiller.output(schema, function).isNullable())
         .forEach(function -> checkEmbeddingInput(function.inputs().getFirst(), complete));
     return complete;
   }

@@ -27,6 +27,9 @@ import java.util.stream.LongStream;
 /// output are sorted together. At most one input and one output are therefore in memory at a time.
 /// With a single output, the inputs serve as its runs.
 ///
+/// Rows that one write has given the same primary key are all sorted by the value of the last,
+/// because only their order within a segment tells which is the newest.
+///
 /// Not thread-safe. Methods block the calling thread.
 final class ClusteringCompactor {
   private static final int SAMPLES_PER_OUTPUT = 4096;
@@ -229,10 +232,12 @@ final class ClusteringCompactor {
       int[] outputs = new int[rows.rows().length];
       int[] counts = new int[runs.size()];
       Column column = RowGatherer.columnOf(field, rows);
+      int[] lastRepeats = rows.segment().lastRepeats();
       for (int i = 0; i < outputs.length; i++) {
         workspace.checkCancelled();
-        PrimaryKeys key = ClusteringKeys.of(column, rows.rows()[i]);
-        outputs[i] = splitPoints.outputOf(key, /* row= */ 0, first + rows.rows()[i]);
+        int row = lastRepeats[rows.rows()[i]];
+        outputs[i] =
+            splitPoints.outputOf(ClusteringKeys.of(column, row), /* row= */ 0, first + row);
         counts[outputs[i]]++;
       }
       for (int output = 0; output < counts.length; output++) {
@@ -300,8 +305,9 @@ final class ClusteringCompactor {
       RowSorter sorter = new RowSorter(sorting, positions.length);
       for (LiveRows rows : sources) {
         Column column = RowGatherer.columnOf(field, rows);
+        int[] lastRepeats = rows.segment().lastRepeats();
         for (int row : rows.rows()) {
-          sorter.add(column, RowGatherer.rowIn(column, row));
+          sorter.add(column, RowGatherer.rowIn(column, lastRepeats[row]));
         }
       }
       IntArray order = sorter.sort();

@@ -212,6 +212,23 @@ class ClusteringCompactorTest {
   }
 
   @Test
+  void keepsRowsWithTheSameKeyAndTimestampTogetherAndInOrder() {
+    List<Row> rows = LongStream.range(0, 30).mapToObj(i -> new Row(i % 10, 99.0 - i, 5)).toList();
+    SegmentMeta input = write(10, rows, /* lacksSortColumn= */ false);
+
+    for (int outputs : new int[] {1, 9}) {
+      for (SegmentMeta output : cluster(List.of(input), List.of(), outputs)) {
+        List<Row> written = read(output);
+        for (Row row : written) {
+          assertThat(written.stream().filter(each -> each.key == row.key))
+              .containsExactlyElementsOf(
+                  rows.stream().filter(each -> each.key == row.key).toList());
+        }
+      }
+    }
+  }
+
+  @Test
   void sortsRowsAcrossOutputs() {
     Seeds.forEach(
         "clustering",

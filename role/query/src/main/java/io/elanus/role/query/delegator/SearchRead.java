@@ -80,7 +80,7 @@ final class SearchRead extends ShardRead {
     int threads = shard().deps().pool().threads();
     work =
         new SegmentSearch(
-            spec.withSchema(schema.schema()), strategy, filter, targets, threads, context().span());
+            spec, schema.schema(), strategy, filter, targets, threads, context().span());
     return work;
   }
 

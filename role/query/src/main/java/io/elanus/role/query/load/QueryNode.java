@@ -256,7 +256,8 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
           () -> {
             SegmentSearch work =
                 new SegmentSearch(
-                    spec.withSchema(request.snapshot().schema()),
+                    spec,
+                    request.snapshot().schema(),
                     strategy,
                     filter,
                     targets,

@@ -1,11 +1,13 @@
 package io.elanus.role.query.search;
 
+import io.elanus.base.column.Column;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.merge.HitMerge;
 import io.elanus.base.merge.HitSource;
 import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.trace.Span;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.TopK;
@@ -19,8 +21,10 @@ import io.elanus.engine.segment.growing.GrowingSegment;
 import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.engine.segment.search.JointSearch;
 import io.elanus.role.query.reduce.MergedHits;
+import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -52,6 +56,7 @@ public final class SegmentSearch implements SegmentWork {
   private static final int INDEX_VISITED_ROWS = 3_000;
 
   private final SearchSpec spec;
+  private final CollectionSchema schema;
   private final SearchStrategy strategy;
   private final @Nullable SegmentFilter filter;
   private final Span span;
@@ -108,6 +113,10 @@ public final class SegmentSearch implements SegmentWork {
         try (var _ = WorkScope.temporary()) {
           existing = target.select(filter);
         }
+        if (target.segment() instanceof SealedSegment sealed
+            && schema.needsBackfillOf(/* rowVersion= */ 0, spec.field())) {
+          checkNoneSkipped(sealed, existing);
+        }
         selected = existing.cardinality();
         selection = existing;
       }
@@ -148,14 +157,16 @@ public final class SegmentSearch implements SegmentWork {
   ///   output limit
   public SegmentSearch(
       SearchSpec spec,
+      CollectionSchema schema,
       SearchStrategy strategy,
       @Nullable SegmentFilter filter,
       List<SegmentTarget> targets,
       int threads,
       Span span) {
-    strategy.checkResultSize(spec, targets);
+    this.spec = spec.withSchema(schema).withElementFilter(filter);
+    strategy.checkResultSize(this.spec, targets);
+    this.schema = schema;
     this.span = span;
-    this.spec = spec.withElementFilter(filter);
     this.strategy = strategy;
     this.filter = filter;
     this.nq = spec.nq();
@@ -190,6 +201,30 @@ public final class SegmentSearch implements SegmentWork {
             "field "
                 + Objects.requireNonNull(schema.field(field)).name()
                 + " cannot be searched until its backfill is complete; describe its index for the progress");
+      }
+    }
+  }
+
+  /// A backfill skips deleted and expired rows, which a read of the past or a longer TTL selects
+  /// again. The error is retriable because a stale read may select them too.
+  private void checkNoneSkipped(SealedSegment segment, Selection selection) {
+    FieldSchema output = Objects.requireNonNull(schema.field(spec.field()));
+    Column vectors = segment.column(output.id());
+    MemorySegment validity = vectors == null ? null : vectors.validity();
+    if (validity == null) {
+      return;
+    }
+    String input = Objects.requireNonNull(schema.functionOf(output)).inputs().getFirst();
+    Column texts = segment.column(Objects.requireNonNull(schema.field(input)).id());
+    BitSet present = BitSet.valueOf(validity.asByteBuffer());
+    for (int row = present.nextClearBit(0);
+        texts != null && row < segment.rows();
+        row = present.nextClearBit(row + 1)) {
+      if (selection.contains(row) && texts.lengthBytesAt(row) > 0) {
+        throw DbException.withExactMessage(
+            ErrorCode.COLLECTION_NOT_FULLY_LOADED,
+            "field %s lacks the vectors of rows that were deleted or expired during its backfill; search a later time, or call compact if a longer TTL has brought them back"
+                .formatted(output.name()));
       }
     }
   }

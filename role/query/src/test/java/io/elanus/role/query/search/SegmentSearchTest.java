@@ -137,6 +137,7 @@ class SegmentSearchTest {
     SegmentSearch search =
         new SegmentSearch(
             spec,
+            SCHEMA,
             new SearchStrategy(
                 groups, /* boosting= */ null, OutputLimit.LARGEST, HitWindowCache.NONE),
             filter.isEmpty() ? null : SegmentFilter.compile(filter, SCHEMA),
