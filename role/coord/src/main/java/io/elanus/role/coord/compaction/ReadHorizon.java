@@ -36,19 +36,20 @@ final class ReadHorizon {
   ///
   /// @throws DbException PARAMETER_INVALID if a client's timestamp is too old to be pinned
   void pin(CollectionMeta collection, HybridTs readTs, boolean fromClient) {
+    long nowMs = loop.wallMs();
+    boolean seesRows = readTs.isAtLeast(collection.createdTs());
+    HybridTs oldest = oldestPinnable(collection, nowMs);
+    if (seesRows && oldest.isAfter(readTs)) {
+      throw DbException.invalid(
+          History.tooOld(readTs, oldest) + " by elanus.iterator.maxAge; start a new iterator");
+    }
     if (fromClient) {
-      long nowMs = loop.wallMs();
       History.checkPage(
           collection,
           readTs,
           HybridTs.min(oldest(collection.id(), nowMs), timeline.get().floor(nowMs + 1)));
     }
-    if (readTs.isAtLeast(collection.createdTs())) { // No row is visible before the creation.
-      HybridTs oldest = oldestPinnable(collection, loop.wallMs());
-      if (oldest.isAfter(readTs)) {
-        throw DbException.invalid(
-            History.tooOld(readTs, oldest) + " by elanus.iterator.maxAge; start a new iterator");
-      }
+    if (seesRows) {
       pins.pin(collection.id(), readTs);
     }
   }

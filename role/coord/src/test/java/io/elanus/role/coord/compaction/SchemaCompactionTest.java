@@ -58,6 +58,8 @@ final class SchemaCompactionTest {
   }
 
   private void addEmbeddingFunction() {
+    // Each step of a backfill waits for a flush, which the fake WAL never reports.
+    fixture.checkpoint(SHARD_0, fixture.wal.lastTick + 100_000);
     FunctionSchema function =
         new FunctionSchema(
             100, "f", "", FunctionType.TEXT_EMBEDDING, List.of("text"), List.of("num"), Map.of());
