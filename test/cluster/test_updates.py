@@ -196,6 +196,19 @@ def test_a_backfill_embeds_no_deleted_replaced_or_expired_row(server, model):
     assert len(notes("entities/search", annsField="new", data=["query"])) == 3
 
 
+def test_a_failed_update_quotes_no_stored_text(server, model):
+    notes = Collection(server, [TEXT, VECTOR])
+    notes("entities/insert", data=[{"id": 1, "text": "secret"}])
+    notes.add_embedding(model)
+
+    with pytest.raises(CallFailed, match="embedding the stored texts failed") as failure:
+        notes.update({"id": 1, "n": 1})
+    assert "secret" not in str(failure.value)
+    with pytest.raises(CallFailed, match="secret"):
+        notes.update({"id": 1, "text": "secret"})
+    notes("collections/drop")
+
+
 def test_only_readers_see_the_details_of_stored_errors(server, model):
     def call(route, **body):
         return str(rest.call(server.uri, route, body, {"Authorization": "Bearer operator:Secret12"}))

@@ -100,6 +100,13 @@ class FunctionFieldIT {
       insert(rest, 10, "alpha growing", "gamma");
       forBoth(rest, "entities/delete", "'filter':'id == 1'");
 
+      String longShingles = MIN_HASH.replace("'num_hashes':16", "'shingle_size':257");
+      JsonObject rejected =
+          rest.post(
+              "collections/add_function_field",
+              request("late", "'function':" + longShingles + ",'outputField':" + SIGNATURE));
+      assertThat(rejected.get("message").getAsString()).contains("at most 256");
+
       addFunctionField(rest, BM25, TERMS, "");
       addFunctionField(
           rest,

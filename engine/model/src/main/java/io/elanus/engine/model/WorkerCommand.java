@@ -87,9 +87,14 @@ final class WorkerCommand {
             temporary)
         .forEach(argument -> command.add(argument.toString()));
     ProcessBuilder builder = new ProcessBuilder(command);
-    SERVER_VARIABLES.forEach(builder.environment()::remove);
+    builder.environment().keySet().removeIf(WorkerCommand::isServerVariable);
     builder.environment().put("MALLOC_ARENA_MAX", "1");
     return builder;
+  }
+
+  /// Settings can be passwords, which a process that runs foreign models should not hold.
+  static boolean isServerVariable(String name) {
+    return SERVER_VARIABLES.contains(name) || name.startsWith("ELANUS_");
   }
 
   private static String classPath(Path temporary) throws IOException {

@@ -214,6 +214,12 @@ class ModelIsolationTest {
   }
 
   @Test
+  void workerInheritsNoSettings() {
+    assertThat(WorkerCommand.isServerVariable("ELANUS_SECURITY_PRIVATEPASSWORD")).isTrue();
+    assertThat(WorkerCommand.isServerVariable("LD_LIBRARY_PATH")).isFalse();
+  }
+
+  @Test
   void copiesLibraryThatIsNotAFile() throws IOException {
     Path library = root.resolve("library.jar");
     try (JarOutputStream out = new JarOutputStream(Files.newOutputStream(library))) {

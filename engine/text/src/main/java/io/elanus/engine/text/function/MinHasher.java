@@ -131,8 +131,11 @@ final class MinHasher {
     int from = count == 0 ? 0 : ends[count - 1];
     int end = from + term.length;
     if (end > terms.length) {
-      WorkScope.reserve(2L * end);
-      terms = Arrays.copyOf(terms, Math.max(end, 2 * terms.length));
+      int old = terms.length;
+      int capacity = Math.max(end, old + old / 2);
+      WorkScope.reserve(capacity);
+      terms = Arrays.copyOf(terms, capacity);
+      WorkScope.release(old);
     }
     if (count == ends.length) {
       WorkScope.reserve(2L * Integer.BYTES * count);

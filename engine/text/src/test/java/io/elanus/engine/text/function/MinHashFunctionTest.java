@@ -3,14 +3,19 @@ package io.elanus.engine.text.function;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.MemoryPool;
+import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
+import io.elanus.base.work.WorkScope;
 import java.lang.foreign.ValueLayout;
 import java.util.List;
 import java.util.Map;
@@ -83,6 +88,23 @@ class MinHashFunctionTest {
     // Null and empty texts have no shingles, so all bits are set.
     assertThat(signature(signatures, 1)).containsOnly(-1);
     assertThat(signature(signatures, 2)).containsOnly(-1);
+  }
+
+  @Test
+  void longShinglesReserveOnlyTheBuffersThatExist() {
+    String text = ("a".repeat(30) + " ").repeat(100_000);
+    MemoryPool pool = MemoryBudget.unlimited().pool(MemoryUse.TASKS);
+    long[] bytes = {0};
+    long[] peak = {0};
+
+    try (var _ =
+        WorkScope.metered(
+            Cancellation.NONE, pool, more -> peak[0] = Math.max(peak[0], bytes[0] += more))) {
+      signature(Map.of("shingle_size", "1000000"), text);
+    }
+
+    // The query's copies take four times its length, and the tokenizer 2 MB.
+    assertThat(peak[0]).isLessThan(15 * text.length() / 2);
   }
 
   @ParameterizedTest

@@ -6,6 +6,7 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
+import io.elanus.engine.text.function.MinHashFunctionParams;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.validation.FunctionValidator;
 import io.elanus.role.proxy.validation.SchemaValidator;
@@ -23,6 +24,10 @@ import java.util.function.BiFunction;
 ///
 /// Thread-safe.
 final class FunctionDdlValidator {
+  /// Time and memory grow with the shingle size. An insert fails if they run out, but rows that are
+  /// already stored would make searches and compactions fail for good.
+  private static final int MAX_ADDED_SHINGLE_SIZE = 256;
+
   private final ProxyDeps deps;
   private final SchemaValidator schemaValidator;
 
@@ -123,6 +128,13 @@ final class FunctionDdlValidator {
     functions.add(function);
     CollectionSchema after = schema.nextVersion(fields, schema.structs(), functions);
     FunctionValidator.check(after);
+    if (function.type() == FunctionType.MIN_HASH) {
+      int size = MinHashFunctionParams.read(function, field).shingleSize();
+      if (size > MAX_ADDED_SHINGLE_SIZE) {
+        throw DbException.invalid(
+            "shingle_size of an added function", "at most " + MAX_ADDED_SHINGLE_SIZE, size);
+      }
+    }
     return new DdlRequest.AddFunctionField(
         field, function, DdlTask.resolveIndex(add.index(), after));
   }

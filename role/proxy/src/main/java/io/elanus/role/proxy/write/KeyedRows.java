@@ -3,10 +3,12 @@ package io.elanus.role.proxy.write;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.ErrorText;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.FunctionType;
 import io.elanus.common.ingest.RowAssembler;
 import io.elanus.common.ingest.RowPartitioner.RowList;
 import io.elanus.role.proxy.api.WriteRequest;
@@ -27,17 +29,22 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Writes rows whose primary keys may exist: those of an upsert, or of an insert with unique keys
 /// (rules W-16, W-18). If the outcome depends on the stored rows, it is a [ReadModifyWrite].
 ///
 /// Serves one attempt of a request under one version of the schema. Thread-safe.
 final class KeyedRows {
+  private static final Logger log = LoggerFactory.getLogger(KeyedRows.class);
+
   private final ProxyDeps deps;
   private final WriteSteps steps;
   private final ShardReader shardReader;
@@ -274,6 +281,7 @@ final class KeyedRows {
     }
     PrimaryKeys replaced = keys.take(offsets);
     RowAssembler taken = take(context, offsets);
+    boolean embedsStoredText = plan.partial != null && omitsEmbeddedText(taken);
     CompletableFuture<Map<PartitionId, RowList>> merged =
         plan.partial == null
             ? CompletableFuture.completedFuture(Map.of())
@@ -285,6 +293,9 @@ final class KeyedRows {
     return merged.thenCompose(partitions ->
         steps
             .completeRows(context, collection, taken)
+            .exceptionallyCompose(failure ->
+                CompletableFuture.failedFuture(
+                    embedsStoredText ? withoutModelResponse(failure) : failure))
             .thenApply(batch -> {
               if (partitions.size() > 1) {
                 context.memory().grow(batch.sizeBytes());
@@ -293,6 +304,28 @@ final class KeyedRows {
                   ? RowRouter.upserts(collection, partition, replaced, batch, partitions)
                   : RowRouter.inserts(collection, partition, batch);
             }));
+  }
+
+  private boolean omitsEmbeddedText(RowAssembler supplied) {
+    return collection.schema().functions().stream()
+        .filter(function -> function.type() == FunctionType.TEXT_EMBEDDING)
+        .map(function -> collection.schema().field(function.inputs().getFirst()))
+        .anyMatch(input -> !supplied.has(Objects.requireNonNull(input)));
+  }
+
+  /// A model's response may quote a stored text, which a writer need not be allowed to read.
+  private Throwable withoutModelResponse(Throwable failure) {
+    DbException error = WireStatus.classify(failure);
+    if (error.code() != ErrorCode.FUNCTION_FAILED
+        && error.code() != ErrorCode.SERVICE_UNAVAILABLE) {
+      return failure;
+    }
+    log.atWarn()
+        .addKeyValue("collection", collection.id())
+        .addKeyValue("reason", error.getMessage())
+        .log("cannot embed the stored texts of a partial update");
+    return DbException.withMessageSuffix(
+        error.code(), ErrorText.withoutDetails("embedding the stored texts"));
   }
 
   /// Returns whether a read can miss a row that may reappear: an expired one, or one of a partition
