@@ -1,6 +1,5 @@
 package io.elanus.base.memory;
 
-import io.elanus.base.work.WorkScope;
 import java.lang.ref.SoftReference;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -36,6 +35,14 @@ public final class SharedCache {
   @SuppressWarnings("UnusedTypeParameter")
   public interface Key<V> {}
 
+  /// The memory that the calling request has reserved.
+  public interface Meter {
+    long reservedBytes();
+
+    /// @throws io.elanus.base.error.DbException if the memory is not free
+    void reserve(long bytes);
+  }
+
   private static final class Entry extends SoftReference<Object> {
     final Key<?> key;
     final long bytes;
@@ -67,32 +74,35 @@ public final class SharedCache {
   }
 
   /// Returns the value of `key`, or null if there is none.
-  @SuppressWarnings("unchecked") // Only a value of the key's type can be stored.
   public <V> @Nullable V get(Key<V> key) {
-    Entry entry = entries.get(key);
+    return read(entries.get(key));
+  }
+
+  @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // Its key determines the type.
+  private static <V> @Nullable V read(@Nullable Entry entry) {
     if (entry == null) {
       return null;
     }
     if (!entry.wasRead) {
       entry.wasRead = true;
     }
-    if (entry.reservedBytes > 0) {
-      WorkScope.reserve(entry.reservedBytes);
-    }
     return (V) entry.get();
   }
 
   /// Returns the value of `key`, and builds it if there is none. The entry weighs what `build` has
-  /// reserved in the current [WorkScope]. Later requests reserve the same, because it can be
-  /// evicted while they use it.
+  /// reserved in `meter`. Later requests reserve the same, because it can be evicted while they use
+  /// it.
   ///
   /// @param otherBytes returns what the key and the value hold beyond the reservation
-  public <V> V get(Key<V> key, Supplier<V> build, ToLongFunction<V> otherBytes) {
-    V value = get(key);
-    if (value == null) {
-      long before = WorkScope.reservedBytes();
+  public <V> V get(Key<V> key, Meter meter, Supplier<V> build, ToLongFunction<V> otherBytes) {
+    Entry entry = entries.get(key);
+    V value = read(entry);
+    if (entry != null && value != null) {
+      meter.reserve(entry.reservedBytes);
+    } else {
+      long before = meter.reservedBytes();
       value = build.get();
-      long reservedBytes = WorkScope.reservedBytes() - before;
+      long reservedBytes = meter.reservedBytes() - before;
       add(new Entry(key, value, otherBytes.applyAsLong(value), reservedBytes), capacityBytes / 4);
     }
     return value;

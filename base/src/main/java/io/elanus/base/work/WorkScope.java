@@ -7,6 +7,7 @@ import io.elanus.base.memory.DiskWait;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.MemoryPool;
 import io.elanus.base.memory.MemoryUse;
+import io.elanus.base.memory.SharedCache;
 import io.elanus.base.memory.Workspace;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
@@ -31,6 +32,20 @@ public final class WorkScope implements AutoCloseable {
   private static final MemoryPool UNOWNED =
       new MemoryBudget(Runtime.getRuntime().maxMemory() / 5 * 3, /* offHeapBytes= */ 0)
           .pool(MemoryUse.TASKS);
+
+  /// Meters the scope of the calling thread.
+  public static final SharedCache.Meter METER =
+      new SharedCache.Meter() {
+        @Override
+        public long reservedBytes() {
+          return WorkScope.reservedBytes();
+        }
+
+        @Override
+        public void reserve(long bytes) {
+          WorkScope.reserve(bytes);
+        }
+      };
 
   private final @Nullable Execution execution;
   private final Cancellation cancellation;

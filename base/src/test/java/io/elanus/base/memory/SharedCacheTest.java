@@ -63,6 +63,7 @@ class SharedCacheTest {
           String value =
               cache.get(
                   new Id(0),
+                  WorkScope.METER,
                   () -> {
                     WorkScope.reserve(ENTRY_BYTES);
                     return built;

@@ -57,9 +57,12 @@ final class SchemaCompactionTest {
             List.of());
   }
 
-  private void addEmbeddingFunction() {
-    // Each step of a backfill waits for a flush, which the fake WAL never reports.
+  /// Each step of a backfill waits for a flush, whose end the fake WAL never reports.
+  private void completeLaterFlushes() {
     fixture.checkpoint(SHARD_0, fixture.wal.lastTick + 100_000);
+  }
+
+  private void addEmbeddingFunction() {
     FunctionSchema function =
         new FunctionSchema(
             100, "f", "", FunctionType.TEXT_EMBEDDING, List.of("text"), List.of("num"), Map.of());
@@ -164,6 +167,7 @@ final class SchemaCompactionTest {
     flush(2, /* rows= */ 100, schema());
     alter(with("extra"));
     flush(3, /* rows= */ 100, schema());
+    completeLaterFlushes();
 
     long job = compact();
     fixture.threads.pump();
@@ -176,6 +180,7 @@ final class SchemaCompactionTest {
   @Test
   void reclaimsTheOutputOfAFunctionWhoseBackfillWasRejected() {
     flush(1, FULL, schema());
+    completeLaterFlushes();
     fixture.dataNode.failure = DbException.invalid("the model rejects a text");
     addEmbeddingFunction();
     fixture.threads.advance(Duration.ofMinutes(1));

@@ -2,6 +2,7 @@ package io.elanus.role.proxy.plan;
 
 import io.elanus.base.memory.SharedCache;
 import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.parse.FilterExpressions;
 import io.elanus.engine.expr.parse.FilterSizeEstimator;
 import io.elanus.engine.expr.tree.Expr;
@@ -64,6 +65,7 @@ public final class FilterPlanCache {
     }
     return plans.get(
         new Key(version, zone, filter),
+        WorkScope.METER,
         () -> plan(parse(filter, Map.of()), filter),
         plan -> FilterSizeEstimator.ofCached(plan.text(), plan.expr(), schema));
   }

@@ -205,21 +205,26 @@ public final class RecallSampler {
     if (queuedBytes + bytes > maxQueuedBytes) {
       return;
     }
+    Queued queued =
+        tracked.queue.stream().filter(each -> each.sample.accepts(plan)).findFirst().orElse(null);
+    int added = 0;
     // The copies outlive the request, so they are not charged to it.
     try (var _ = WorkScope.detached()) {
-      Queued queued =
-          tracked.queue.stream().filter(each -> each.sample.accepts(plan)).findFirst().orElse(null);
-      if (queued == null) {
-        queued = new Queued(new RecallSample(plan));
+      queued = queued == null ? new Queued(new RecallSample(plan)) : queued;
+      for (; added < count; added++) {
+        queued.sample.add(plan.queries(), added);
+      }
+    } catch (DbException _) {
+      // A lack of memory for the sample must not fail the search.
+    }
+    if (queued != null && added > 0) {
+      if (queued.bytes == 0) {
         tracked.queue.add(queued);
       }
-      for (int q = 0; q < count; q++) {
-        queued.sample.add(plan.queries(), q);
-      }
       queued.bytes += bytes;
+      tracked.queuedQueries += added;
+      charge(bytes);
     }
-    tracked.queuedQueries += count;
-    charge(bytes);
   }
 
   @GuardedBy("this")

@@ -3,6 +3,7 @@ package io.elanus.role.query.search;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.memory.SharedCache;
 import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.parse.FilterExpressions;
 import io.elanus.engine.expr.parse.FilterSizeEstimator;
 import io.elanus.engine.expr.tree.Expr;
@@ -39,7 +40,7 @@ public final class FilterCache {
       return SegmentFilter.compile(text, schema);
     }
     Key key = new Key(collection, schema.version(), text);
-    return cache.get(key, () -> compile(text, schema), Compiled::bytes).filter;
+    return cache.get(key, WorkScope.METER, () -> compile(text, schema), Compiled::bytes).filter;
   }
 
   private static Compiled compile(String text, CollectionSchema schema) {
