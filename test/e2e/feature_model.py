@@ -324,7 +324,7 @@ class ModeledCollection:
     def export(self):
         copy = self.new_name()
         self.server.run("export", self.name, "--output", self.directory / f"{copy}.parquet")
-        self.server.run("import", self.directory / f"{copy}.parquet", "--collection", copy)
+        self.server.run("import", self.directory / f"{copy}.parquet", "--collection", copy, "--yes")
         self.verify_copy(self.server, copy, has_older_versions=False)
         self.call("collections/drop", collectionName=copy)
 

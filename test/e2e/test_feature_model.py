@@ -19,7 +19,7 @@ from harness.server import COMMAND_TIMEOUT_SECONDS, standalone
 
 FIRST_SEED = int(os.environ.get("SEED", 1))
 SEEDS = range(FIRST_SEED, FIRST_SEED + int(os.environ.get("SEEDS", 25 if LONG else 4)))
-GROUP_SIZE = 25
+GROUP_SIZE = 50
 STEPS_PER_ROUND = 7
 HOLD_SECONDS = 3  # How long a command may wait for held imports before they continue.
 TOKEN = "root:Milvus"
@@ -37,9 +37,9 @@ class Group:
         self.collections = [ModeledCollection(seed, self.server, self.embedder, directory) for seed in seeds]
         self.each(ModeledCollection.create)
 
-    def start(self, name, cluster=None):
-        server = standalone(self.directory / name, f"msgChannel.chanNamePrefix.cluster={cluster or name}", *SETTINGS)
-        server.name, server.cluster = name, cluster or name
+    def start(self, name):
+        server = standalone(self.directory / name, f"msgChannel.chanNamePrefix.cluster={name}", *SETTINGS)
+        server.name = name
         return self.stack.enter_context(server)
 
     def each(self, action):
@@ -147,7 +147,8 @@ class Group:
 
 @pytest.mark.parametrize("seeds", [SEEDS[start:start + GROUP_SIZE] for start in range(0, len(SEEDS), GROUP_SIZE)],
                          ids=lambda seeds: f"{seeds[0]}-{seeds[-1]}")
-def test_collections_and_their_copies_equal_the_model(seeds, tmp_path):
+def test_collections_and_their_copies_equal_the_model(seeds, tmp_path, monkeypatch):
+    monkeypatch.setenv("JAVA_OPTS", "-XX:TieredStopAtLevel=1")  # No process lives long enough for the optimizing compiler to pay off.
     with contextlib.ExitStack() as stack:
         group = Group(seeds, tmp_path, stack)
         try:
