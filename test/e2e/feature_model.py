@@ -236,6 +236,8 @@ class ModeledCollection:
         self.call("collections/add_function", function=function)
         self.flush()
         wait_for("the backfill", lambda: self.call("indexes/describe", indexName="e")[0]["indexState"] == "Finished", **POLLING)
+        # Unlike a query, a search waits until the rewritten segments are served.
+        self.call("entities/search", annsField="e", data=[[0, 0]], consistencyLevel="Strong")
         missing = [version.row for version in self.versions if version.row.get("e") is None]
         for row in missing:
             row["e"] = embedding(row["text"])
