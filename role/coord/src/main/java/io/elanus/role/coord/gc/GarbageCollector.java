@@ -318,8 +318,10 @@ public final class GarbageCollector {
 
   /// Returns whether the delta log is no longer needed, disregarding snapshots.
   private boolean isObsolete(CollectionSegments state, DeltaLogMeta delta) {
-    // An initial copy registers delta logs before the segments that they apply to.
+    // An initial copy registers delta logs before the segments that they apply to. So does a
+    // restore on a secondary, whose shards can flush before the catalog has their collection.
     return catalog.replicationState().copyId() == 0
+        && catalog.storedCollection(delta.collectionId()) != null
         && !state.isNeeded(delta)
         && !holds.get().needsDelta(delta)
         && state.checkpointTick(delta.vchannel()).isAtLeast(delta.maxTs());

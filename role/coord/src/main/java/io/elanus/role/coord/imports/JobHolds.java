@@ -39,7 +39,7 @@ record JobHolds(
         return true;
       }
     }
-    return false;
+    return lacksRestoredRows.test(delta.collectionId());
   }
 
   @Override

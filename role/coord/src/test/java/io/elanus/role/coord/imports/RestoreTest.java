@@ -19,6 +19,7 @@ import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.fixture.DataCoordFixture;
 import io.elanus.wire.message.Message.CreateCollection.Restore;
 import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.ImportPhase;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.meta.SegmentMeta;
@@ -59,18 +60,21 @@ class RestoreTest {
             List.of()));
   }
 
-  /// Restores into a collection whose second partition has already been dropped.
-  private void restore() {
+  /// Returns a collection whose second partition has already been dropped.
+  private CollectionMeta target() {
     CollectionMeta from = fixture.collection();
-    CollectionMeta copy =
-        new CollectionMeta(
-            new CollectionMeta.Owner(from.owner().databaseId(), "default", TARGET_ID),
-            from.schema().withName("copy"),
-            from.shards() == 1 ? List.of(TARGET_SHARD_0) : List.of(TARGET_SHARD_0, TARGET_SHARD_1),
-            List.of(new PartitionMeta(TARGET_PARTITION, "_default", HybridTs.ZERO)),
-            from.options(),
-            HybridTs.ZERO,
-            HybridTs.ZERO);
+    return new CollectionMeta(
+        new CollectionMeta.Owner(from.owner().databaseId(), "default", TARGET_ID),
+        from.schema().withName("copy"),
+        from.shards() == 1 ? List.of(TARGET_SHARD_0) : List.of(TARGET_SHARD_0, TARGET_SHARD_1),
+        List.of(new PartitionMeta(TARGET_PARTITION, "_default", HybridTs.ZERO)),
+        from.options(),
+        HybridTs.ZERO,
+        HybridTs.ZERO);
+  }
+
+  private void restore() {
+    CollectionMeta copy = target();
     Txn.Builder txn = Txn.builder();
     Supplier<CompletableFuture<Void>> startJob =
         fixture.importCoord.begin(
@@ -133,6 +137,29 @@ class RestoreTest {
         .isInstanceOf(DbException.class)
         .extracting("code")
         .isEqualTo(ErrorCode.IMPORT_SYSTEM_FAILED);
+  }
+
+  /// The shards of a secondary do not wait for the ack callback that creates the job.
+  @Test
+  void keepsDeletesThatAreFlushedBeforeTheJobStarts() {
+    HybridTs ts = new HybridTs(600);
+    DeltaLogMeta delta =
+        new DeltaLogMeta(
+            /* id= */ 1, TARGET_ID, TARGET_SHARD_0, "deltas/1", /* entries= */ 1, ts, ts);
+    fixture.objects.put(delta.path(), new byte[] {1});
+    fixture.await(fixture.dataCoord.reportDelta(CONTEXT, delta));
+
+    fixture.checkpoint(TARGET_SHARD_0, /* tick= */ 700);
+    assertThat(fixture.dataCoord.segmentCatalog().of(TARGET_ID).deltas())
+        .as("before the collection exists")
+        .containsExactly(delta);
+
+    fixture.importCoord.announce(TARGET_ID, JOB);
+    fixture.catalog.collections.put(TARGET_ID, target());
+    fixture.checkpoint(TARGET_SHARD_0, /* tick= */ 800);
+    assertThat(fixture.dataCoord.segmentCatalog().of(TARGET_ID).deltas())
+        .as("before the job exists")
+        .containsExactly(delta);
   }
 
   @Test
