@@ -66,8 +66,9 @@ enum Mutation {
   READ_TIMESTAMPS_ARE_IGNORED("C-10", Scenario.RETRIED_WRITES, Checker.RETRIED_WRITES),
   /// A build whose upload has failed counts as complete, so its index replaces the one in service.
   FAILED_BUILDS_ARE_COUNTED("C-11", Scenario.INDEX_REPLACEMENT, Checker.RECOVERY),
-  /// A compaction marks its output as backfilled without embedding its rows.
-  BACKFILLS_SKIP_ROWS("C-12", Scenario.BACKFILL, Checker.RECOVERY),
+  /// A compaction marks its output as backfilled without embedding its rows. Searches notice the
+  /// missing vectors and never succeed.
+  BACKFILLS_SKIP_ROWS("C-12", Scenario.BACKFILL, Checker.LIVENESS),
   /// The upper bounds of allocated timestamps and IDs are not persisted.
   TIMESTAMP_BOUND_IS_NOT_STORED("T-02", Scenario.CLUSTER_CRASH, Checker.COMPONENT_FAULT),
   /// A broadcast is appended without first persisting its task.
