@@ -33,7 +33,7 @@ final class ScrubStore {
   /// @param problem why it is damaged; empty in a position
   record Entry(CollectionId collection, String path, String problem) {}
 
-  /// What a predecessor has stored.
+  /// The state that the previous coordinator stored.
   ///
   /// @param position the last file of its unfinished pass, if it had one
   record Stored(List<Entry> damage, @Nullable Entry position) {}
