@@ -270,7 +270,8 @@ def test_the_resends_of_pymilvus_duplicate_rows_only_without_a_policy(server, cl
     plain, unique, auto = create(client), create(client, {ON_CONFLICT: "replace"}), create(client, {REQUEST_IDS: "true"}, auto_id=True)
     rng, generated = random.Random(1), {}
     with lossy_proxy(("127.0.0.1", server.port), lambda _: rng.random() < 0.1) as uri:
-        lossy = MilvusClient(uri, token=ROOT)
+        # With gRPC's global pool, the reconnect of pymilvus can get the broken connection again, and it is not retried.
+        lossy = MilvusClient(uri, token=ROOT, grpc_options={"grpc.use_local_subchannel_pool": 1})
         for n in range(150):
             for name in plain, unique:
                 lossy.insert(name, rows((n, n)))
