@@ -283,7 +283,11 @@ public final class Repair {
         PChannel pchannel = log.getKey();
         LogRepair repair = new LogRepair(pchannel, log.getValue(), meta, found.catalog);
         repair.writeTo(staging, salts).ifPresent(state -> newStates.put(pchannel, state));
-        if (repair.losses().isEmpty() && !isUnfinished(directory)) {
+        if (log.getValue().isEndUnknown()) {
+          consequences.add(
+              "WARNING: cannot tell whether the log of %s has lost writes after its last intact record, because its durable mark is damaged."
+                  .formatted(pchannel));
+        } else if (repair.losses().isEmpty() && !isUnfinished(directory)) {
           consequences.add("The log of " + pchannel + " is rewritten without losing a write.");
         }
         repair.losses().forEach(this::announce);

@@ -35,6 +35,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -117,6 +118,72 @@ class WalRepairIT {
         .contains("default.main", "at least 10 rows", "Kept: 50 unflushed rows", "rows may return");
 
     assertServes(history.get(7));
+  }
+
+  @Test
+  void reportsADamagedLastRecordWithoutTheMark() throws Exception {
+    killAfter(Message.CommitTxn.class);
+    flip(frames().getLast(), FRAME_BYTES);
+    Files.delete(mark());
+
+    assertThat(repair())
+        .contains("LOST: unflushed writes to collection default.main", "cannot tell")
+        .doesNotContain("without losing");
+
+    assertServes(history.get(7));
+  }
+
+  @Test
+  void reportsADamagedLastRecordIfOneSlotOfTheMarkIsDamaged() throws Exception {
+    killAfter(Message.CommitTxn.class);
+    List<Frame> frames = frames();
+    flip(frames.getLast(), FRAME_BYTES);
+    // The remaining slot is outdated.
+    ByteBuffer slot = ByteBuffer.wrap(Files.readAllBytes(mark())).order(ByteOrder.LITTLE_ENDIAN);
+    CRC32C crc = new CRC32C();
+    crc.update(slot.putLong(16, frames.size() - 2).array(), 0, 44);
+    Files.write(mark(), slot.putInt(44, (int) crc.getValue()).array());
+    flip(mark(), /* offset= */ 4096);
+
+    assertThat(repair()).contains("LOST: unflushed writes", "cannot tell");
+  }
+
+  @Test
+  void cannotTellWhetherALogWithoutTheMarkIsComplete() throws Exception {
+    killAfter(Message.Insert.class);
+    Files.delete(mark());
+
+    assertThat(repair()).contains("cannot tell").doesNotContain("without losing");
+  }
+
+  @Test
+  void keepsALastFileWithADamagedHeaderWithoutTheMark() throws Exception {
+    killAfter(Message.CommitTxn.class);
+    int records = frames().size();
+    flip(logFiles().getLast(), /* offset= */ 17);
+    Files.delete(mark());
+
+    assertThat(repair()).doesNotContain("LOST");
+
+    assertThat(frames()).hasSize(records);
+  }
+
+  /// Copies the template, with a log that ends with its last record of the given type.
+  private void killAfter(Class<? extends Message> type) throws IOException {
+    copyTemplate(/* wasKilled= */ true);
+    Frame last = last(type);
+    try (RandomAccessFile file = new RandomAccessFile(last.file().toFile(), "rw")) {
+      file.setLength(last.offset() + last.length());
+    }
+    for (Path file : logFiles()) {
+      if (file.compareTo(last.file()) > 0) {
+        Files.delete(file);
+      }
+    }
+  }
+
+  private Path mark() throws IOException {
+    return logFiles().getFirst().resolveSibling("durable.mark");
   }
 
   /// The catalog has dropped the partition `p`, so its rows must not return with a lost drop.
@@ -249,7 +316,7 @@ class WalRepairIT {
   }
 
   private List<Path> logFiles() throws IOException {
-    try (Stream<Path> files = Files.walk(data.resolve("wal"))) {
+    try (Stream<Path> files = Files.walk(data.resolve("wal"), /* maxDepth= */ 2)) {
       return files.filter(file -> file.toString().endsWith(".wal")).sorted().toList();
     }
   }

@@ -49,10 +49,12 @@ final class DurableMark {
   private final ByteBuffer slot =
       ByteBuffer.allocateDirect(SLOT_BYTES).order(ByteOrder.LITTLE_ENDIAN);
   private final CRC32C crc = new CRC32C();
+  private final boolean hadInvalidSlot;
   private State state;
 
-  private DurableMark(FileHandle file, State state) {
+  private DurableMark(FileHandle file, State state, boolean hadInvalidSlot) {
     this.file = file;
+    this.hadInvalidSlot = hadInvalidSlot;
     this.state = state;
   }
 
@@ -60,10 +62,15 @@ final class DurableMark {
     return state;
   }
 
+  /// Returns whether [#open] found only one valid slot, which may be the older one.
+  boolean hadInvalidSlot() {
+    return hadInvalidSlot;
+  }
+
   /// Creates and syncs the mark of an empty log.
   static DurableMark create(FileDirectory directory, long firstBase) throws IOException {
     FileHandle file = directory.create(NAME);
-    DurableMark mark = new DurableMark(file, new State(0, -1, 0, -1));
+    DurableMark mark = new DurableMark(file, new State(0, -1, 0, -1), /* hadInvalidSlot= */ false);
     try {
       mark.write(firstBase - 1, firstBase, /* term= */ -1);
       file.force();
@@ -88,7 +95,7 @@ final class DurableMark {
       file.close();
       return null;
     }
-    return new DurableMark(file, newest);
+    return new DurableMark(file, newest, even == null || odd == null);
   }
 
   private static @Nullable State readSlot(FileHandle file, long offset) throws IOException {

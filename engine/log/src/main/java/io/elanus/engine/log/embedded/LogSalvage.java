@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
 /// Verifies every record of a closed log without changing it, and builds a new log from the intact
 /// ones.
 ///
-/// As in recovery, an interrupted append, roll or truncation is not damage.
+/// As in recovery, an interrupted append, roll or truncation is not damage. Only an intact
+/// [DurableMark] can show that it was one.
 ///
 /// Not thread-safe. Methods block, and hold one segment file in memory.
 public final class LogSalvage {
@@ -51,6 +52,7 @@ public final class LogSalvage {
 
   private long next;
   private long lastDurable;
+  private boolean isEndUnknown;
 
   /// The positions `[from, to)`, whose records cannot be read.
   public record Gap(long from, long to) {}
@@ -110,6 +112,11 @@ public final class LogSalvage {
     return next;
   }
 
+  /// Returns whether records after [#end] may have existed, because the durable mark is damaged.
+  public boolean isEndUnknown() {
+    return isEndUnknown;
+  }
+
   /// Returns the gaps in log order.
   public List<Gap> gaps() {
     return List.copyOf(gaps);
@@ -128,6 +135,7 @@ public final class LogSalvage {
     List<String> names = files.listFiles();
     names.stream().map(LogSegment::baseOf).filter(base -> base >= 0).forEach(bases::add);
     DurableMark mark = names.contains(DurableMark.NAME) ? openMark(files) : null;
+    isEndUnknown = mark == null || mark.hadInvalidSlot();
     if (mark == null) {
       problems.add(files.pathOf(DurableMark.NAME) + " is missing or corrupt");
       restartAt(bases.isEmpty() ? lastDurable + LOST_LOG_GAP : bases.first());
@@ -139,6 +147,12 @@ public final class LogSalvage {
     }
     for (long base : List.copyOf(bases)) {
       scanFile(base);
+    }
+    if (isEndUnknown
+        && !extents.isEmpty()
+        && Files.size(extents.getLast().file()) > extents.getLast().to()) {
+      // The unreadable tail may have acknowledged records that no checkpoint knows.
+      lastDurable = Math.max(lastDurable + 1, next);
     }
     // Even a log without records has a file, once it has had any.
     if (next <= lastDurable || (mark != null && bases.isEmpty() && first > 0)) {
@@ -153,6 +167,7 @@ public final class LogSalvage {
     byte[] bytes = read(path, () -> problems.add(path + " is unreadable"));
     LogSegmentHeader header = LogSegmentHeader.parse(bytes, bytes.length, path.toString());
     if (problems.size() == knownProblems
+        && !isEndUnknown
         && header == null
         && base == bases.last()
         && base > lastDurable
@@ -221,7 +236,7 @@ public final class LogSalvage {
       boolean followsGap =
           sequence > next
               && sequence <= next + (offset - to) / RecordFrame.HEADER_BYTES
-              && (next <= lastDurable || RecordFrame.groupStart(in, offset) > next);
+              && (isEndUnknown || next <= lastDurable || RecordFrame.groupStart(in, offset) > next);
       if (!(isNext || followsGap)
           || length < 0
           || length > bytes.length - offset - RecordFrame.HEADER_BYTES
