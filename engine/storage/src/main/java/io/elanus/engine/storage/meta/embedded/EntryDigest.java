@@ -76,6 +76,7 @@ final class EntryDigest {
       batches.status();
       return false;
     } catch (RocksDBException e) {
+      // RocksDB has no code for a gap: it uses NotFound and Corruption, as for other conditions.
       return String.valueOf(e.getMessage()).contains("Gap in sequence number");
     }
   }

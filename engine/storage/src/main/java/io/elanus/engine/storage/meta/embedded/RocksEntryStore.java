@@ -177,14 +177,12 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
     return DbException.withMessageSuffix(ErrorCode.SERVICE_UNAVAILABLE, "metadata store is closed");
   }
 
-  /// Classifies a failure to open. RocksDB does not always mention a corruption in its message.
   private static DbException cannotOpen(Path directory, Exception cause) {
     String message = String.valueOf(cause.getMessage());
     boolean isCorrupt =
-        message.matches("(?si).*corruption.*")
-            || (cause instanceof RocksDBException e
-                && e.getStatus() != null
-                && e.getStatus().getCode() == Status.Code.Corruption);
+        cause instanceof RocksDBException e
+            && e.getStatus() != null
+            && e.getStatus().getCode() == Status.Code.Corruption;
     ErrorCode code = isCorrupt ? ErrorCode.DATA_INTEGRITY : ErrorCode.IO_FAILED;
     String advice =
         code == ErrorCode.DATA_INTEGRITY

@@ -211,6 +211,30 @@ class RocksMetaStoreTest extends PersistentMetaStoreContract {
     assertCorrupt();
   }
 
+  @ParameterizedTest
+  @CsvSource({"CURRENT", "MANIFEST"})
+  void detectsGarbageInAFileThatDescribesTheDatabase(String prefix) throws IOException {
+    fill(1);
+    store.close();
+    try (Stream<Path> files = Files.list(directory.resolve("meta/rocks"))) {
+      for (Path file : files.filter(each -> each.toString().contains("/" + prefix)).toList()) {
+        Files.writeString(file, "garbage".repeat(10));
+      }
+    }
+
+    assertCorrupt();
+  }
+
+  @Test
+  void directoryNameDoesNotMakeAnErrorACorruption() {
+    Path meta = directory.resolve("corruption");
+    try (MetaStore _ = RocksMetaStore.open(meta, threads)) {
+      assertThatThrownBy(() -> RocksMetaStore.open(meta, threads))
+          .isInstanceOfSatisfying(
+              DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.IO_FAILED));
+    }
+  }
+
   /// Leaves three log files, each of which has keys that the later ones do not overwrite.
   private void fillThreeLogs() {
     for (int i = 0; i < 3; i++) {
