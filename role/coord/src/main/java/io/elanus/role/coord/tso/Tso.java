@@ -18,6 +18,8 @@ import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -94,6 +96,9 @@ public final class Tso implements TsoService, AutoCloseable {
 
   /// Confined to the loop.
   private CompletableFuture<Void> lastChange = CompletableFuture.completedFuture(null);
+
+  /// Explains why the start did not apply `elanus.clock.resetOn`, or is empty.
+  private volatile String ignoredReset = "";
 
   private volatile boolean open;
   private volatile Timers.@Nullable Cancellable refreshTimer;
@@ -172,9 +177,13 @@ public final class Tso implements TsoService, AutoCloseable {
     // A predecessor may have stopped between storing a timeline and storing its bound.
     lastTimestamp.accumulateAndGet(timeline.reset().value(), Math::max);
     HybridTs last = last();
-    if (leadMs() > HybridTs.MAX_LEAD_MS
-        && last.era() < HybridTs.MAX_ERA
-        && Instant.ofEpochMilli(nowMs).toString().startsWith(resetOn + "T")) {
+    String today = LocalDate.ofInstant(Instant.ofEpochMilli(nowMs), ZoneOffset.UTC).toString();
+    if (!resetOn.isEmpty() && !resetOn.equals(today)) {
+      ignoredReset =
+          ". elanus.clock.resetOn=%s was ignored, because the date in UTC at the start was %s"
+              .formatted(resetOn, today);
+    }
+    if (leadMs() > HybridTs.MAX_LEAD_MS && last.era() < HybridTs.MAX_ERA && resetOn.equals(today)) {
       log.atWarn().addKeyValue("leadMs", leadMs()).log("resetting the timestamps to the clock");
       Timeline reset = timeline.resetAfter(last, nowMs);
       lastTimestamp.set(reset.reset().value());
@@ -246,13 +255,14 @@ public final class Tso implements TsoService, AutoCloseable {
     return leadMs <= HybridTs.MAX_LEAD_MS
         ? Optional.empty()
         : Optional.of(
-            "the timestamps are %d s ahead of the clock, which shows %s, so rows expire too early. Correct the clock if it is wrong. If it was wrong earlier, %s"
+            "the timestamps are %d s ahead of the clock, which shows %s, so rows expire too early. Correct the clock if it is wrong. If it was wrong earlier, %s%s"
                 .formatted(
                     leadMs / 1000,
                     Instant.ofEpochMilli(clock.wallMs()),
                     last().era() < HybridTs.MAX_ERA
                         ? "restart the server or the coordinators with elanus.clock.resetOn set to today's date in UTC"
-                        : "no further reset is possible; migrate the data to a new server"));
+                        : "no further reset is possible; migrate the data to a new server",
+                    ignoredReset));
   }
 
   /// Returns a recorded time of day, or the time of the reset if a wrong clock put it in the

@@ -155,8 +155,9 @@ class TsoTest {
     threads.clock().setWallMs(realMs + YEAR_MS);
     HybridTs wrong = alloc(open(), 1);
     threads.clock().setWallMs(realMs);
-    assertThat(open().problem()).isPresent();
-    assertThat(open("2001-01-01").problem()).isPresent();
+    assertThat(open().problem().orElseThrow()).doesNotContain("ignored");
+    assertThat(open("2001-01-01").problem().orElseThrow())
+        .contains("resetOn=2001-01-01 was ignored", "at the start was " + today());
 
     Tso resetting = open(today());
     HybridTs reset = alloc(resetting, 1);
