@@ -143,7 +143,18 @@ class TimeOfDaySimulationTest {
     if (deployment instanceof SimCluster cluster) {
       assertThat(cluster.damage()).isEmpty();
     }
+    checkTimestampsFromTheTimeOfDay();
     checkRealTimeApplies(firstWriteMs, resetMs);
+  }
+
+  private void checkTimestampsFromTheTimeOfDay() {
+    long computed = HybridTs.of(nowMs(), 0).value();
+    var custom = new Consistency(/* useDefault= */ false, ConsistencyLevel.CUSTOMIZED, computed);
+    assertThat(keys("ttl", Map.of(), custom)).containsExactly(1L, 2L, 3L);
+    assertThatThrownBy(() -> keys("past", Map.of(History.AS_OF, Long.toString(computed))))
+        .hasMessageContaining("precedes a reset");
+    assertThatThrownBy(() -> keys("ttl", Map.of("iterator", "true", "limit", "9"), custom))
+        .hasMessageContaining("precedes a reset");
   }
 
   private void checkRealTimeApplies(long firstWriteMs, long resetMs) {
@@ -254,11 +265,15 @@ class TimeOfDaySimulationTest {
   }
 
   private List<Long> keys(String name, Map<String, String> params) {
+    return keys(name, params, new Consistency(/* useDefault= */ false, ConsistencyLevel.STRONG, 0));
+  }
+
+  private List<Long> keys(String name, Map<String, String> params, Consistency consistency) {
     QueryRequest request =
         new QueryRequest(
             new ReadTarget(DATABASE, name, List.of(), "id > 0", Map.of(), List.of("id")),
             params,
-            new Consistency(/* useDefault= */ false, ConsistencyLevel.STRONG, 0));
+            consistency);
     Column ids = SimClient.column(call((proxy, context) -> proxy.query(context, request)), "id");
     return IntStream.range(0, ids.rows()).mapToObj(ids::longAt).toList();
   }

@@ -50,8 +50,8 @@ export function duration(ms) {
   return ms < 172_800_000 ? `${Math.round(ms / 3_600_000)} h` : `${Math.round(ms / 86_400_000)} days`;
 }
 
-/** Returns the Unix milliseconds of a hybrid timestamp. */
-export const physicalMs = timestamp => Number(BigInt(timestamp) >> 18n);
+/** Returns the Unix milliseconds of a hybrid timestamp, whose top four bits are its era. */
+export const physicalMs = timestamp => Number(BigInt.asUintN(60, BigInt(timestamp)) >> 18n);
 
 export const timeOfDay = ms =>
   new Date(ms).toLocaleTimeString('en-GB', {hour: '2-digit', minute: '2-digit', second: '2-digit', fractionalSecondDigits: 3});

@@ -68,6 +68,7 @@ public final class History {
               + "; set its property "
               + PropertyKeys.HISTORY_SECONDS);
     }
+    checkEra(requested, now);
     if (start.isAfter(requested)) {
       throw DbException.invalid(tooOld(requested, start) + " by " + PropertyKeys.HISTORY_SECONDS);
     }
@@ -76,6 +77,16 @@ public final class History {
           "cannot read as of " + format(requested) + ", because the time is " + format(now));
     }
     return HybridTs.min(requested, now);
+  }
+
+  /// Throws PARAMETER_INVALID if a client's read timestamp is from an era before that of `now`. One
+  /// that is computed from the time of day would hide all writes since the reset (rule T-08).
+  public static void checkEra(HybridTs requested, HybridTs now) {
+    if (requested.era() < now.era()) {
+      throw DbException.invalid(
+          "cannot read as of %s, because it precedes a reset of the timestamps; pass an ISO 8601 time or a newer timestamp of the server, or start a new iterator"
+              .formatted(format(requested)));
+    }
   }
 
   /// Checks the timestamp that a client sends with a later page of an iterator. A collection

@@ -89,7 +89,8 @@ public sealed interface ReadRequest {
   /// @param iterating whether this is a page of an iterator, which must fail rather than miss the
   ///   rows of a partition that was released or dropped after `readTs`
   /// @param latest whether the read must also see every write that the shard has acknowledged. This
-  ///   replaces a fresh timestamp while the TSO does not respond (rule C-09).
+  ///   replaces a fresh timestamp while the TSO does not respond (rule C-09), and supplements one
+  ///   that a client has chosen (rule C-02).
   record Guarantee(
       HybridTs guaranteeTs, @Nullable HybridTs readTs, boolean iterating, boolean latest) {
     public Guarantee(HybridTs guaranteeTs, @Nullable HybridTs readTs, boolean iterating) {

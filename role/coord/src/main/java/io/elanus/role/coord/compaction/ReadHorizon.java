@@ -37,6 +37,7 @@ final class ReadHorizon {
   /// @throws DbException PARAMETER_INVALID if a client's timestamp is too old to be pinned
   void pin(CollectionMeta collection, HybridTs readTs, boolean fromClient) {
     long nowMs = loop.wallMs();
+    History.checkEra(readTs, timeline.get().at(nowMs));
     boolean seesRows = readTs.isAtLeast(collection.createdTs());
     HybridTs oldest = oldestPinnable(collection, nowMs);
     if (seesRows && oldest.isAfter(readTs)) {
@@ -71,7 +72,7 @@ final class ReadHorizon {
     }
     Timeline times = timeline.get();
     HybridTs pin = HybridTs.max(pins.oldest(id), oldestPinnable(collection, nowMs));
-    // A client can pin a future time of an earlier era, by which no rows may expire.
+    // A pin of an earlier era can have a future time, by which no rows may expire.
     return HybridTs.min(
         pin.era() < times.at(loop.wallMs()).era() ? HybridTs.min(pin, pin.atMs(nowMs)) : pin,
         History.start(collection, nowMs, times::floor));

@@ -29,6 +29,10 @@ import java.util.Optional;
 /// The guarantee timestamp, but never the read timestamp, is raised to the collection's update
 /// timestamp. An explicit lower bound raises the guarantee of every level.
 ///
+/// Except for Session, a client may have computed its timestamp from the time of day, which the
+/// timestamps are ahead of after a restart or a reset (rules T-07 and T-08). Such a read therefore
+/// also waits for the last write that each shard has acknowledged.
+///
 /// Immutable.
 public final class GuaranteeTs {
   /// Legacy clients send these markers instead of a timestamp.
@@ -114,11 +118,14 @@ public final class GuaranteeTs {
     HybridTs clientTs = new HybridTs(requested.guaranteeTimestamp());
     HybridTs lowerBound = new HybridTs(requested.lowerBound());
     HybridTs floor = HybridTs.max(lowerBound, schemaTs);
+    boolean hasBound = requested.lowerBound() != 0;
+    ConsistencyLevel level = requested.useDefault() ? collectionLevel : requested.level();
+    boolean isCustom = level != ConsistencyLevel.SESSION && !isFirstPage(requested);
     return switch (mode(requested, collectionLevel, iterator)) {
       case NOW -> at(HybridTs.max(now, lowerBound), schemaTs);
-      case BOUNDED -> atLeast(now.minusMs(gracefulTime.toMillis()), floor);
-      case EVENTUALLY -> atLeast(new HybridTs(1), floor);
-      case AT_LEAST_CLIENT_TS -> atLeast(clientTs, floor);
+      case BOUNDED -> atLeast(now.minusMs(gracefulTime.toMillis()), floor, hasBound);
+      case EVENTUALLY -> atLeast(new HybridTs(1), floor, hasBound);
+      case AT_LEAST_CLIENT_TS -> atLeast(clientTs, floor, hasBound || isCustom);
       case AT_CLIENT_TS -> at(clientTs, schemaTs);
     };
   }
@@ -147,8 +154,9 @@ public final class GuaranteeTs {
     return new ReadRequest.Guarantee(HybridTs.max(readTs, schemaTs), readTs);
   }
 
-  private static ReadRequest.Guarantee atLeast(HybridTs guarantee, HybridTs floor) {
-    return new ReadRequest.Guarantee(HybridTs.max(guarantee, floor), /* readTs= */ null);
+  private static ReadRequest.Guarantee atLeast(HybridTs guarantee, HybridTs floor, boolean latest) {
+    return new ReadRequest.Guarantee(
+        HybridTs.max(guarantee, floor), /* readTs= */ null, /* iterating= */ false, latest);
   }
 
   /// Returns whether an iterator request is its first page, which carries no snapshot timestamp.

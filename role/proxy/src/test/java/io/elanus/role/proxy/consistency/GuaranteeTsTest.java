@@ -121,6 +121,29 @@ class GuaranteeTsTest {
     assertThat(withLowerBound(level, NOW.value() + 9)).isEqualTo(NOW.value() + 9);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "CUSTOMIZED, written, 0, true",
+    "STRONG, written, 0, true",
+    "BOUNDED, 0, written, true",
+    "EVENTUALLY, 0, written, true",
+    "SESSION, 0, written, true",
+    "SESSION, written, 0, false",
+    "CUSTOMIZED, 1, 0, false",
+    "BOUNDED, written, 0, false",
+    "EVENTUALLY, written, 0, false"
+  })
+  void timestampThatMayBeATimeOfDayWaitsForAcknowledgedWrites(
+      ConsistencyLevel level, String sent, String lowerBound, boolean waits) {
+    var requested = new Consistency(/* useDefault= */ false, level, value(sent), value(lowerBound));
+
+    ReadRequest.Guarantee result =
+        guarantees.guarantee(
+            requested, ConsistencyLevel.SESSION, /* iterator= */ false, NOW, HybridTs.ZERO);
+
+    assertThat(result.latest()).isEqualTo(waits);
+  }
+
   private long withLowerBound(ConsistencyLevel level, long bound) {
     return guarantees
         .guarantee(
