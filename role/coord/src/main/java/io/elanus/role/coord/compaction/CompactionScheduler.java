@@ -666,7 +666,7 @@ public final class CompactionScheduler {
                 swap(task, outputs, compacted.segments());
             case CallOutcome.Failure<Compacted>(var error) -> {
               outputs.forEach(output -> observer.discard(output.path()));
-              onFailed(task, error);
+              onFailed(task, attempts.excuseIfFunctionsChanged(collection, error));
             }
           }
         });

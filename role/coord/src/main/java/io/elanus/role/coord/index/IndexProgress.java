@@ -1,5 +1,8 @@
 package io.elanus.role.coord.index;
 
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.segment.CollectionSegments;
@@ -79,8 +82,9 @@ public record IndexProgress(
       total += rows;
       String failure;
       if (collection
-          .schema()
-          .needsBackfillOf(record.meta().stats().schemaVersion(), index.fieldId())) {
+              .schema()
+              .needsBackfillOf(record.meta().stats().schemaVersion(), index.fieldId())
+          || cannotComputeOutput(record, index)) {
         indexed += record.meta().stats().backfilledRows();
         failure = backfillFailure.apply(record);
       } else if (IndexFilePolicy.isMissing(record.meta(), index, collection, minRows)) {
@@ -97,5 +101,18 @@ public record IndexProgress(
       }
     }
     return new IndexStatus(index, status, reasons.toString(), total, indexed, total - indexed);
+  }
+
+  /// Returns whether the segment predates the BM25 or MinHash function of the index's field, and
+  /// its rewrite has failed. A pending rewrite delays nothing, because reads compute the output.
+  private boolean cannotComputeOutput(SegmentRecord record, IndexMeta index) {
+    CollectionSchema schema = collection.schema();
+    int version = record.meta().stats().schemaVersion();
+    if (version >= schema.version() || schema.needsBackfillOf(version)) {
+      return false; // The failure of a model is reported for its own field.
+    }
+    FieldSchema field = schema.field(index.fieldId());
+    FunctionSchema function = field == null ? null : schema.functionOf(field);
+    return function != null && function.since() > version && backfillFailure.apply(record) != null;
   }
 }

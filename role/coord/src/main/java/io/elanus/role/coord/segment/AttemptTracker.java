@@ -11,6 +11,7 @@ import io.elanus.role.coord.context.CatalogView;
 import io.elanus.role.coord.task.CallOutcome;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.service.Done;
+import io.elanus.wire.meta.CollectionMeta;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -89,6 +90,15 @@ public final class AttemptTracker {
     return DbException.withMessageSuffix(
             ErrorCode.SERVICE_UNAVAILABLE, String.valueOf(error.getMessage()))
         .causedBy(error);
+  }
+
+  /// Returns the error of a task that was started with `collection`. A rejection is turned into an
+  /// outage if the functions have changed since, because one of them may have caused it.
+  public DbException excuseIfFunctionsChanged(CollectionMeta collection, DbException error) {
+    CollectionMeta current = catalog.collection(collection.id());
+    boolean hasChanged =
+        current != null && !current.schema().functions().equals(collection.schema().functions());
+    return hasChanged && isRejection(error) ? asOutage(error) : error;
   }
 
   /// Records that the attempt on `node` failed. Runs `callback` even if that cannot be persisted.

@@ -2,12 +2,14 @@ package io.elanus.role.coord.compaction;
 
 import static io.elanus.role.coord.fixture.DataCoordFixture.COLLECTION_ID;
 import static io.elanus.role.coord.fixture.DataCoordFixture.CONTEXT;
+import static io.elanus.role.coord.fixture.DataCoordFixture.NUMBER_FIELD;
 import static io.elanus.role.coord.fixture.DataCoordFixture.PARTITION_1;
 import static io.elanus.role.coord.fixture.DataCoordFixture.SHARD_0;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.column.SegmentStats;
 import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
@@ -30,6 +32,10 @@ import org.junit.jupiter.api.Test;
 /// fields of its outputs, like that of an earlier build.
 final class SchemaCompactionTest {
   private static final int FULL = 1_000_000;
+  private static final int FINISHED = 3;
+  private static final int FAILED = 4;
+  private static final DbException TOO_LARGE =
+      DbException.withMessageSuffix(ErrorCode.MEMORY_LIMIT_EXCEEDED, "a long text");
 
   private final DataCoordFixture fixture = new DataCoordFixture(/* shards= */ 1);
 
@@ -62,10 +68,9 @@ final class SchemaCompactionTest {
     fixture.checkpoint(SHARD_0, fixture.wal.lastTick + 100_000);
   }
 
-  private void addEmbeddingFunction() {
+  private void addFunction(FunctionType type) {
     FunctionSchema function =
-        new FunctionSchema(
-            100, "f", "", FunctionType.TEXT_EMBEDDING, List.of("text"), List.of("num"), Map.of());
+        new FunctionSchema(100, "f", "", type, List.of("text"), List.of("num"), Map.of());
     alter(
         schema()
             .nextVersion(
@@ -163,7 +168,7 @@ final class SchemaCompactionTest {
   @Test
   void doesNotMergeASegmentThatAwaitsABackfillWithOthers() {
     flush(1, /* rows= */ 100, schema());
-    addEmbeddingFunction();
+    addFunction(FunctionType.TEXT_EMBEDDING);
     flush(2, /* rows= */ 100, schema());
     alter(with("extra"));
     flush(3, /* rows= */ 100, schema());
@@ -182,12 +187,49 @@ final class SchemaCompactionTest {
     flush(1, FULL, schema());
     completeLaterFlushes();
     fixture.dataNode.failure = DbException.invalid("the model rejects a text");
-    addEmbeddingFunction();
+    addFunction(FunctionType.TEXT_EMBEDDING);
     fixture.threads.advance(Duration.ofMinutes(1));
     fixture.dataNode.failure = null;
 
     alter(without("num"));
     fixture.threads.advance(Duration.ofMinutes(1));
+
+    assertThat(fixture.liveIds()).hasSize(1).doesNotContain(1L);
+  }
+
+  @Test
+  void reportsAFailedRewriteOnTheIndexOfTheAddedFunction() {
+    flush(1, FULL, schema());
+    fixture.createIndex(7, NUMBER_FIELD, "INVERTED");
+    fixture.threads.advance(Duration.ofMinutes(1));
+    fixture.dataNode.failure = TOO_LARGE;
+    addFunction(FunctionType.BM25);
+    assertThat(fixture.indexStatus().state()).as("reads compute the output").isEqualTo(FINISHED);
+
+    fixture.threads.advance(Duration.ofMinutes(1));
+    assertThat(fixture.indexStatus().state()).isEqualTo(FAILED);
+    assertThat(fixture.indexStatus().failReason()).contains("a long text");
+
+    fixture.dataNode.failure = null;
+    compact();
+    fixture.threads.advance(Duration.ofMinutes(1));
+    assertThat(fixture.indexStatus().state()).isEqualTo(FINISHED);
+  }
+
+  @Test
+  void retriesACompactionThatFailsAfterItsFunctionWasDropped() {
+    flush(1, FULL, schema());
+    fixture.dataNode.autoComplete = false;
+    addFunction(FunctionType.BM25);
+    fixture.threads.advance(Duration.ofSeconds(10));
+    alter(without("num"));
+    fixture.threads.pump();
+
+    fixture.dataNode.failure = TOO_LARGE;
+    fixture.dataNode.finish(fixture.dataNode.compactions.getFirst());
+    fixture.dataNode.failure = null;
+    fixture.dataNode.autoComplete = true;
+    fixture.threads.advance(Duration.ofMinutes(10));
 
     assertThat(fixture.liveIds()).hasSize(1).doesNotContain(1L);
   }
