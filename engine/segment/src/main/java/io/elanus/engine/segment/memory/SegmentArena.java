@@ -64,6 +64,15 @@ public final class SegmentArena implements SegmentAllocator, AutoCloseable {
     heap.force(bytes);
   }
 
+  /// Accounts for native memory that the segment holds and the garbage collector frees.
+  public void addNativeBytes(long bytes) {
+    if (bytes > 0) {
+      Reservation held = budget.pool(MemoryUse.SEGMENTS).open("a segment");
+      held.force(bytes);
+      attach(held::close);
+    }
+  }
+
   /// Runs `closer` when this arena is closed.
   public synchronized void attach(Runnable closer) {
     closers.add(closer);

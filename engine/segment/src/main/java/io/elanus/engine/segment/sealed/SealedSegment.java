@@ -564,7 +564,7 @@ public final class SealedSegment implements Segment {
         return postings.index();
       }
     }
-    return indexes.forSearch(field, metric, vectors);
+    return indexes.forSearch(field, metric, vectors, columns.allocator());
   }
 
   /// Runs a MAX_SIM or element-level search on a column of embedding lists.
@@ -577,7 +577,7 @@ public final class SealedSegment implements Segment {
     }
     MetricType metric = spec.metric().elementMetric();
     VectorIndex index =
-        indexes.forSearch(spec.field(), metric, column.elements(spec.elementType()));
+        indexes.forSearch(spec.field(), metric, column.elements(spec.elementType()), columns.allocator());
     if (isElementLevel) {
       elements(spec, column).search(spec, set, from, to, _ -> index, outs);
     } else {

@@ -6,6 +6,7 @@ import io.elanus.base.schema.MetricType;
 import io.elanus.engine.expr.index.ScalarIndex;
 import io.elanus.engine.index.VectorIndexBuilder;
 import io.elanus.engine.index.vector.VectorIndex;
+import io.elanus.engine.segment.memory.SegmentArena;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -66,8 +67,8 @@ final class SegmentIndexes {
   }
 
   /// Returns the field's index if it uses `metric`, otherwise a cached brute-force index over
-  /// `vectors`.
-  VectorIndex forSearch(FieldId field, MetricType metric, Column vectors) {
+  /// `vectors`, whose norms are charged to `arena`.
+  VectorIndex forSearch(FieldId field, MetricType metric, Column vectors, SegmentArena arena) {
     VectorIndex index = vectorIndex(field);
     if (index != null && index.metric() == metric) {
       return index;
@@ -79,7 +80,12 @@ final class SegmentIndexes {
     }
     // Computing norms may wait for the object store, so it must not hold a lock of the map.
     VectorIndex built = VectorIndexBuilder.exact(vectors, metric);
-    return Objects.requireNonNullElse(bruteForce.putIfAbsent(key, built), built);
+    return bruteForce.computeIfAbsent(
+        key,
+        _ -> {
+          arena.addNativeBytes(built.sizeBytes());
+          return built;
+        });
   }
 
   void attachScalar(String name, FieldId field, LazyIndex<ScalarIndex> index) {

@@ -6,11 +6,14 @@ import io.elanus.base.column.Column;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.VectorIndexBuilder;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.segment.SegmentFixtures;
+import io.elanus.engine.segment.memory.SegmentArena;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -21,17 +24,31 @@ class SegmentIndexesTest {
 
   private final Column vectors = SegmentFixtures.queries(new float[] {1, 2, 3, 4});
   private final SegmentIndexes indexes = new SegmentIndexes();
+  private final MemoryBudget budget = new MemoryBudget(/* heapBytes= */ 1 << 20, /* offHeapBytes= */ 1 << 20);
+  private final SegmentArena arena = new SegmentArena(budget);
+
+  @Test
+  void chargesNormsOnceUntilTheSegmentIsClosed() {
+    for (MetricType metric : List.of(MetricType.L2, MetricType.COSINE, MetricType.COSINE)) {
+      indexes.forSearch(FIELD, metric, vectors, arena);
+    }
+    assertThat(budget.pool(MemoryUse.SEGMENTS).reservedBytes()).isEqualTo(4L * vectors.rows());
+
+    arena.close();
+
+    assertThat(budget.reservedBytes()).isZero();
+  }
 
   @Test
   void usesAttachedIndexOnlyForItsMetric() {
     VectorIndex attached = VectorIndexBuilder.exact(vectors, MetricType.L2);
     indexes.attachVector(FIELD, LazyIndex.of(attached));
 
-    VectorIndex fallback = indexes.forSearch(FIELD, MetricType.IP, vectors);
+    VectorIndex fallback = indexes.forSearch(FIELD, MetricType.IP, vectors, arena);
 
     assertThat(fallback.metric()).isEqualTo(MetricType.IP);
-    assertThat(indexes.forSearch(FIELD, MetricType.IP, vectors)).isSameAs(fallback);
-    assertThat(indexes.forSearch(FIELD, MetricType.L2, vectors)).isSameAs(attached);
+    assertThat(indexes.forSearch(FIELD, MetricType.IP, vectors, arena)).isSameAs(fallback);
+    assertThat(indexes.forSearch(FIELD, MetricType.L2, vectors, arena)).isSameAs(attached);
   }
 
   @Test
@@ -63,7 +80,7 @@ class SegmentIndexesTest {
     assertThat(indexes.sizeBytes()).isZero();
     assertThat(failures).as("opened lazily").isEmpty();
 
-    assertThat(indexes.forSearch(FIELD, MetricType.L2, vectors).type()).isEqualTo(IndexType.FLAT);
+    assertThat(indexes.forSearch(FIELD, MetricType.L2, vectors, arena).type()).isEqualTo(IndexType.FLAT);
     assertThat(indexes.vectorIndex(FIELD)).isNull();
     assertThat(failures).containsExactly(corrupt);
   }
