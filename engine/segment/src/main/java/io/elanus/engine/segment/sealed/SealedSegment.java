@@ -577,7 +577,8 @@ public final class SealedSegment implements Segment {
     }
     MetricType metric = spec.metric().elementMetric();
     VectorIndex index =
-        indexes.forSearch(spec.field(), metric, column.elements(spec.elementType()), columns.allocator());
+        indexes.forSearch(
+            spec.field(), metric, column.elements(spec.elementType()), columns.allocator());
     if (isElementLevel) {
       elements(spec, column).search(spec, set, from, to, _ -> index, outs);
     } else {

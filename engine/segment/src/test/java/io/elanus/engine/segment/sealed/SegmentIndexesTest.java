@@ -24,7 +24,8 @@ class SegmentIndexesTest {
 
   private final Column vectors = SegmentFixtures.queries(new float[] {1, 2, 3, 4});
   private final SegmentIndexes indexes = new SegmentIndexes();
-  private final MemoryBudget budget = new MemoryBudget(/* heapBytes= */ 1 << 20, /* offHeapBytes= */ 1 << 20);
+  private final MemoryBudget budget =
+      new MemoryBudget(/* heapBytes= */ 1 << 20, /* offHeapBytes= */ 1 << 20);
   private final SegmentArena arena = new SegmentArena(budget);
 
   @Test
@@ -80,7 +81,8 @@ class SegmentIndexesTest {
     assertThat(indexes.sizeBytes()).isZero();
     assertThat(failures).as("opened lazily").isEmpty();
 
-    assertThat(indexes.forSearch(FIELD, MetricType.L2, vectors, arena).type()).isEqualTo(IndexType.FLAT);
+    assertThat(indexes.forSearch(FIELD, MetricType.L2, vectors, arena).type())
+        .isEqualTo(IndexType.FLAT);
     assertThat(indexes.vectorIndex(FIELD)).isNull();
     assertThat(failures).containsExactly(corrupt);
   }
