@@ -34,10 +34,10 @@ final class SchemaCompactionTest {
   private static final int FULL = 1_000_000;
   private static final int FINISHED = 3;
   private static final int FAILED = 4;
-  private static final DbException TOO_LARGE =
-      DbException.withMessageSuffix(ErrorCode.MEMORY_LIMIT_EXCEEDED, "a long text");
 
   private final DataCoordFixture fixture = new DataCoordFixture(/* shards= */ 1);
+  private final DbException tooLarge =
+      DbException.withMessageSuffix(ErrorCode.MEMORY_LIMIT_EXCEEDED, "a long text");
 
   private CollectionSchema schema() {
     return fixture.collection().schema();
@@ -202,7 +202,7 @@ final class SchemaCompactionTest {
     flush(1, FULL, schema());
     fixture.createIndex(7, NUMBER_FIELD, "INVERTED");
     fixture.threads.advance(Duration.ofMinutes(1));
-    fixture.dataNode.failure = TOO_LARGE;
+    fixture.dataNode.failure = tooLarge;
     addFunction(FunctionType.BM25);
     assertThat(fixture.indexStatus().state()).as("reads compute the output").isEqualTo(FINISHED);
 
@@ -225,7 +225,7 @@ final class SchemaCompactionTest {
     alter(without("num"));
     fixture.threads.pump();
 
-    fixture.dataNode.failure = TOO_LARGE;
+    fixture.dataNode.failure = tooLarge;
     fixture.dataNode.finish(fixture.dataNode.compactions.getFirst());
     fixture.dataNode.failure = null;
     fixture.dataNode.autoComplete = true;
