@@ -7,7 +7,8 @@ import java.util.List;
 
 /// Merges search hits by score and then by ascending primary key, one query at a time. For each
 /// key, or each element in an element-level search, only the best hit is kept. Among duplicates
-/// with equal scores, the newest row wins. Sources must be sorted in this order.
+/// with equal scores, the newest row wins, and then the lower partition. Sources must be sorted in
+/// this order.
 ///
 /// Not thread-safe.
 public final class HitMerge {
@@ -17,6 +18,7 @@ public final class HitMerge {
   private static final int[] NO_SLOTS = {};
 
   private final List<? extends HitSource> inputs;
+  private final RowPartitions partitions;
   private final boolean largerIsBetter;
   private final boolean mayHaveDuplicates;
   private final KWayMerge heads;
@@ -32,7 +34,8 @@ public final class HitMerge {
 
   /// Creates a merge that writes each hit's source and position to the given arrays.
   public HitMerge(
-      List<? extends HitSource> inputs, boolean largerIsBetter, int[] sources, int[] positions) {
+      List<? extends HitSource> inputs, RowPartitions partitions, boolean largerIsBetter, int[] sources, int[] positions) {
+    this.partitions = partitions;
     this.inputs = inputs;
     this.largerIsBetter = largerIsBetter;
     this.mayHaveDuplicates = inputs.size() != 1 || !inputs.getFirst().isDistinct();
@@ -128,9 +131,12 @@ public final class HitMerge {
     if (order == 0) {
       order = Integer.compare(left.elementAt(query, i), right.elementAt(query, j));
     }
+    if (order == 0) {
+      order = Long.compareUnsigned(right.rowTsAt(query, j), left.rowTsAt(query, i));
+    }
     return order != 0
         ? order
-        : Long.compareUnsigned(right.rowTsAt(query, j), left.rowTsAt(query, i));
+        : Long.compare(partitions.of(a, left.rowAt(query, i)), partitions.of(b, right.rowAt(query, j)));
   }
 
   /// Orders better scores first and NaN last. Unlike in `Float.compare`, the two zeros are equal.

@@ -6,12 +6,13 @@ import io.elanus.base.work.WorkScope;
 import java.util.List;
 
 /// A cursor over the rows of several sources in ascending primary key order. For duplicate keys,
-/// the newest row wins, and then the lower source.
+/// the newest row wins, then the lower partition, and then the lower source.
 ///
 /// Not thread-safe.
 public final class RowMerge {
   private final List<PrimaryKeys> keys;
   private final List<long[]> rowTs;
+  private final RowPartitions partitions;
   private final KWayMerge heads;
   private final Cancellation cancellation = WorkScope.cancellation();
 
@@ -24,7 +25,9 @@ public final class RowMerge {
   ///
   /// @param keys the distinct ascending keys of each source
   /// @param rowTs the insert timestamps of each source's rows; empty if they are not known
-  public RowMerge(List<PrimaryKeys> keys, List<long[]> rowTs) {
+  /// @param partitions identifies a row by its position
+  public RowMerge(List<PrimaryKeys> keys, List<long[]> rowTs, RowPartitions partitions) {
+    this.partitions = partitions;
     this.keys = keys;
     this.rowTs = rowTs;
     this.heads = new KWayMerge(keys.size(), this::compare);
@@ -60,9 +63,10 @@ public final class RowMerge {
 
   private int compare(int a, int i, int b, int j) {
     int order = compareKeys(a, i, b, j);
-    return order != 0 || rowTs.isEmpty()
-        ? order
-        : Long.compareUnsigned(rowTs.get(b)[j], rowTs.get(a)[i]);
+    if (order == 0 && !rowTs.isEmpty()) {
+      order = Long.compareUnsigned(rowTs.get(b)[j], rowTs.get(a)[i]);
+    }
+    return order != 0 ? order : Long.compare(partitions.of(a, i), partitions.of(b, j));
   }
 
   private int compareKeys(int a, int i, int b, int j) {

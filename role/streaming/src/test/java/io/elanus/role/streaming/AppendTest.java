@@ -68,6 +68,19 @@ final class AppendTest {
   }
 
   @Test
+  void leavesUnusedTicksBeforeTheCommitOfAnImport() {
+    harness.open().createCollection(1);
+    Message commit = new Message.CommitImport(/* jobId= */ 5, new CollectionId(1));
+
+    AppendResult before = harness.appendOne(delete(1, 1));
+    AppendResult committed = harness.appendOne(broadcast(9, WalMessage.of(vchannel(1), commit)));
+
+    assertThat(committed.timeTick().plus(-Message.CommitImport.RESERVED_TICKS))
+        .isGreaterThan(before.timeTick());
+    assertThat(harness.appendOne(delete(1, 1)).timeTick()).isGreaterThan(committed.timeTick());
+  }
+
+  @Test
   void acknowledgesOnlyAfterLogAppendCompletes() {
     harness.open().createCollection(1);
     RecordingReader reader = harness.readAll(1);

@@ -396,9 +396,13 @@ public sealed interface Message {
   }
 
   /// Commits an import or restore job of a replicated cluster. On each shard the rows take the time
-  /// tick of this message, so every cluster orders them equally among the shard's other writes.
+  /// tick of this message or one of the unused ones before it, so every cluster orders them equally
+  /// among the shard's other writes.
   ///
   /// @param jobId the job whose segments are written
   /// @param collectionId the job's target collection
-  record CommitImport(long jobId, CollectionId collectionId) implements Broadcast {}
+  record CommitImport(long jobId, CollectionId collectionId) implements Broadcast {
+    /// The number of timestamps before that of any import job which are reserved for its segments.
+    public static final int RESERVED_TICKS = 1 << 16;
+  }
 }

@@ -15,7 +15,7 @@ public enum ImportPhase {
   IMPORTING("Importing"),
   /// All rows are written, and the job waits for the client to commit or abort.
   UNCOMMITTED("Uncommitted"),
-  /// The rows are being stamped with the commit timestamp.
+  /// The rows are being stamped with their final timestamps.
   COMMITTING("Committing"),
   /// The segments belong to the collection. They are being indexed and, if necessary, loaded.
   INDEX_BUILDING("IndexBuilding"),

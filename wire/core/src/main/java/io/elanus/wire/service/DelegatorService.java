@@ -96,7 +96,13 @@ public interface DelegatorService {
       HybridTs readableFrom) {}
 
   /// A sealed `segment` and a `node` on which it is loaded.
-  record ViewSegment(SegmentId segment, NodeId node) {}
+  ///
+  /// @param partitionId the segment's partition, or 0 if it is not known; older builds omit it
+  record ViewSegment(SegmentId segment, NodeId node, long partitionId) {
+    public ViewSegment(SegmentId segment, NodeId node) {
+      this(segment, node, /* partitionId= */ 0);
+    }
+  }
 
   /// Requests the state of the shard `vchannel` in `replica`.
   record FindShardStatus(VChannel vchannel, int replica) {

@@ -30,6 +30,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -133,10 +134,12 @@ final class ImportFileScheduler {
     return ensure(progress::isWritten, index -> allocateIdsAndWrite(collection, index));
   }
 
-  /// Starts applying the commit timestamp to the remaining files, and returns whether all have it.
+  /// Starts applying the final timestamps to the remaining files, and returns whether all have them.
   boolean ensureStamped(CollectionMeta collection) {
+    Map<SegmentId, HybridTs> due = progress.unstamped(job.get());
     return ensure(
-        index -> progress.unstamped(index, job.get()).isEmpty(), index -> stamp(collection, index));
+        index -> progress.file(index).segments().stream().noneMatch(s -> due.containsKey(s.id())),
+        index -> stamp(collection, index, due));
   }
 
   /// Starts a task for each file that is neither done nor in flight, and returns whether all are
@@ -255,14 +258,14 @@ final class ImportFileScheduler {
 
   /// Stamps the segments of a file that share a timestamp. [#ensureStamped] continues with the
   /// rest.
-  private void stamp(CollectionMeta collection, int index) {
-    List<SegmentMeta> unstamped = progress.unstamped(index, job.get());
-    HybridTs ts = job.get().timestampOf(unstamped.getFirst());
+  private void stamp(CollectionMeta collection, int index, Map<SegmentId, HybridTs> due) {
+    List<SegmentMeta> written = progress.file(index).segments();
+    HybridTs ts = written.stream().map(s -> due.get(s.id())).filter(Objects::nonNull).findFirst().orElseThrow();
     StampSegments request =
         new StampSegments(
             collection,
-            unstamped.stream()
-                .filter(segment -> job.get().timestampOf(segment).equals(ts))
+            written.stream()
+                .filter(segment -> ts.equals(due.get(segment.id())))
                 .toList(),
             ts,
             job.get().commit().isEmpty() ? 0 : job.get().commit().getFirst().sourceTimeMs());

@@ -1,10 +1,15 @@
 package io.elanus.role.coord.imports;
 
+import io.elanus.base.id.SegmentId;
+import io.elanus.base.time.HybridTs;
+import io.elanus.wire.message.Message.CommitImport;
 import io.elanus.wire.meta.ImportPhase;
 import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.meta.SegmentMeta;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -52,11 +57,25 @@ final class ImportProgress {
     return file(index).written();
   }
 
-  /// Returns the segments of a file whose rows lack the commit timestamp of `job`.
-  List<SegmentMeta> unstamped(int index, ImportJob job) {
-    return file(index).segments().stream()
-        .filter(segment -> !segment.stats().maxTs().equals(job.timestampOf(segment)))
-        .toList();
+  /// Returns the final timestamp of each segment that lacks it, once all files are written. The
+  /// timestamps ascend to that of `job`, by file and then within each shard and partition, so that
+  /// the last row of a repeated key stays the newest whichever segments are merged.
+  Map<SegmentId, HybridTs> unstamped(ImportJob job) {
+    Map<SegmentId, HybridTs> timestamps = new HashMap<>();
+    int used = 0;
+    for (ImportedFile file : files.descendingMap().values()) {
+      int usedByLaterFiles = used;
+      Map<SegmentMeta.Location, Integer> counts = new HashMap<>();
+      for (SegmentMeta segment : file.segments().reversed()) {
+        int age = usedByLaterFiles + counts.merge(segment.location(), 1, Integer::sum) - 1;
+        used = Math.max(used, age + 1);
+        HybridTs ts = job.timestampOf(segment).plus(-Math.min(age, CommitImport.RESERVED_TICKS));
+        if (!segment.stats().maxTs().equals(ts)) {
+          timestamps.put(segment.id(), ts);
+        }
+      }
+    }
+    return timestamps;
   }
 
   List<ImportedFile> all() {
@@ -102,8 +121,11 @@ final class ImportProgress {
         statuses);
   }
 
-  /// A manually committed job is reported as committing until it completes.
+  /// A manually committed job is reported as committing until it completes, and no other job is.
   private static ImportPhase reportedPhase(ImportJob job) {
+    if (!job.needsExplicitCommit() && job.phase() == ImportPhase.COMMITTING) {
+      return ImportPhase.IMPORTING;
+    }
     return job.needsExplicitCommit() && job.phase() == ImportPhase.INDEX_BUILDING
         ? ImportPhase.COMMITTING
         : job.phase();

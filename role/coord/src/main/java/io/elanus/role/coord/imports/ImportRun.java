@@ -163,7 +163,7 @@ final class ImportRun {
       timestampAssigned =
           job.ts().equals(HybridTs.ZERO)
               ? allocateTimestamp()
-                  .thenCompose(range -> persistTimestamp(job.withTimestamp(range.first())))
+                  .thenCompose(range -> persistTimestamp(job.withTimestamp(range.last())))
               : CompletableFuture.completedFuture(null);
     }
     return timestampAssigned;
@@ -172,7 +172,7 @@ final class ImportRun {
   private CompletableFuture<TimestampRange> allocateTimestamp() {
     return deps.tso()
         .allocTimestamp(
-            CallContext.background("import"), new AllocTimestamp(1, /* tickFor= */ null));
+            CallContext.background("import"), new AllocTimestamp(Message.CommitImport.RESERVED_TICKS + 1, /* tickFor= */ null));
   }
 
   private CompletableFuture<Void> persistTimestamp(ImportJob next) {
@@ -210,6 +210,8 @@ final class ImportRun {
             save(job.withPhase(ImportPhase.UNCOMMITTED));
           } else if (!registrationStarted && !job.isCommitted() && isCommittedByLog()) {
             publish(collection, new Message.CommitImport(job.id(), collection.id()));
+          } else if (!registrationStarted && needsStamps() && !progress.unstamped(job).isEmpty()) {
+            save(job.withPhase(ImportPhase.COMMITTING));
           } else {
             registerSegments();
           }
@@ -221,14 +223,18 @@ final class ImportRun {
         }
       }
       case COMMITTING -> {
-        // Restored rows keep the timestamps of the snapshot.
-        if (job.source() != null || files.ensureStamped(collection)) {
+        if (!needsStamps() || files.ensureStamped(collection)) {
           registerSegments();
         }
       }
       case INDEX_BUILDING -> completeWhenServed();
       case COMPLETED, FAILED -> {}
     }
+  }
+
+  /// Restored rows keep the timestamps of the snapshot, and live ones those that they have.
+  private boolean needsStamps() {
+    return job.source() == null && job.registered() == 0;
   }
 
   /// Applies a decision about a job that is not committed yet. Returns whether the job must not
@@ -377,7 +383,7 @@ final class ImportRun {
             outcome -> {
               switch (outcome) {
                 case CallOutcome.Success<TimestampRange>(var range) ->
-                    save(job.withTimestamp(range.first()).withPhase(ImportPhase.COMMITTING));
+                    save(job.withTimestamp(range.last()).withPhase(ImportPhase.COMMITTING));
                 case CallOutcome.Failure<TimestampRange> _ -> endSave(job, outcome);
               }
             });

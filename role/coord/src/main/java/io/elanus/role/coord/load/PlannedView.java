@@ -15,6 +15,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.ToLongFunction;
 
 /// A query view as the coordinator plans it: the data that one shard's delegator serves.
 /// [#toQueryView] converts it to the form that is sent.
@@ -101,10 +102,10 @@ record PlannedView(
 
   /// Converts this view to its RPC form. `readableFrom` is the earliest timestamp at which it can
   /// be read.
-  QueryView toQueryView(long version, HybridTs readableFrom) {
+  QueryView toQueryView(long version, HybridTs readableFrom, ToLongFunction<SegmentId> partitionOf) {
     List<ViewSegment> located = new ArrayList<>();
     segments.forEach(
-        (segment, nodes) -> nodes.forEach(node -> located.add(new ViewSegment(segment, node))));
+        (segment, nodes) -> nodes.forEach(node -> located.add(new ViewSegment(segment, node, partitionOf.applyAsLong(segment)))));
     return new QueryView(version, located, List.copyOf(replaced), deltaTick, readableFrom);
   }
 }

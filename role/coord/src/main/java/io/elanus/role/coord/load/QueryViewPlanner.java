@@ -292,6 +292,12 @@ final class QueryViewPlanner {
     return from;
   }
 
+  /// Returns the id of a segment's partition, or 0 if the segment is no longer stored.
+  long partitionOf(SegmentId id) {
+    SegmentRecord record = stored.record(id);
+    return record == null ? 0 : record.meta().location().partitionId().value();
+  }
+
   /// Returns the ServiceTime that the delegator must reach before it receives `next`. A compacted
   /// segment lacks the rows deleted up to some tick. A delegator that reads below that tick would
   /// miss the old version of an upserted row without seeing the new one. Imported rows, which share

@@ -124,7 +124,25 @@ class ImportCoordTest {
     assertThat(liveRows()).isEqualTo(200);
     assertThat(status().phase()).isEqualTo(ImportPhase.COMPLETED);
     assertThat(status().progress()).isEqualTo(100);
-    assertThat(fixture.liveSegments().stream().map(s -> s.stats().minTs()).distinct()).hasSize(1);
+    assertThat(fixture.liveSegments().stream().map(s -> s.stats().minTs()).distinct()).hasSize(2);
+  }
+
+  @Test
+  void stampsEarlierFilesWithReservedTimestampsAlsoAfterARestart() {
+    HybridTs before = fixture.await(fixture.tso.allocTimestamp(CallContext.background("test"), new AllocTimestamp(1, /* tickFor= */ null))).first();
+    fixture.dataNode.stamping = new CompletableFuture<>();
+    start("import/a.json", "import/b.json", "import/c.json");
+    assertThat(status().phase()).isEqualTo(ImportPhase.IMPORTING);
+    assertThat(liveRows()).isZero();
+
+    fixture.dataNode.stamping = CompletableFuture.completedFuture(null);
+    fixture.restart();
+    fixture.threads.pump();
+
+    assertThat(status().phase()).isEqualTo(ImportPhase.COMPLETED);
+    assertThat(fixture.liveSegments().stream().map(s -> s.stats().minTs()).distinct())
+        .hasSize(3)
+        .allMatch(ts -> ts.isAfter(before));
   }
 
   @Test

@@ -110,6 +110,6 @@ class DelegatorSessionTest {
   }
 
   private QueryView nextView() {
-    return PlannedView.EMPTY.toQueryView(++version, HybridTs.ZERO);
+    return PlannedView.EMPTY.toQueryView(++version, HybridTs.ZERO, _ -> 0);
   }
 }

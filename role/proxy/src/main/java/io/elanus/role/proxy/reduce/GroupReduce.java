@@ -1,6 +1,7 @@
 package io.elanus.role.proxy.reduce;
 
 import io.elanus.base.merge.HitMerge;
+import io.elanus.base.merge.RowPartitions;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.eval.GroupKey;
@@ -34,7 +35,7 @@ public final class GroupReduce {
     WorkScope.reserve(RowReferences.REFERENCE_BYTES * depth);
     int[] sources = new int[depth];
     int[] rows = new int[depth];
-    HitMerge merge = new HitMerge(inputs, metric.isLargerBetter(), sources, rows);
+    HitMerge merge = new HitMerge(inputs, RowPartitions.NONE, metric.isLargerBetter(), sources, rows);
     int[] counts = new int[nq];
     for (int query = 0; query < nq; query++) {
       long queryBytes = HIT_BYTES * HitMerge.available(inputs, query);

@@ -3,6 +3,7 @@ package io.elanus.role.proxy.reduce;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.merge.RowMerge;
+import io.elanus.base.merge.RowPartitions;
 import io.elanus.wire.service.ReadResponse;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,7 +29,7 @@ public final class QueryReduce {
       total += rows.keys().size();
     }
     RowReferences references = new RowReferences((int) Math.min(total, maxRows));
-    RowMerge merge = new RowMerge(keys, /* rowTs= */ List.of());
+    RowMerge merge = new RowMerge(keys, /* rowTs= */ List.of(), RowPartitions.NONE);
     for (long rank = 0; references.size() < maxRows && merge.next(); rank++) {
       if (rank >= offset) {
         references.add(merge.source(), merge.position());

@@ -3,6 +3,7 @@ package io.elanus.role.proxy.reduce;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.merge.HitMerge;
+import io.elanus.base.merge.RowPartitions;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.work.WorkScope;
 import io.elanus.wire.service.ReadResponse;
@@ -30,7 +31,7 @@ public final class SearchReduce {
     WorkScope.reserve(RowReferences.REFERENCE_BYTES * capacity + tableBytes);
     int[] sources = new int[capacity];
     int[] rows = new int[capacity];
-    HitMerge merge = new HitMerge(inputs, metric.isLargerBetter(), sources, rows);
+    HitMerge merge = new HitMerge(inputs, RowPartitions.NONE, metric.isLargerBetter(), sources, rows);
     int[] counts = new int[nq];
     int size = 0;
     for (int query = 0; query < nq; query++) {

@@ -6,7 +6,6 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.NodeId;
-import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.schema.CollectionSchema;
@@ -21,7 +20,6 @@ import io.elanus.wire.service.QueryNodeService.FetchRows;
 import io.elanus.wire.service.QueryNodeService.FetchedRows;
 import io.elanus.wire.service.QueryNodeService.RowRef;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -55,6 +53,13 @@ final class OutputFetcher {
     this.remote = remote;
   }
 
+  /// Returns the partition id of a source's row.
+  long partitionOf(int source, int row) {
+    int node = source - local.size();
+    SegmentId segment = node < 0 ? local.get(source).id() : remote.get(node).refs[row].segment();
+    return read.view().partitionOf(segment).value();
+  }
+
   /// Returns a batch whose row `i` is row `rows[i]` of source `sources[i]`. Local segments are
   /// numbered first, then remote nodes.
   CompletableFuture<ColumnBatch> fetch(int[] sources, int[] rows) {
@@ -64,14 +69,11 @@ final class OutputFetcher {
     }
     Execution execution = read.execution();
     List<OutputMaterializer.RowSource> rowSources = new ArrayList<>(local.size() + remote.size());
-    Map<SegmentId, PartitionId> partitions = new HashMap<>();
-    if (fields.contains(CollectionSchema.PARTITION)) {
-      read.view().local().forEach(segment -> partitions.put(segment.id(), segment.partition()));
-    }
+    boolean needsPartition = fields.contains(CollectionSchema.PARTITION);
     for (SegmentTarget target : local) {
       OutputMaterializer.RowSource source = OutputMaterializer.RowSource.of(target.segment());
-      PartitionId partition = partitions.get(target.id());
-      rowSources.add(partition == null ? source : source.inPartition(partition));
+      rowSources.add(
+          needsPartition ? source.inPartition(read.view().partitionOf(target.id())) : source);
     }
     if (remote.isEmpty()) {
       return execution

@@ -87,7 +87,7 @@ final class QueryRead extends ShardRead {
     return execution()
         .run(
             work().mergeBytes(remoteRows),
-            () -> work().merge(sources, view().schema().hasStringKeys()))
+            () -> work().merge(sources, outputs::partitionOf, view().schema().hasStringKeys()))
         .thenCompose(merged ->
             outputs
                 .fetch(merged.sources(), merged.rows())

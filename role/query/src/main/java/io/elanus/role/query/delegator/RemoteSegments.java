@@ -1,6 +1,7 @@
 package io.elanus.role.query.delegator;
 
 import io.elanus.base.id.NodeId;
+import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,8 +14,10 @@ import java.util.TreeMap;
 final class RemoteSegments {
   private final SortedMap<NodeId, List<SegmentId>> copies = new TreeMap<>();
   private final SortedMap<SegmentId, NodeId> nodeBySegment = new TreeMap<>();
+  private final SortedMap<SegmentId, PartitionId> partitions = new TreeMap<>();
 
-  void add(NodeId node, SegmentId segment) {
+  void add(NodeId node, SegmentId segment, PartitionId partition) {
+    partitions.put(segment, partition);
     copies.computeIfAbsent(node, _ -> new ArrayList<>()).add(segment);
     nodeBySegment.put(segment, node);
   }
@@ -22,6 +25,10 @@ final class RemoteSegments {
   /// Returns the segments by node.
   SortedMap<NodeId, List<SegmentId>> copies() {
     return copies;
+  }
+
+  SortedMap<SegmentId, PartitionId> partitions() {
+    return partitions;
   }
 
   boolean contains(NodeId node, SegmentId segment) {

@@ -3,6 +3,7 @@ package io.elanus.role.query.delegator;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
+import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.role.query.load.LoadedSegment;
 import io.elanus.role.query.load.QueryNode;
@@ -78,7 +79,7 @@ final class SealedSegmentSet {
       }
       local.put(segment.segment(), acquired);
     } else {
-      remote.add(segment.node(), segment.segment());
+      remote.add(segment.node(), segment.segment(), new PartitionId(segment.partitionId()));
     }
   }
 

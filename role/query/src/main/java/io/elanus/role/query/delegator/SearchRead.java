@@ -112,7 +112,7 @@ final class SearchRead extends ShardRead {
     return execution()
         .run(
             work().mergeBytes(sources),
-            () -> work().merge(sources, view().schema().hasStringKeys()))
+            () -> work().merge(sources, outputs::partitionOf, view().schema().hasStringKeys()))
         .thenCompose(merged ->
             outputs
                 .fetch(merged.sources(), merged.rows())

@@ -1,8 +1,13 @@
 package io.elanus.role.query.delegator;
 
 import io.elanus.base.error.Invariant;
+import io.elanus.base.id.PartitionId;
+import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -17,6 +22,7 @@ final class ShardReadView {
   private final ShardSchema schema;
   private final List<ShardSegment> local;
   private final RemoteSegments remote;
+  private final Map<SegmentId, PartitionId> partitions;
   private final AtomicInteger pins = new AtomicInteger(1);
   private final CompletableFuture<Void> drained = new CompletableFuture<>();
   private final CompletableFuture<Void> allDrained;
@@ -37,7 +43,9 @@ final class ShardReadView {
     this.local = List.copyOf(local);
     this.remote = remote;
     this.allDrained = CompletableFuture.allOf(previousDrained, drained);
+    this.partitions = new HashMap<>(remote.partitions());
     for (ShardSegment segment : local) {
+      partitions.put(segment.id(), segment.partition());
       Invariant.check(segment.segment().retain(), "segment %s is freed", segment.id());
     }
   }
@@ -61,6 +69,10 @@ final class ShardReadView {
 
   RemoteSegments remote() {
     return remote;
+  }
+
+  PartitionId partitionOf(SegmentId segment) {
+    return Objects.requireNonNull(partitions.get(segment));
   }
 
   /// Adds a pin. Returns false if the view has already been replaced and drained.

@@ -8,6 +8,7 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Threads;
+import io.elanus.base.merge.RowPartitions;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.work.Execution;
@@ -293,7 +294,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
 
     @Override
     public SegmentHits result(Execution execution) {
-      MergedHits merged = work.merge(work.hits(), hasStringKeys);
+      MergedHits merged = work.merge(work.hits(), partitionsOf(acquired), hasStringKeys);
       work.clear();
       return new SegmentHits(
           merged.counts(),
@@ -305,6 +306,10 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
           work.searchedRows(),
           workSoFar(execution));
     }
+  }
+
+  private static RowPartitions partitionsOf(List<LoadedSegment> acquired) {
+    return (source, _) -> acquired.get(source).partition().value();
   }
 
   /// Returns a reference to row `rows[i]` of segment `acquired.get(sources[i])` for each `i`.
@@ -360,7 +365,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
         return new SegmentRows(
             none, new long[0], new RowRef[0], work.count(), workSoFar(execution));
       }
-      MergedRows merged = work.merge(List.of(), stringKeys);
+      MergedRows merged = work.merge(List.of(), partitionsOf(acquired), stringKeys);
       work.clear();
       return new SegmentRows(
           merged.keys(),

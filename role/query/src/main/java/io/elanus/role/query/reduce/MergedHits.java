@@ -7,6 +7,7 @@ import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.merge.HitMerge;
 import io.elanus.base.merge.HitSource;
+import io.elanus.base.merge.RowPartitions;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.work.WorkScope;
@@ -43,6 +44,7 @@ public record MergedHits(
   /// @param stringKeys whether the primary keys are VARCHAR rather than INT64
   public static MergedHits merge(
       List<? extends HitSource> inputs,
+      RowPartitions partitions,
       int nq,
       int k,
       int groupSize,
@@ -60,7 +62,7 @@ public record MergedHits(
             new int[capacity],
             new int[capacity],
             new long[capacity]);
-    HitMerge merge = new HitMerge(inputs, largerIsBetter, out.sources, out.rows);
+    HitMerge merge = new HitMerge(inputs, partitions, largerIsBetter, out.sources, out.rows);
     int size = 0;
     for (int query = 0; query < nq; query++) {
       int from = size;

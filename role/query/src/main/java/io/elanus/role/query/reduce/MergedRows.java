@@ -2,6 +2,7 @@ package io.elanus.role.query.reduce;
 
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.merge.RowMerge;
+import io.elanus.base.merge.RowPartitions;
 import io.elanus.base.work.WorkScope;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -17,7 +18,7 @@ public record MergedRows(PrimaryKeys keys, int[] sources, int[] rows, long[] row
   ///
   /// @param limit the maximum row count, or -1 for no limit
   /// @param stringKeys whether the primary keys are VARCHAR rather than INT64
-  public static MergedRows merge(List<SortedRows> inputs, long limit, boolean stringKeys) {
+  public static MergedRows merge(List<SortedRows> inputs, RowPartitions partitions, long limit, boolean stringKeys) {
     List<PrimaryKeys> keys = new ArrayList<>(inputs.size());
     List<long[]> timestamps = new ArrayList<>(inputs.size());
     int total = 0;
@@ -34,7 +35,7 @@ public record MergedRows(PrimaryKeys keys, int[] sources, int[] rows, long[] row
             new int[capacity],
             new int[capacity],
             new long[capacity]);
-    RowMerge merge = new RowMerge(keys, timestamps);
+    RowMerge merge = new RowMerge(keys, timestamps, (s, i) -> partitions.of(s, inputs.get(s).rows()[i]));
     int size = 0;
     for (; size < capacity && merge.next(); size++) {
       SortedRows input = inputs.get(merge.source());

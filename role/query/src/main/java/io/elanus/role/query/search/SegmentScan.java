@@ -1,5 +1,6 @@
 package io.elanus.role.query.search;
 
+import io.elanus.base.merge.RowPartitions;
 import io.elanus.base.trace.Span;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.segment.Segment;
@@ -127,14 +128,14 @@ public final class SegmentScan implements SegmentWork {
   }
 
   /// Merges the rows by primary key. Local segments are numbered first, followed by `remote`.
-  public MergedRows merge(List<SortedRows> remote, boolean stringKeys) {
+  public MergedRows merge(List<SortedRows> remote, RowPartitions partitions, boolean stringKeys) {
     List<SortedRows> sources = new ArrayList<>();
     for (int unit = 0; unit < results.length; unit++) {
       Selection selection = deferred[unit];
       sources.add(selection == null ? results[unit] : rows(targets.get(unit).segment(), selection));
     }
     sources.addAll(remote);
-    return MergedRows.merge(sources, limit, stringKeys);
+    return MergedRows.merge(sources, partitions, limit, stringKeys);
   }
 
   /// Returns the number of local matches, ignoring the limit.

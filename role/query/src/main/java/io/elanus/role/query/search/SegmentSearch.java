@@ -6,6 +6,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.merge.HitMerge;
 import io.elanus.base.merge.HitSource;
+import io.elanus.base.merge.RowPartitions;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.trace.Span;
@@ -367,9 +368,9 @@ public final class SegmentSearch implements SegmentWork {
   }
 
   /// Merges [#hits] and any hits of other nodes.
-  public MergedHits merge(List<HitSource> sources, boolean stringKeys) {
+  public MergedHits merge(List<HitSource> sources, RowPartitions partitions, boolean stringKeys) {
     return MergedHits.merge(
-        sources, nq, spec.k(), strategy.groupSize(), spec.metric().isLargerBetter(), stringKeys);
+        sources, partitions, nq, spec.k(), strategy.groupSize(), spec.metric().isLargerBetter(), stringKeys);
   }
 
   private void traceIndex(Span segmentSpan, Segment segment) {

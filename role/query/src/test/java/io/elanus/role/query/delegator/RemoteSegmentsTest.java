@@ -34,6 +34,8 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests reads and delete forwarding for sealed segments on other nodes.
 ///
@@ -72,6 +74,33 @@ class RemoteSegmentsTest {
     return threads.await(
         shard.delegators.status(
             CallContext.background("status"), new FindShardStatus(TestShard.VCHANNEL)));
+  }
+
+  /// Segment 2 has the lower partition. It ties with segment 1 on the same node, or on the
+  /// delegator's.
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void lowerPartitionWinsAmongRowsOfOneWrite(boolean isLoserLocal) {
+    shard.nodes.put(REMOTE_NODE, new InterceptedQueryNode(shard.node));
+    watch();
+    long ts = shard.insert(9, new Row(20, 0, 9)).value();
+    for (int id = 1; id <= 2; id++) {
+      SegmentMeta written = shard.write(id, List.of(new Row(10, id, 1)), List.of(ts));
+      PartitionId partition = new PartitionId(90 - id);
+      SegmentMeta.Location location =
+          new SegmentMeta.Location(TestShard.COLLECTION, partition, TestShard.VCHANNEL);
+      NodeId node = id == 1 && isLoserLocal ? TestShard.NODE : REMOTE_NODE;
+      threads.await(
+          shard.load(
+              node, SegmentMeta.flushed(written.id(), location, written.path(), written.stats())));
+      shard.viewSegments.add(new ViewSegment(written.id(), node, partition.value()));
+    }
+    threads.await(shard.updateView());
+
+    assertThat(rows()).containsExactly("10:2", "20:0");
+    ReadResponse.Hits hits =
+        (ReadResponse.Hits) threads.await(shard.search(shard.tail.lastTick(), 1, Map.of(), 0f));
+    assertThat(Objects.requireNonNull(hits.fields().column(TestShard.TAG)).longAt(0)).isEqualTo(2);
   }
 
   @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.merge.HitSource;
+import io.elanus.base.merge.RowPartitions;
 import io.elanus.base.random.Rng;
 import io.elanus.testkit.Seeds;
 import java.util.ArrayList;
@@ -109,7 +110,7 @@ class MergeProperties {
     }
 
     MergedHits merged =
-        MergedHits.merge(sources, nq, k, /* groupSize= */ 0, largerIsBetter, stringKeys);
+        MergedHits.merge(sources, RowPartitions.NONE, nq, k, /* groupSize= */ 0, largerIsBetter, stringKeys);
 
     int offset = 0;
     for (int q = 0; q < nq; q++) {
@@ -166,6 +167,7 @@ class MergeProperties {
     MergedHits merged =
         MergedHits.merge(
             sources,
+            RowPartitions.NONE,
             /* nq= */ 1,
             groups,
             size,
@@ -219,7 +221,7 @@ class MergeProperties {
     }
     long limit = rng.nextInt(3) == 0 ? -1 : rng.nextInt(70);
 
-    MergedRows merged = MergedRows.merge(inputs, limit, stringKeys);
+    MergedRows merged = MergedRows.merge(inputs, RowPartitions.NONE, limit, stringKeys);
 
     List<Long> expected =
         newest.keySet().stream().limit(limit < 0 ? Long.MAX_VALUE : limit).toList();

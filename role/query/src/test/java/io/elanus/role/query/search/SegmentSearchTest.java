@@ -7,6 +7,7 @@ import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.merge.RowPartitions;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
@@ -125,8 +126,8 @@ class SegmentSearchTest {
     SearchSpec spec = new SearchSpec(VECTOR, MetricType.L2, queries.build(), k, params);
     SegmentSearch joint = run(spec, filter);
     SegmentSearch exhaustive = run(spec.exhaustive(), filter);
-    MergedHits expected = exhaustive.merge(exhaustive.hits(), /* stringKeys= */ false);
-    MergedHits actual = joint.merge(joint.hits(), /* stringKeys= */ false);
+    MergedHits expected = exhaustive.merge(exhaustive.hits(), RowPartitions.NONE, /* stringKeys= */ false);
+    MergedHits actual = joint.merge(joint.hits(), RowPartitions.NONE, /* stringKeys= */ false);
 
     assertThat(joint.unitCount()).isLessThan(exhaustive.unitCount());
     assertThat(joint.searchedRows()).isEqualTo(exhaustive.searchedRows());

@@ -82,7 +82,13 @@ final class BatchStamper {
       growing = seals && shard != null ? shard.growing().size() : growing;
     }
     // Per message: itself, a CreateSegment and a Flush. Per append: begin, commit and one spare.
-    return 3 * messages + 3 + growing;
+    return 3 * messages + 3 + growing + reservedTicks(append);
+  }
+
+  private static int reservedTicks(PendingAppend append) {
+    return append.first().body() instanceof Message.CommitImport
+        ? Message.CommitImport.RESERVED_TICKS
+        : 0;
   }
 
   int segmentsFor(PendingAppend append) {
@@ -92,6 +98,8 @@ final class BatchStamper {
 
   /// Stamps a validated append.
   void stamp(PendingAppend append) {
+    next = next.plus(reservedTicks(append));
+    ticksLeft -= reservedTicks(append);
     if (append.first().header().replicate() != null) {
       // If this batch failed while a later one succeeded, the replicated log would have a gap.
       batch.markBarrier();
