@@ -34,7 +34,11 @@ public final class HitMerge {
 
   /// Creates a merge that writes each hit's source and position to the given arrays.
   public HitMerge(
-      List<? extends HitSource> inputs, RowPartitions partitions, boolean largerIsBetter, int[] sources, int[] positions) {
+      List<? extends HitSource> inputs,
+      RowPartitions partitions,
+      boolean largerIsBetter,
+      int[] sources,
+      int[] positions) {
     this.partitions = partitions;
     this.inputs = inputs;
     this.largerIsBetter = largerIsBetter;
@@ -136,7 +140,8 @@ public final class HitMerge {
     }
     return order != 0
         ? order
-        : Long.compare(partitions.of(a, left.rowAt(query, i)), partitions.of(b, right.rowAt(query, j)));
+        : Long.compare(
+            partitions.of(a, left.rowAt(query, i)), partitions.of(b, right.rowAt(query, j)));
   }
 
   /// Orders better scores first and NaN last. Unlike in `Float.compare`, the two zeros are equal.

@@ -29,9 +29,13 @@ class KWayMergeTest {
   void keepsTheNewestRowOrElseTheFirstSource() {
     List<PrimaryKeys> keys = List.of(PrimaryKeys.of(1, 2), PrimaryKeys.of(1, 2, 3));
 
-    assertThat(sourcesOf(new RowMerge(keys, List.of(new long[] {5, 5}, new long[] {6, 5, 1}), RowPartitions.NONE)))
+    assertThat(
+            sourcesOf(
+                new RowMerge(
+                    keys, List.of(new long[] {5, 5}, new long[] {6, 5, 1}), RowPartitions.NONE)))
         .containsExactly(1, 0, 1);
-    assertThat(sourcesOf(new RowMerge(keys, List.of(), RowPartitions.NONE))).containsExactly(0, 0, 1);
+    assertThat(sourcesOf(new RowMerge(keys, List.of(), RowPartitions.NONE)))
+        .containsExactly(0, 0, 1);
   }
 
   private static List<Integer> sourcesOf(RowMerge merge) {

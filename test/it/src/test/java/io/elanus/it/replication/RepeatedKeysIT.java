@@ -61,7 +61,8 @@ class RepeatedKeysIT {
   private static List<String> rows(IntUnaryOperator tagOfKey) {
     return IntStream.range(0, KEYS)
         .mapToObj(key ->
-            "{\"id\":%d,\"tag\":%d,\"vector\":[%d,1]}".formatted(key, tagOfKey.applyAsInt(key), key))
+            "{\"id\":%d,\"tag\":%d,\"vector\":[%d,1]}"
+                .formatted(key, tagOfKey.applyAsInt(key), key))
         .toList();
   }
 

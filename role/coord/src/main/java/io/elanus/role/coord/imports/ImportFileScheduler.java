@@ -134,7 +134,8 @@ final class ImportFileScheduler {
     return ensure(progress::isWritten, index -> allocateIdsAndWrite(collection, index));
   }
 
-  /// Starts applying the final timestamps to the remaining files, and returns whether all have them.
+  /// Starts applying the final timestamps to the remaining files, and returns whether all have
+  /// them.
   boolean ensureStamped(CollectionMeta collection) {
     Map<SegmentId, HybridTs> due = progress.unstamped(job.get());
     return ensure(
@@ -260,13 +261,16 @@ final class ImportFileScheduler {
   /// rest.
   private void stamp(CollectionMeta collection, int index, Map<SegmentId, HybridTs> due) {
     List<SegmentMeta> written = progress.file(index).segments();
-    HybridTs ts = written.stream().map(s -> due.get(s.id())).filter(Objects::nonNull).findFirst().orElseThrow();
+    HybridTs ts =
+        written.stream()
+            .map(s -> due.get(s.id()))
+            .filter(Objects::nonNull)
+            .findFirst()
+            .orElseThrow();
     StampSegments request =
         new StampSegments(
             collection,
-            written.stream()
-                .filter(segment -> ts.equals(due.get(segment.id())))
-                .toList(),
+            written.stream().filter(segment -> ts.equals(due.get(segment.id()))).toList(),
             ts,
             job.get().commit().isEmpty() ? 0 : job.get().commit().getFirst().sourceTimeMs());
     submit(

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The persisted record of an import or restore job.
 ///
-/// @param ts the timestamp of the last imported rows, which restored rows do not take; zero until it
-///   is assigned
+/// @param ts the timestamp of the last imported rows, which restored rows do not take; zero until
+///   it is assigned
 /// @param registered the number of its segments that have been added to the collection
 /// @param reason the cause of the failure, or an empty string
 /// @param finishedMs the end time in epoch milliseconds; 0 while the job runs

@@ -172,7 +172,8 @@ final class ImportRun {
   private CompletableFuture<TimestampRange> allocateTimestamp() {
     return deps.tso()
         .allocTimestamp(
-            CallContext.background("import"), new AllocTimestamp(Message.CommitImport.RESERVED_TICKS + 1, /* tickFor= */ null));
+            CallContext.background("import"),
+            new AllocTimestamp(Message.CommitImport.RESERVED_TICKS + 1, /* tickFor= */ null));
   }
 
   private CompletableFuture<Void> persistTimestamp(ImportJob next) {

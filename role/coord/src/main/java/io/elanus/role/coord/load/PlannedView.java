@@ -102,10 +102,12 @@ record PlannedView(
 
   /// Converts this view to its RPC form. `readableFrom` is the earliest timestamp at which it can
   /// be read.
-  QueryView toQueryView(long version, HybridTs readableFrom, ToLongFunction<SegmentId> partitionOf) {
+  QueryView toQueryView(
+      long version, HybridTs readableFrom, ToLongFunction<SegmentId> partitionOf) {
     List<ViewSegment> located = new ArrayList<>();
-    segments.forEach(
-        (segment, nodes) -> nodes.forEach(node -> located.add(new ViewSegment(segment, node, partitionOf.applyAsLong(segment)))));
+    segments.forEach((segment, nodes) ->
+        nodes.forEach(
+            node -> located.add(new ViewSegment(segment, node, partitionOf.applyAsLong(segment)))));
     return new QueryView(version, located, List.copyOf(replaced), deltaTick, readableFrom);
   }
 }

@@ -326,7 +326,8 @@ final class ShardReplica implements QueryViewPlanner.Availability {
             load.meta().wholeCollection(),
             context.catalog.indexes(load.id()),
             recovery.checkpoint());
-    QueryView queryView = next.toQueryView(context.nextVersion(), planner.readableFrom(next), planner::partitionOf);
+    QueryView queryView =
+        next.toQueryView(context.nextVersion(), planner.readableFrom(next), planner::partitionOf);
     session.watch(
         owner,
         new WatchShard(
@@ -364,7 +365,8 @@ final class ShardReplica implements QueryViewPlanner.Availability {
       session.pollServiceTime(required);
       return;
     }
-    QueryView queryView = next.toQueryView(context.nextVersion(), planner.readableFrom(next), planner::partitionOf);
+    QueryView queryView =
+        next.toQueryView(context.nextVersion(), planner.readableFrom(next), planner::partitionOf);
     session.updateView(
         new UpdateView(vchannel, loadOf(next), next.indexes(), queryView, placement.number()),
         next,

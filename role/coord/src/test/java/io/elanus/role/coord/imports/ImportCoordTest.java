@@ -129,7 +129,12 @@ class ImportCoordTest {
 
   @Test
   void stampsEarlierFilesWithReservedTimestampsAlsoAfterARestart() {
-    HybridTs before = fixture.await(fixture.tso.allocTimestamp(CallContext.background("test"), new AllocTimestamp(1, /* tickFor= */ null))).first();
+    HybridTs before =
+        fixture
+            .await(
+                fixture.tso.allocTimestamp(
+                    CallContext.background("test"), new AllocTimestamp(1, /* tickFor= */ null)))
+            .first();
     fixture.dataNode.stamping = new CompletableFuture<>();
     start("import/a.json", "import/b.json", "import/c.json");
     assertThat(status().phase()).isEqualTo(ImportPhase.IMPORTING);

@@ -24,16 +24,16 @@ class ImportProgressTest {
   private static ImportJob job(Map<String, String> options) {
     List<List<String>> files = List.of(List.of("a.json"), List.of("b.json"));
     return ImportJob.pending(
-            new ImportJob.Request(
-                /* jobId= */ 1,
-                TARGET,
-                PARTITION_1,
-                files,
-                options,
-                /* createdMs= */ 0,
-                /* deadlineMs= */ 0),
-            null,
-            /* replicated= */ false);
+        new ImportJob.Request(
+            /* jobId= */ 1,
+            TARGET,
+            PARTITION_1,
+            files,
+            options,
+            /* createdMs= */ 0,
+            /* deadlineMs= */ 0),
+        null,
+        /* replicated= */ false);
   }
 
   private ImportStatus status(ImportPhase phase, Map<String, String> options) {

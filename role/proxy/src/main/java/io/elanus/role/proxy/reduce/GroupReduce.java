@@ -35,7 +35,8 @@ public final class GroupReduce {
     WorkScope.reserve(RowReferences.REFERENCE_BYTES * depth);
     int[] sources = new int[depth];
     int[] rows = new int[depth];
-    HitMerge merge = new HitMerge(inputs, RowPartitions.NONE, metric.isLargerBetter(), sources, rows);
+    HitMerge merge =
+        new HitMerge(inputs, RowPartitions.NONE, metric.isLargerBetter(), sources, rows);
     int[] counts = new int[nq];
     for (int query = 0; query < nq; query++) {
       long queryBytes = HIT_BYTES * HitMerge.available(inputs, query);

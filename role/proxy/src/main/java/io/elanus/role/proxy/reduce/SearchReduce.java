@@ -31,7 +31,8 @@ public final class SearchReduce {
     WorkScope.reserve(RowReferences.REFERENCE_BYTES * capacity + tableBytes);
     int[] sources = new int[capacity];
     int[] rows = new int[capacity];
-    HitMerge merge = new HitMerge(inputs, RowPartitions.NONE, metric.isLargerBetter(), sources, rows);
+    HitMerge merge =
+        new HitMerge(inputs, RowPartitions.NONE, metric.isLargerBetter(), sources, rows);
     int[] counts = new int[nq];
     int size = 0;
     for (int query = 0; query < nq; query++) {

@@ -18,7 +18,8 @@ public record MergedRows(PrimaryKeys keys, int[] sources, int[] rows, long[] row
   ///
   /// @param limit the maximum row count, or -1 for no limit
   /// @param stringKeys whether the primary keys are VARCHAR rather than INT64
-  public static MergedRows merge(List<SortedRows> inputs, RowPartitions partitions, long limit, boolean stringKeys) {
+  public static MergedRows merge(
+      List<SortedRows> inputs, RowPartitions partitions, long limit, boolean stringKeys) {
     List<PrimaryKeys> keys = new ArrayList<>(inputs.size());
     List<long[]> timestamps = new ArrayList<>(inputs.size());
     int total = 0;
@@ -35,7 +36,8 @@ public record MergedRows(PrimaryKeys keys, int[] sources, int[] rows, long[] row
             new int[capacity],
             new int[capacity],
             new long[capacity]);
-    RowMerge merge = new RowMerge(keys, timestamps, (s, i) -> partitions.of(s, inputs.get(s).rows()[i]));
+    RowMerge merge =
+        new RowMerge(keys, timestamps, (s, i) -> partitions.of(s, inputs.get(s).rows()[i]));
     int size = 0;
     for (; size < capacity && merge.next(); size++) {
       SortedRows input = inputs.get(merge.source());

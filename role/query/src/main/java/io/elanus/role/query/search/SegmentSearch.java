@@ -370,7 +370,13 @@ public final class SegmentSearch implements SegmentWork {
   /// Merges [#hits] and any hits of other nodes.
   public MergedHits merge(List<HitSource> sources, RowPartitions partitions, boolean stringKeys) {
     return MergedHits.merge(
-        sources, partitions, nq, spec.k(), strategy.groupSize(), spec.metric().isLargerBetter(), stringKeys);
+        sources,
+        partitions,
+        nq,
+        spec.k(),
+        strategy.groupSize(),
+        spec.metric().isLargerBetter(),
+        stringKeys);
   }
 
   private void traceIndex(Span segmentSpan, Segment segment) {

@@ -110,7 +110,8 @@ class MergeProperties {
     }
 
     MergedHits merged =
-        MergedHits.merge(sources, RowPartitions.NONE, nq, k, /* groupSize= */ 0, largerIsBetter, stringKeys);
+        MergedHits.merge(
+            sources, RowPartitions.NONE, nq, k, /* groupSize= */ 0, largerIsBetter, stringKeys);
 
     int offset = 0;
     for (int q = 0; q < nq; q++) {

@@ -126,7 +126,8 @@ class SegmentSearchTest {
     SearchSpec spec = new SearchSpec(VECTOR, MetricType.L2, queries.build(), k, params);
     SegmentSearch joint = run(spec, filter);
     SegmentSearch exhaustive = run(spec.exhaustive(), filter);
-    MergedHits expected = exhaustive.merge(exhaustive.hits(), RowPartitions.NONE, /* stringKeys= */ false);
+    MergedHits expected =
+        exhaustive.merge(exhaustive.hits(), RowPartitions.NONE, /* stringKeys= */ false);
     MergedHits actual = joint.merge(joint.hits(), RowPartitions.NONE, /* stringKeys= */ false);
 
     assertThat(joint.unitCount()).isLessThan(exhaustive.unitCount());
