@@ -1,5 +1,6 @@
 """A collection that uses a seeded combination of features, and a model of the rows that it must have."""
 import http.server
+import itertools
 import json
 import random
 import threading
@@ -361,8 +362,9 @@ class ModeledCollection:
                 compare(f"a row of {body}", *({field: rows[key].get(field) for field in fields} for rows in (found, expected)))
 
         compare_rows(self.versions, filter="id >= 0")
-        for partition in PARTITIONS:
-            compare_rows([each for each in self.versions if each.partition == partition], filter="id >= 0", partitionNames=[partition])
+        # Pairs show the order of a key's older rows, which a copy that inserts them again could lose.
+        for partitions in [[each] for each in PARTITIONS] + ([] if has_older_versions else list(itertools.combinations(PARTITIONS, 2))):
+            compare_rows([each for each in self.versions if each.partition in partitions], filter="id >= 0", partitionNames=partitions)
         if not has_older_versions or not self.versions:
             return
         compare("the number of rows", read("query", outputFields=["count(*)"], limit=0)[0]["count(*)"], len(self.versions))

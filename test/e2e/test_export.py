@@ -2,6 +2,7 @@
 
 Requires pymilvus, pyarrow, numpy and ml_dtypes.
 """
+import itertools
 import shutil
 import time
 
@@ -155,6 +156,34 @@ def test_migration_preserves_everything(source, tmp_path):
         target.run("export", "everything", "--output", tmp_path / "migrated.parquet")
         target.run("import", tmp_path / "migrated.parquet", "--collection", "copy")
         assert "elanus.migration" not in str(target.rest("collections/describe", collectionName="copy")["properties"])
+
+
+def test_copies_keep_the_order_of_a_keys_rows_in_all_partitions(source, server, tmp_path):
+    partitions = ["a", "b", "c", "d"]
+    source.rest("collections/create", collectionName="ordered", dimension=2, params={"shardsNum": 2})
+    # Each key has its own order of partitions and sequence of values. Equal values hide which partition a query has chosen.
+    histories = [list(zip(order, values)) for order in itertools.permutations(partitions)
+                 for values in ([0], [0, 1], [0, 1, 2], [0, 1, 2, 3], [0, 1, 0, 0], [0, 0, 1, 0], [0, 1, 0, 1], [0, 0, 0])]
+    for partition in partitions:
+        source.rest("partitions/create", collectionName="ordered", partitionName=partition)
+    for step, partition in itertools.product(range(4), partitions):
+        source.rest("entities/insert", collectionName="ordered", partitionName=partition,
+                    data=[{"id": key, "vector": [1, 0], "value": history[step][1]} for key, history in enumerate(histories)
+                          if step < len(history) and history[step][0] == partition])
+
+    source.run("export", "ordered", "--output", tmp_path / "whole.parquet")
+    source.run("export", "ordered", "--output", tmp_path / "filtered.parquet", "--filter", "value == 0 or value == 1")
+    for name in "whole", "filtered":
+        server.run("import", tmp_path / f"{name}.parquet", "--collection", name)
+    server.run("migrate", "--from", source.uri, "--collection", "ordered")
+
+    for name, limit in ("whole", 4), ("filtered", 2), ("ordered", 4):
+        rows = [(key, partition, value) for key, history in enumerate(histories) for partition, value in history if value < limit]
+        assert server.rows(name, ["count(*)"])[0]["count(*)"] == len(rows)
+        for chosen in [*itertools.combinations(partitions, 2), partitions]:
+            found = server.rest("entities/query", collectionName=name, partitionNames=chosen, limit=1000, consistencyLevel="Strong")
+            expected = {key: value for key, partition, value in rows if partition in chosen}
+            assert {int(row["id"]): int(row["value"]) for row in found} == expected, (name, chosen)
 
 
 def test_migration_reports_what_it_cannot_copy(source, server):

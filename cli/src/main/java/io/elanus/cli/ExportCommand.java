@@ -15,9 +15,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.util.BitSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.JsonNodeFactory;
 
@@ -98,35 +99,28 @@ final class ExportCommand implements Command {
         filter.toLowerCase(Locale.ROOT).contains("iso")
             ? new RowScanner(collection, definition, /* zone= */ "")
             : new RowScanner(collection, definition);
-    long rows = 0;
+    AtomicLong rows = new AtomicLong();
     long total;
-    String problem = null;
+    AtomicReference<@Nullable String> problem = new AtomicReference<>();
     try (Progress progress = new Progress(invocation.terminal(), "exporting", "rows")) {
-      boolean sharesKeys = scanner.open().sharesKeys(definition.scanUnits(), filter);
+      scanner.open();
       total = collection.count(filter);
-      // An import inserts in file order, so the newest row of a key must follow those in other
-      // partitions.
-      for (boolean isLast : sharesKeys ? List.of(false, true) : List.of(true)) {
-        for (String partition : definition.scanUnits()) {
-          for (Page page = scanner.next(partition, /* after= */ null, filter);
-              page != null;
-              page = scanner.next(partition, page.lastKey(), filter)) {
-            Page part = sharesKeys ? select(page, scanner.newestOf(page, filter), isLast) : page;
-            if (part.rows() > 0) {
-              file.write(part, partition);
-              problem = problem == null ? findProblem(schema, part) : problem;
-              rows += part.rows();
-              progress.update(rows, total);
-            }
-          }
-        }
-      }
+      // An import inserts in file order.
+      scanner.scan(
+          definition.scanUnits(),
+          filter,
+          /* onlyShared= */ false,
+          (partition, page) -> {
+            file.write(page, partition);
+            problem.updateAndGet(first -> first == null ? findProblem(schema, page) : first);
+            progress.update(rows.addAndGet(page.rows()), total);
+          });
     } catch (IOException | RuntimeException e) {
       file.abort();
       throw e;
     }
     file.finish();
-    if (rows != total) {
+    if (rows.get() != total) {
       invocation
           .terminal()
           .note(
@@ -136,22 +130,14 @@ final class ExportCommand implements Command {
     if (PropertyKeys.ttlMs(definition.properties()) > 0) {
       invocation.terminal().note("warning: 'elanus import' restarts the time to live of the rows");
     }
-    if (problem != null) {
+    if (problem.get() != null) {
       invocation
           .terminal()
           .note(
               "warning: 'elanus import' will reject rows that were written under an earlier schema: "
-                  + problem);
+                  + problem.get());
     }
-    return rows;
-  }
-
-  /// Returns the `marked` rows of `page`, or all others.
-  private static Page select(Page page, BitSet marked, boolean isMarked) {
-    if (!isMarked) {
-      marked.flip(0, page.rows());
-    }
-    return page.take(marked);
+    return rows.get();
   }
 
   /// Returns why the rows could not be inserted again, or null if they could.

@@ -1,6 +1,5 @@
 package io.elanus.cli;
 
-import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.time.Deadline;
 import io.elanus.cli.client.CollectionDefinition;
@@ -11,10 +10,8 @@ import io.elanus.cli.client.RowScanner;
 import io.elanus.cli.terminal.Progress;
 import io.elanus.cli.terminal.Terminal;
 import io.elanus.wire.codec.WireJson;
-import io.elanus.wire.meta.WritePolicy;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.BitSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -202,34 +199,18 @@ final class Migration {
     }
   }
 
-  /// Writes the newest row of a key again if the copy of another partition has superseded it.
+  /// Writes the rows that a key has in several partitions again, oldest first. An upsert would
+  /// generate new keys or apply the version rule; a resumed run restores what was only deleted.
   private void restoreOrder() {
-    RowScanner originals = new RowScanner(source, definition).open();
-    if (!originals.sharesKeys(definition.scanUnits(), "")) {
-      return;
-    }
-    RowScanner copies = new RowScanner(target, definition);
-    FieldSchema key = definition.schema().primaryKey();
-    // An upsert would generate new keys, or apply the version rule.
-    boolean canUpsert =
-        !key.isAutoId() && !definition.properties().containsKey(WritePolicy.VERSION_FIELD);
-    for (String partition : definition.scanUnits()) {
-      for (Page page = originals.next(partition, /* after= */ null, "");
-          page != null;
-          page = originals.next(partition, page.lastKey(), "")) {
-        BitSet superseded = originals.newestOf(page, "");
-        superseded.andNot(copies.newestOf(page, ""));
-        Page rows = page.take(superseded);
-        if (rows.rows() > 0 && !canUpsert) {
-          target.delete(
-              partition,
-              Page.keyFilter(key.name(), superseded.stream().mapToObj(page::key).toList()));
-          target.insert(partition, rows.columns(), rows.rows());
-        } else if (rows.rows() > 0) {
-          target.upsert(partition, rows.columns(), rows.rows());
-        }
-      }
-    }
+    String key = definition.schema().primaryKey().name();
+    RowScanner.Sink<RuntimeException> rewrite =
+        (partition, page) -> {
+          target.delete(partition, page.keyFilter(key));
+          target.insert(partition, page.columns(), page.rows());
+        };
+    new RowScanner(source, definition)
+        .open()
+        .scan(definition.scanUnits(), "", /* onlyShared= */ true, rewrite);
   }
 
   private void save(Checkpoint checkpoint) {

@@ -228,7 +228,7 @@ final class RowWriter {
       target.insert(partition, columns, rows.size());
     } else if (key.isAutoId()) {
       // An upsert would generate new keys.
-      target.delete(/* partition= */ "", keysOf(page));
+      target.delete(/* partition= */ "", page.keyFilter(key.name()));
       target.insert(partition, columns, rows.size());
     } else {
       target.upsert(partition, columns, rows.size());
@@ -247,14 +247,9 @@ final class RowWriter {
     List<String> others =
         definition.partitions().stream().filter(other -> !other.equals(own)).toList();
     if (!others.isEmpty()) {
-      String filter = keysOf(page);
+      String filter = page.keyFilter(key.name());
       others.forEach(other -> target.delete(other, filter));
     }
-  }
-
-  /// Returns the filter for the keys of `page`.
-  private String keysOf(Page page) {
-    return Page.keyFilter(key.name(), IntStream.range(0, page.rows()).mapToObj(page::key).toList());
   }
 
   private long pass(String label, int maxRows, Sink sink) {

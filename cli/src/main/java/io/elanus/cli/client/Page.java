@@ -8,8 +8,11 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiPredicate;
 import java.util.stream.IntStream;
 
 /// Rows that a query returned, as `columns`, among them the primary `keys`.
@@ -59,8 +62,29 @@ public record Page(List<NamedColumn> columns, Column keys) {
     return builder.build();
   }
 
+  /// Returns the rows whose keys are also in `other`.
+  BitSet rowsWithKeysOf(Page other) {
+    return matching(other, (_, _) -> true);
+  }
+
+  /// Returns the rows whose keys have different values in `other`.
+  Page changedFrom(Page other) {
+    return take(matching(other, (row, otherRow) -> !hasSameValues(row, other, otherRow)));
+  }
+
+  private BitSet matching(Page other, BiPredicate<Integer, Integer> condition) {
+    Map<String, Integer> otherRows = new HashMap<>();
+    IntStream.range(0, other.rows()).forEach(row -> otherRows.put(other.key(row), row));
+    BitSet matching = new BitSet();
+    for (int row = 0; row < rows(); row++) {
+      Integer otherRow = otherRows.get(key(row));
+      matching.set(row, otherRow != null && condition.test(row, otherRow));
+    }
+    return matching;
+  }
+
   /// Returns whether `row` has the same bytes in every field as `otherRow` of `other`.
-  boolean hasSameValues(int row, Page other, int otherRow) {
+  private boolean hasSameValues(int row, Page other, int otherRow) {
     return columns.stream()
         .allMatch(each -> {
           Column ours = each.column();
@@ -94,6 +118,11 @@ public record Page(List<NamedColumn> columns, Column keys) {
   /// Returns the filter that matches `literals`, which are results of [#key], in `field`.
   public static String keyFilter(String field, Collection<String> literals) {
     return field + " in [" + String.join(",", literals) + "]";
+  }
+
+  /// Returns the filter that matches the keys of this page in `field`.
+  public String keyFilter(String field) {
+    return keyFilter(field, IntStream.range(0, rows()).mapToObj(this::key).toList());
   }
 
   /// Returns the largest key, in the server's order, as [#key] does. The page must not be empty.

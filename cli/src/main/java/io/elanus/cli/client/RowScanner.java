@@ -10,11 +10,9 @@ import io.elanus.wire.proto.milvus.QueryRequest;
 import io.elanus.wire.proto.milvus.QueryResults;
 import io.elanus.wire.proto.schema.FieldData;
 import java.util.BitSet;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Reads the rows of a loaded collection in the order of their keys, in pages of a few megabytes.
@@ -26,6 +24,11 @@ public final class RowScanner {
   private static final int FIRST_PAGE_ROWS = 64;
   private static final int MAX_PAGE_ROWS = 4096;
   private static final long PAGE_BYTES = 4 << 20;
+
+  /// Receives rows of a partition.
+  public interface Sink<E extends Exception> {
+    void accept(String partition, Page rows) throws E;
+  }
 
   private final RemoteCollection collection;
   private final List<String> fields;
@@ -79,13 +82,44 @@ public final class RowScanner {
     return this;
   }
 
-  /// Returns whether a key has rows in several of `partitions`, which must be all that exist.
-  public boolean sharesKeys(List<String> partitions, String filter) {
+  /// Passes the rows of `partitions`, which must be all that exist, to `sink`. The rows that a key
+  /// has in several partitions are passed oldest first, so that inserting them keeps their order.
+  ///
+  /// @param onlyShared whether to omit the keys that are in only one partition
+  public <E extends Exception> void scan(
+      List<String> partitions, String filter, boolean onlyShared, Sink<E> sink) throws E {
+    boolean sharesKeys =
+        partitions.size() > 1
+            && partitions.stream().mapToLong(each -> keysOnly().count(each, filter)).sum()
+                > keysOnly().count(/* partition= */ "", filter);
+    RowScanner reader = onlyShared ? keysOnly() : this;
+    for (int i = 0; i < partitions.size() && (sharesKeys || !onlyShared); i++) {
+      String partition = partitions.get(i);
+      for (Page page = reader.next(partition, /* after= */ null, filter);
+          page != null;
+          page = reader.next(partition, page.lastKey(), filter)) {
+        BitSet own = new BitSet();
+        own.set(0, page.rows());
+        if (sharesKeys) {
+          // The first partition that has a key passes on all its rows.
+          KeyOrder order = new KeyOrder(this, page, filter);
+          own.andNot(order.find(partitions.subList(0, i), own));
+          BitSet shared = order.find(partitions.subList(i + 1, partitions.size()), own);
+          order.replay(partitions.subList(i, partitions.size()), shared, sink);
+          own.andNot(shared);
+        }
+        if (!onlyShared && !own.isEmpty()) {
+          sink.accept(partition, sharesKeys ? page.take(own) : page);
+        }
+      }
+    }
+  }
+
+  /// Returns a scanner of only the primary keys in the same snapshot.
+  RowScanner keysOnly() {
     RowScanner keys = new RowScanner(collection, key, List.of(key.name()), zone);
     keys.snapshotTs = snapshotTs;
-    return partitions.size() > 1
-        && partitions.stream().mapToLong(each -> keys.count(each, filter)).sum()
-            > keys.count(/* partition= */ "", filter);
+    return keys;
   }
 
   private long count(String partition, String filter) {
@@ -98,24 +132,17 @@ public final class RowScanner {
     return rows;
   }
 
-  /// Returns the rows of `page` that a query of all partitions returns for their keys, which are
-  /// the newest.
-  public BitSet newestOf(Page page, String filter) {
-    Map<String, Integer> rows = new LinkedHashMap<>();
-    IntStream.range(0, page.rows()).forEach(row -> rows.put(page.key(row), row));
-    String sameKeys =
-        Page.keyFilter(key.name(), rows.keySet())
-            + (filter.isEmpty() ? "" : " and (" + filter + ")");
-    BitSet newest = new BitSet();
-    for (Page all = next(/* partition= */ "", /* after= */ null, sameKeys);
-        all != null;
-        all = next(/* partition= */ "", all.lastKey(), sameKeys)) {
-      for (int i = 0; i < all.rows(); i++) {
-        int row = Objects.requireNonNull(rows.get(all.key(i)));
-        newest.set(row, page.hasSameValues(row, all, i));
-      }
-    }
-    return newest;
+  /// Lazily reads the newest row in `partitions` of each of `keys`, which are results of
+  /// [Page#key].
+  Iterable<Page> pages(List<String> partitions, List<String> keys, String filter) {
+    String both =
+        Page.keyFilter(key.name(), keys) + (filter.isEmpty() ? "" : " and (" + filter + ")");
+    return () ->
+        Stream.iterate(
+                next(partitions, /* after= */ null, both),
+                Objects::nonNull,
+                page -> next(partitions, page.lastKey(), both))
+            .iterator();
   }
 
   private QueryRequest.Builder request(String filter, int limit) {
@@ -141,12 +168,14 @@ public final class RowScanner {
   /// @param after the last key of the previous page, or null for the first one
   /// @param filter a condition on the rows, or empty
   public @Nullable Page next(String partition, @Nullable String after, String filter) {
+    return next(partition.isEmpty() ? List.of() : List.of(partition), after, filter);
+  }
+
+  private @Nullable Page next(List<String> partitions, @Nullable String after, String filter) {
     QueryRequest.Builder request =
         request(keysAfter(after) + (filter.isEmpty() ? "" : " and (" + filter + ")"), pageRows)
-            .addAllOutputFields(fields);
-    if (!partition.isEmpty()) {
-      request.addPartitionNames(partition);
-    }
+            .addAllOutputFields(fields)
+            .addAllPartitionNames(partitions);
     QueryResults results;
     try {
       results = query(request);
@@ -156,7 +185,7 @@ public final class RowScanner {
       }
       // These rows are much larger than expected. Neither server has an error code for that.
       pageRows = Math.ceilDiv(pageRows, 8);
-      return next(partition, after, filter);
+      return next(partitions, after, filter);
     }
     List<FieldData> data =
         results.getFieldsDataList().stream()
