@@ -27,7 +27,8 @@ def test_a_backup_under_load_equals_the_model_after_kills_of_either_end(tmp_path
         add_bulk(first, segments=60)
         for victim in "command", "server":
             interrupt(first, ["backup", "--to", there], there, victim)
-        assert "no complete backup" in first.run("restore", "--from", there, status=1).stderr
+        error = first.run("restore", "--from", there, status=1).stderr
+        assert "no complete backup" in error and "--data" not in error
         earlier = Workload(first, "earlier")
         with earlier.running():
             outbound = first.json("backup", "--to", there)

@@ -182,6 +182,8 @@ def test_no_copy_omits_an_unfinished_import(source, tmp_path):
     with standalone(tmp_path / "target") as target:
         errors = [*refusals(source, name, tmp_path), target.run("migrate", "--from", source.uri, "--collection", name, status=1).stderr]
         assert all(f"default.{name} has the unfinished import job {job['jobId']}" in error for error in errors), errors
+        error = source.run("restore", "--from", tmp_path / "backup", "--list", status=1).stderr
+        assert "no complete backup" in error and "--data" not in error
         assert target.rest("collections/list") == []
 
     source.rest("jobs/import/commit", **job)
@@ -245,6 +247,11 @@ def test_a_restore_keeps_the_passwords_of_the_target_and_names_missing_models(tm
         schema.add_function(Function("embed", FunctionType.TEXTEMBEDDING, ["text"], ["vector"], params=model))
         client.create_collection("embedded", schema=schema, properties={"disable_func_runtime_check": "true"})
         unprotected.run("backup", "--to", tmp_path / "first")
+
+        unprotected.run("backup", "--collection", "embedded", "--to", "single")
+        assert "lacks the local model some/model" in unprotected.run("restore", "--collection", "copy", "--from", "single").stderr
+        with standalone(tmp_path / "west", WEST) as west:
+            assert f"{west.uri} lacks the local model some/model" in unprotected.run("replication", "add", "--target", west.uri).stderr
 
     with standalone(tmp_path / "own", "common.security.defaultRootPassword=OfTarget1", token="root:OfTarget1") as own:
         own.rest("users/create", userName="both", password="OfTarget2")

@@ -65,14 +65,7 @@ final class MigrateCommand implements Command {
     List<String> databases =
         invocation.has("db") || invocation.has("collection")
             ? List.of(invocation.database())
-            : source
-                .call(
-                    DatabaseMeta.DEFAULT_NAME,
-                    stub -> stub.listDatabases(ListDatabasesRequest.getDefaultInstance()))
-                .getDbNamesList()
-                .stream()
-                .sorted()
-                .toList();
+            : databases(source);
     ArrayNode results = JsonNodeFactory.instance.arrayNode();
     for (String database : databases) {
       List<String> existing = collections(source, database);
@@ -117,7 +110,18 @@ final class MigrateCommand implements Command {
     return results.valueStream().allMatch(result -> result.path("verified").asBoolean());
   }
 
-  private static List<String> collections(ApiClient source, String database) {
+  static List<String> databases(ApiClient source) {
+    return source
+        .call(
+            DatabaseMeta.DEFAULT_NAME,
+            stub -> stub.listDatabases(ListDatabasesRequest.getDefaultInstance()))
+        .getDbNamesList()
+        .stream()
+        .sorted()
+        .toList();
+  }
+
+  static List<String> collections(ApiClient source, String database) {
     return source
         .call(
             database,

@@ -1,12 +1,15 @@
 package io.elanus.cli;
 
+import io.elanus.base.schema.CollectionSchema;
 import io.elanus.cli.client.ApiClient;
 import io.elanus.cli.client.Endpoint;
+import io.elanus.cli.client.RemoteCollection;
 import io.elanus.cli.replication.ReplicationAdmin;
 import io.elanus.cli.replication.ReplicationAdmin.Joining;
 import io.elanus.cli.terminal.Terminal;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /// `elanus replication`: checks the options of a subcommand and passes it to [ReplicationAdmin].
 final class ReplicationCommand implements Command {
@@ -74,20 +77,38 @@ final class ReplicationCommand implements Command {
     ReplicationAdmin admin =
         new ReplicationAdmin(
             client, terminal.out()::println, progress -> terminal.note("elanus: " + progress));
-    return switch (subcommand) {
-      case "add" -> admin.add(normalize(target), joining);
-      case "status" -> admin.status(terminal.json());
-      case "verify" -> admin.verify(target);
-      case "switchover" -> admin.switchover(target);
-      case "promote" -> admin.promote(invocation.has("yes"));
-      case "resync" ->
-          admin.resync(
-              target.contains(":") ? normalize(target) : target,
-              joining,
-              invocation.has("yes"),
-              invocation.has("force"));
-      default -> admin.remove(target);
-    };
+    boolean hasSucceeded =
+        switch (subcommand) {
+          case "add" -> admin.add(normalize(target), joining);
+          case "status" -> admin.status(terminal.json());
+          case "verify" -> admin.verify(target);
+          case "switchover" -> admin.switchover(target);
+          case "promote" -> admin.promote(invocation.has("yes"));
+          case "resync" ->
+              admin.resync(
+                  target.contains(":") ? normalize(target) : target,
+                  joining,
+                  invocation.has("yes"),
+                  invocation.has("force"));
+          default -> admin.remove(target);
+        };
+    if (hasSucceeded
+        && (subcommand.equals("add") || (subcommand.equals("resync") && target.contains(":")))) {
+      try (ApiClient secondary =
+          client.connectTo(target, joining.targetToken(), "--target-token")) {
+        new ServerModels(secondary, terminal, /* isDryRun= */ true).reportMissing(schemas(client));
+      }
+    }
+    return hasSucceeded;
+  }
+
+  /// Lazily describes the collections of all databases.
+  private static Stream<CollectionSchema> schemas(ApiClient client) {
+    return Stream.of(client)
+        .flatMap(each -> MigrateCommand.databases(each).stream())
+        .flatMap(database ->
+            MigrateCommand.collections(client, database).stream()
+                .map(name -> new RemoteCollection(client, database, name).describe().schema()));
   }
 
   private void checkOptions(String subcommand, Invocation invocation) {

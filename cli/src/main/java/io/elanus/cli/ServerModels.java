@@ -1,5 +1,7 @@
 package io.elanus.cli;
 
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.cli.client.ApiClient;
@@ -91,22 +93,29 @@ public record ServerModels(ApiClient client, Terminal terminal, boolean isDryRun
         .map(params -> params.getOrDefault("model_name", ""));
   }
 
-  /// Prints a warning for each local model of `schemas` that the server cannot run.
+  /// Prints a warning for each local model of `schemas` that the server cannot run. A failure of
+  /// the stream is only a warning too, because the copy is valid without its models.
   public void reportMissing(Stream<CollectionSchema> schemas) {
-    for (String name : schemas.flatMap(ServerModels::modelsOf).distinct().toList()) {
-      if (!isReady(name)) {
-        terminal.note(
-            "warning: the server lacks the local model %s, so requests that embed text with it fail; install it with the REST route models/install, or copy it to elanus.model.folder"
-                .formatted(name));
+    try {
+      for (String name : schemas.flatMap(ServerModels::modelsOf).distinct().toList()) {
+        if (!isReady(name)) {
+          terminal.note(
+              "warning: the server %s lacks the local model %s, so requests that embed text with it fail; install it with the REST route models/install, or copy it to elanus.model.folder"
+                  .formatted(client.uri(), name));
+        }
       }
+    } catch (CommandException | DbException e) {
+      terminal.note("warning: cannot check for missing local models: " + e.getMessage());
     }
   }
 
   private boolean isReady(String name) {
-    ObjectNode request = JsonNodeFactory.instance.objectNode().put("modelName", name);
     try {
-      return client.rest("models/describe", request).path("state").asString().equals("Ready");
+      return describe(name).path("state").asString().equals("Ready");
     } catch (CommandException e) {
+      if (!e.isResponse() || e.is(ErrorCode.PRIVILEGE_NOT_PERMITTED)) {
+        throw e;
+      }
       return false; // The server has no model folder, or the model does not load.
     }
   }

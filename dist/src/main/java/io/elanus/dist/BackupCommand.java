@@ -2,9 +2,11 @@ package io.elanus.dist;
 
 import io.elanus.cli.Command;
 import io.elanus.cli.Invocation;
+import io.elanus.cli.ServerModels;
 import io.elanus.cli.UsageException;
 import io.elanus.cli.client.CollectionBackup;
 import io.elanus.cli.client.CommandException;
+import io.elanus.cli.client.RemoteCollection;
 import io.elanus.cli.terminal.Terminal;
 import io.elanus.dist.backup.BackupLocation;
 import io.elanus.dist.backup.BackupRepository;
@@ -140,9 +142,11 @@ record BackupCommand(boolean isBackup) implements Command {
   private static boolean restore(Invocation invocation, BackupRepository repository) {
     List<String> names = repository.names();
     if (names.isEmpty()) {
+      String from = invocation.required("from");
       throw new CommandException(
-          invocation.required("from")
-              + " has no complete backup of a running server; for the backup of a data directory, add --data DIR");
+          !from.contains("://") && new DataDirectoryBackup(Path.of(from)).isComplete()
+              ? from + " is the backup of a data directory; to restore it, add --data DIR"
+              : from + " has no complete backup; if a backup to it has failed, run that again");
     }
     String name = invocation.option("name", names.getLast());
     if (!names.contains(name)) {
@@ -169,12 +173,20 @@ record BackupCommand(boolean isBackup) implements Command {
   private String copyCollection(Invocation invocation, String directory) {
     String name = invocation.required("collection");
     int dot = name.indexOf('.');
-    CollectionBackup backup =
-        new CollectionBackup(
+    RemoteCollection collection =
+        new RemoteCollection(
             invocation.client(),
             dot < 0 ? invocation.database() : name.substring(0, dot),
             name.substring(dot + 1));
-    return isBackup ? backup.create(directory) : backup.restore(directory, Main::printMessage);
+    CollectionBackup backup =
+        new CollectionBackup(collection.client(), collection.database(), collection.name());
+    if (isBackup) {
+      return backup.create(directory);
+    }
+    String summary = backup.restore(directory, Main::printMessage);
+    new ServerModels(collection.client(), invocation.terminal(), /* isDryRun= */ true)
+        .reportMissing(Stream.of(collection).map(each -> each.describe().schema()));
+    return summary;
   }
 
   private String copyDataDirectory(Invocation invocation, String directory) {

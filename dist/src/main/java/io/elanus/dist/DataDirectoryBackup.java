@@ -107,6 +107,10 @@ final class DataDirectoryBackup {
     }
   }
 
+  boolean isComplete() {
+    return Files.exists(checksumFile);
+  }
+
   /// Restores the backup into a new data directory and verifies every checksum. An interrupted run
   /// can be resumed.
   ///
@@ -116,7 +120,7 @@ final class DataDirectoryBackup {
     Path data = to.toAbsolutePath().normalize();
     rejectLinks();
     LinkCheck.run(data, name -> !name.equals(DataDirectory.LOST_AND_FOUND));
-    if (!Files.exists(checksumFile)) {
+    if (!isComplete()) {
       throw new IOException(
           Files.exists(incompleteMarker)
               ? "the backup " + directory + " is not complete; run the backup again"
