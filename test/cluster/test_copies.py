@@ -176,6 +176,21 @@ def refusals(server, name, tmp_path):
         return list(pool.map(lambda command: server.run(*command, status=1).stderr, commands))
 
 
+def test_a_restore_serves_no_incomplete_rows_and_fills_no_new_partition(source):
+    name = create(source)
+    insert(source, name, 1, [1])
+    insert(source, name, 2, [2], "b")
+    held = HeldRestore(source, name)
+    for action in "drop", "create":
+        source.rest(f"partitions/{action}", collectionName=held.name, partitionName="b")
+    MilvusClient(source.uri).load_collection(held.name, _async=True)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        seen = pool.submit(editions, source, held.name)
+        assert not concurrent.futures.wait([seen], timeout=2).done
+        held.finish()
+    assert seen.result() == {1: 1}
+
+
 def test_no_copy_omits_an_unfinished_import(source, tmp_path):
     name = create(source)
     job = start_import(source, name, 1, [1])
@@ -198,13 +213,11 @@ def test_no_copy_omits_an_unfinished_restore_even_after_a_crash(tmp_path):
             insert(east, each, 10, [0])
             east.rest("entities/delete", collectionName=each, filter="id in [1]")
             east.rest("collections/flush", collectionName=each)
-        east.rest("collections/load", collectionName=held.name)
         east.kill()
         offline = subprocess.run([east.launcher, "backup", "--data", east.data, "--to", tmp_path / "files"], capture_output=True, text=True)
         assert offline.returncode == 1 and f"{held.name} is still being restored" in offline.stderr
         east.start()
         east.await_ready()
-        editions(east, held.name)
 
         with subprocess.Popen(east.client_command("replication", "add", "--target", west.uri), env=east.environment) as joining:
             errors = refusals(east, held.name, tmp_path)

@@ -229,8 +229,9 @@ final class ImportFileScheduler {
     SegmentMeta segment = snapshot.contents().segments().get(index);
     PartitionMeta source = snapshot.collection().partition(segment.location().partitionId());
     PartitionMeta target = source == null ? null : collection.partition(source.name());
-    if (target == null) {
-      persist(progress.file(index).withSegments(List.of())); // The partition has been dropped.
+    // The partition has been dropped, even if a new one has its name.
+    if (target == null || target.createdTs().isAfter(collection.createdTs())) {
+      persist(progress.file(index).withSegments(List.of()));
       return;
     }
     int shard = snapshot.collection().vchannels().indexOf(segment.location().vchannel());

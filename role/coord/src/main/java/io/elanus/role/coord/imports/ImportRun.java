@@ -2,7 +2,6 @@ package io.elanus.role.coord.imports;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.CollectionId;
-import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.role.coord.broadcast.AckedBroadcast;
@@ -16,7 +15,6 @@ import io.elanus.wire.meta.ImportPhase;
 import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.meta.ReplicationState;
 import io.elanus.wire.meta.SegmentMeta;
-import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.TsoService.AllocTimestamp;
 import io.elanus.wire.service.TsoService.TimestampRange;
@@ -135,18 +133,6 @@ final class ImportRun {
     return !job.phase().isFinished()
         && job.phase() != ImportPhase.INDEX_BUILDING
         && (commitRequested || commitCopies != null || registrationStarted || job.isCommitted());
-  }
-
-  /// Returns whether a load must wait for the job's rows. Besides a committed job, that is a
-  /// restore whose rows conditional writes or reads of the past would miss.
-  boolean delaysLoad() {
-    CollectionMeta target = deps.catalog().collection(collection());
-    if (job.source() == null || target == null || job.phase() == ImportPhase.INDEX_BUILDING) {
-      return isRegistering();
-    }
-    return isRegistering()
-        || WritePolicy.of(target).spansPartitions()
-        || PropertyKeys.historyMs(target.options().properties()) > 0;
   }
 
   void close() {

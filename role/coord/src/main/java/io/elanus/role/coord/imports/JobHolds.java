@@ -84,7 +84,8 @@ record JobHolds(
 
   @Override
   public boolean delaysLoad(CollectionId collection) {
-    return runs.stream().anyMatch(run -> run.collection().equals(collection) && run.delaysLoad());
+    // Writes that read, such as a partial update, would take a restore's missing rows for absent.
+    return isRegistering(collection) || lacksRestoredRows.test(collection);
   }
 
   @Override
