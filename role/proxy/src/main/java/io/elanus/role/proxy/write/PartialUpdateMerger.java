@@ -39,7 +39,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.IntStream;
+import java.util.function.Function;
+import java.util.function.IntToLongFunction;
 
 /// Completes the rows of a partial upsert: reads the stored rows at a timestamp and fills in the
 /// omitted fields. Dynamic fields are merged key by key, and arrays according to their [ArrayOp]. A
@@ -149,28 +150,40 @@ final class PartialUpdateMerger {
       return shardReader.readRows(
           context, collection, shards, partitions, guarantee, filter, outputs);
     }
+    Function<List<FieldId>, CompletableFuture<RankedRows>> read =
+        ids ->
+            shardReader.readRowsOfAllPartitions(
+                context, collection, shards, guarantee, filter, ids);
+    return keepsPartition ? withPartitionIds(read, outputs) : read.apply(outputs);
+  }
+
+  private static CompletableFuture<RankedRows> withPartitionIds(
+      Function<List<FieldId>, CompletableFuture<RankedRows>> read, List<FieldId> outputs) {
     List<FieldId> all = new ArrayList<>(outputs);
-    if (keepsPartition) {
-      all.add(CollectionSchema.PARTITION.id());
-    }
+    all.add(CollectionSchema.PARTITION.id());
     // A delegator of the previous release does not know the pseudo-field.
-    return shardReader
-        .readRowsOfAllPartitions(context, collection, shards, guarantee, filter, all)
+    return read.apply(all)
         .exceptionallyCompose(failure ->
-            keepsPartition && WireStatus.classify(failure).code() == ErrorCode.FIELD_NOT_FOUND
-                ? read(context, guarantee, input, outputs, /* keepsPartition= */ false)
+            WireStatus.classify(failure).code() == ErrorCode.FIELD_NOT_FOUND
+                ? read.apply(outputs)
                 : CompletableFuture.failedFuture(failure));
+  }
+
+  /// Returns the partition id of each row, or 0 if its node does not report it.
+  private static IntToLongFunction partitionIds(RankedRows rows) {
+    return rows.has(CollectionSchema.PARTITION)
+        ? rows.column(CollectionSchema.PARTITION)::longAt
+        : _ -> 0;
   }
 
   /// Groups the rows by the partition of their stored row. New ones go to the default partition.
   private static Map<PartitionId, RowList> partitionsOf(
       KeyedRows.Input input, Map<Object, Integer> rowOf, RankedRows stored) {
-    Column ids =
-        stored.has(CollectionSchema.PARTITION) ? stored.column(CollectionSchema.PARTITION) : null;
+    IntToLongFunction ids = partitionIds(stored);
     Map<PartitionId, RowList> groups = new TreeMap<>();
     for (int i = 0; i < input.keys().size(); i++) {
       Integer row = rowOf.get(input.keys().keyAt(i));
-      long id = row == null || ids == null ? 0 : ids.longAt(row);
+      long id = row == null ? 0 : ids.applyAsLong(row);
       if (row != null && id == 0 && input.collection().meta().partitions().size() > 1) {
         throw DbException.withMessageSuffix(
             ErrorCode.SERVICE_UNAVAILABLE,
@@ -183,41 +196,48 @@ final class PartialUpdateMerger {
     return groups;
   }
 
-  /// Without unique keys, a request that names no partition addresses the default one. A new row
-  /// there would hide the values of a row that has the same key in another partition.
+  /// Without unique keys, a request that names no partition addresses the default one. Its rows
+  /// would hide the values of a key whose newest row is in another partition.
   private CompletableFuture<Void> rejectKeysOfOtherPartitions(
       CallContext context,
       ReadRequest.Guarantee guarantee,
       KeyedRows.Input input,
       Map<Object, Integer> rowOf) {
     CachedCollection collection = input.collection();
-    if (rowOf.size() == input.keys().size() || collection.meta().partitions().size() == 1) {
+    if (collection.meta().partitions().size() == 1) {
       return CompletableFuture.completedFuture(null);
     }
-    PrimaryKeys absent =
-        input
-            .keys()
-            .take(
-                IntStream.range(0, input.keys().size())
-                    .filter(i -> !rowOf.containsKey(input.keys().keyAt(i)))
-                    .toArray());
-    return shardReader
-        .readRowsOfAllPartitions(
-            context,
-            collection,
-            RowRouter.shardsOf(collection, absent),
-            guarantee,
-            KeyFilter.expression(collection.primaryKey(), absent),
-            List.of())
+    String filter = KeyFilter.expression(collection.primaryKey(), input.keys());
+    Set<VChannel> shards = RowRouter.shardsOf(collection, input.keys());
+    // As in Milvus, existing rows can be updated while other partitions are released.
+    Function<List<FieldId>, CompletableFuture<RankedRows>> read =
+        ids ->
+            rowOf.size() == input.keys().size()
+                ? shardReader.readRows(
+                    context,
+                    collection,
+                    shards,
+                    /* partitions= */ List.of(),
+                    guarantee,
+                    filter,
+                    ids)
+                : shardReader.readRowsOfAllPartitions(
+                    context, collection, shards, guarantee, filter, ids);
+    return withPartitionIds(read, /* outputs= */ List.of())
         .exceptionally(failure -> {
           throw WireStatus.classify(failure)
               .inContext("failed to query the other partitions, since the request names none");
         })
-        .thenAccept(found -> {
-          if (found.keys().size() > 0) {
-            throw DbException.invalid(
-                "primary key %s is not in the default partition; name its partition to update it"
-                    .formatted(ErrorText.abbreviate(found.keys().keyAt(0).toString(), 256)));
+        .thenAccept(newest -> {
+          IntToLongFunction ids = partitionIds(newest);
+          for (int row = 0; row < newest.keys().size(); row++) {
+            Object key = newest.keys().keyAt(row);
+            long id = ids.applyAsLong(row);
+            if (!rowOf.containsKey(key) || (id != 0 && id != input.partition().value())) {
+              throw DbException.invalid(
+                  "the newest row of primary key %s is not in the default partition; name the partition to update"
+                      .formatted(ErrorText.abbreviate(key.toString(), 256)));
+            }
           }
         });
   }
