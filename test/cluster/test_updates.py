@@ -158,10 +158,17 @@ def test_an_update_does_not_hide_a_row_of_another_partition(server):
     notes = Collection(server, [VECTOR])
     notes("partitions/create", partitionName="a")
     notes("entities/insert", partitionName="a", data=[{"id": 1, "v": [1, 1]}])
-    with pytest.raises(CallFailed, match="1100: primary key 1 is not in the default partition"):
+    with pytest.raises(CallFailed, match="1100: the newest row of primary key 1 is not in the default partition"):
         notes.update({"id": 2, "n": 1}, {"id": 1, "n": 1})
     notes.update({"id": 2, "n": 1})
     assert notes.values("v") == {1: [1, 1], 2: None}
+    for key, partitions in (3, ["a", "_default"]), (4, ["_default", "a"]):
+        for n, name in enumerate(partitions):
+            notes("entities/insert", partitionName=name, data=[{"id": key, "v": [n, n]}])
+    notes.update({"id": 3, "n": 1})
+    with pytest.raises(CallFailed, match="primary key 4 is not in the default partition"):
+        notes.update({"id": 4, "n": 1})
+    assert notes.values("v") == {1: [1, 1], 2: None, 3: [1, 1], 4: [1, 1]}
     notes("partitions/release", partitionNames=["a"])
     with pytest.raises(CallFailed, match="partition not loaded"):
         notes.update({"id": 1, "n": 1})
@@ -194,6 +201,16 @@ def test_a_backfill_embeds_no_deleted_replaced_or_expired_row(server, model):
     assert len(notes("entities/search", annsField="new", data=["query"], filter="id != 3")) == 2
     wait_for("the row that came back", lambda: notes.compact() and notes.values("new") == {0: [4, 1], 2: [3, 1], 3: [7, 1], 5: None})
     assert len(notes("entities/search", annsField="new", data=["query"])) == 3
+
+
+def test_a_function_is_not_dropped_before_it_has_embedded_an_import(server, model):
+    notes = Collection(server, [TEXT, VECTOR])
+    server.put_object("notes.json", json.dumps([{"id": 1, "text": "one"}]).encode())
+    job = notes("jobs/import/create", files=[["notes.json"]], options={"auto_commit": "false"})
+    wait_for("the rows", lambda: server.rest("jobs/import/describe", **job)["state"] == "Uncommitted")
+    notes.add_embedding(model)
+    with pytest.raises(CallFailed, match="unfinished import job"):
+        notes("collections/drop_function", functionName="new")
 
 
 def test_a_failed_update_quotes_no_stored_text(server, model):

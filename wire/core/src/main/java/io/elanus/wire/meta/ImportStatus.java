@@ -58,14 +58,14 @@ public record ImportStatus(
   /// Returns the error for a copy of `collection` that would omit the rows of a snapshot restore.
   public static DbException restoreIsRunning(String collection) {
     return DbException.invalid(
-        "collection %s is still being restored, so a copy would omit rows; wait for the restore job"
+        "collection %s is still being restored, so its rows are incomplete; wait for the restore job"
             .formatted(collection));
   }
 
   /// Returns the error for a copy of `collection` that would omit the rows of an import job.
   public static DbException importIsRunning(String collection, long jobId) {
     return DbException.invalid(
-        "collection %s has the unfinished import job %d, so a copy would omit rows; wait for the job, or commit or abort it"
+        "collection %s has the unfinished import job %d, so its rows are incomplete; wait for the job, or commit or abort it"
             .formatted(collection, jobId));
   }
 

@@ -10,7 +10,9 @@ import io.elanus.role.proxy.cache.CollectionCache;
 import io.elanus.role.proxy.cache.RouteCache;
 import io.elanus.role.proxy.consistency.GuaranteeTs;
 import io.elanus.wire.access.Caller;
+import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.status.WireStatus;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -36,6 +38,27 @@ public record ProxyDeps(
 
   /// The metadata caches, which the coordinator invalidates after a DDL.
   public record Caches(CollectionCache collections, RouteCache routes) {}
+
+  /// Fails with PARAMETER_INVALID while `collection` has an unfinished import or restore.
+  public CompletableFuture<Void> requireNoJobs(CallContext context, CachedCollection collection) {
+    CatalogService catalog = services.catalog();
+    var request = new CatalogService.FindImports(/* jobId= */ 0, collection.id());
+    String name = collection.meta().qualifiedName();
+    return catalog
+        .restores(context, request)
+        .thenAcceptBoth(
+            catalog.imports(context, request),
+            (restores, imports) -> {
+              if (restores.restores().stream().anyMatch(each -> !each.job().phase().isFinished())) {
+                throw ImportStatus.restoreIsRunning(name);
+              }
+              for (ImportStatus job : imports.imports()) {
+                if (!job.phase().isFinished()) {
+                  throw ImportStatus.importIsRunning(name, job.jobId());
+                }
+              }
+            });
+  }
 
   /// Resolves a collection name or alias. A name that was authorized resolves to the same
   /// collection for the rest of the request. An unknown name fails with DATABASE_NOT_FOUND or

@@ -7,6 +7,7 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
 import io.elanus.engine.text.function.MinHashFunctionParams;
+import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.validation.FunctionValidator;
 import io.elanus.role.proxy.validation.SchemaValidator;
@@ -68,7 +69,7 @@ final class FunctionDdlValidator {
                 for (FunctionSchema function : collection.schema().functions()) {
                   if (function.name().equals(drop.name())) {
                     requireTextEmbedding(function, "droping");
-                    return requireBackfilled(context, collection.id(), function)
+                    return requireBackfilled(context, collection, function)
                         .thenCompose(_ -> submit.apply(context, drop));
                   }
                 }
@@ -78,14 +79,17 @@ final class FunctionDdlValidator {
   }
 
   /// Fails while rows await the function's backfill, because nothing else marks its output as
-  /// incomplete (rule C-12). It flushes first, since only flushed segments are listed.
+  /// incomplete (rule C-12). Only flushed segments are listed, so it flushes first, and fails
+  /// during an import or a restore.
   private CompletableFuture<Void> requireBackfilled(
-      CallContext context, CollectionId id, FunctionSchema function) {
+      CallContext context, CachedCollection collection, FunctionSchema function) {
     if (!function.needsBackfillOf(/* schemaVersion= */ 0)) {
       return CompletableFuture.completedFuture(null);
     }
     DataCoordService data = deps.services().data();
-    return data.flush(context, new DataCoordService.FlushCollection(id))
+    CollectionId id = collection.id();
+    return deps.requireNoJobs(context, collection)
+        .thenCompose(_ -> data.flush(context, new DataCoordService.FlushCollection(id)))
         .thenApply(flush -> new DataCoordService.FindFlushState(id, List.of(), flush.flushTs()))
         .thenCompose(state ->
             deps.retry()

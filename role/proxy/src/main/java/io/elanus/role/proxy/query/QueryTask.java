@@ -30,7 +30,6 @@ import io.elanus.role.proxy.validation.RequestParams;
 import io.elanus.role.proxy.validation.UnsupportedOptionValidator;
 import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
@@ -99,30 +98,10 @@ public final class QueryTask {
             context, request.target().database(), request.target().collection())
         .thenCompose(collection ->
             RequestParams.getBoolean(request.params(), ImportStatus.REQUIRE_NO_JOBS)
-                ? requireNoJobs(context, collection)
+                ? deps.requireNoJobs(context, collection)
                     .thenCompose(_ -> prepare(context, collection, request))
                 : prepare(context, collection, request))
         .thenCompose(PlannedQuery::execute);
-  }
-
-  private CompletableFuture<Void> requireNoJobs(CallContext context, CachedCollection collection) {
-    CatalogService catalog = deps.services().catalog();
-    var request = new CatalogService.FindImports(/* jobId= */ 0, collection.id());
-    String name = collection.meta().qualifiedName();
-    return catalog
-        .restores(context, request)
-        .thenAcceptBoth(
-            catalog.imports(context, request),
-            (restores, imports) -> {
-              if (restores.restores().stream().anyMatch(each -> !each.job().phase().isFinished())) {
-                throw ImportStatus.restoreIsRunning(name);
-              }
-              for (ImportStatus job : imports.imports()) {
-                if (!job.phase().isFinished()) {
-                  throw ImportStatus.importIsRunning(name, job.jobId());
-                }
-              }
-            });
   }
 
   private CompletableFuture<PlannedQuery> prepare(
