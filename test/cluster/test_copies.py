@@ -220,10 +220,13 @@ def test_no_copy_omits_an_unfinished_restore_even_after_a_crash(tmp_path):
         east.await_ready()
 
         with subprocess.Popen(east.client_command("replication", "add", "--target", west.uri), env=east.environment) as joining:
-            errors = refusals(east, held.name, tmp_path)
-            assert all(f"default.{held.name} is still being restored" in error for error in errors), errors
-            assert joining.poll() is None
-            held.finish()
+            try:
+                *backups, export = refusals(east, held.name, tmp_path)
+                assert all(f"default.{held.name} is still being restored" in error for error in backups), backups
+                assert f"{held.name} is not loaded" in export
+                assert joining.poll() is None
+            finally:
+                held.finish()
         assert joining.returncode == 0
         assert contents(east, held.name) == contents(east, name) == contents(west, name)
         wait_for("the copy", lambda: contents(west, held.name) == contents(east, name))
