@@ -199,8 +199,23 @@ def test_a_backfill_embeds_no_deleted_replaced_or_expired_row(server, model):
     with pytest.raises(CallFailed, match="call compact"):
         notes("entities/search", annsField="new", data=["query"])
     assert len(notes("entities/search", annsField="new", data=["query"], filter="id != 3")) == 2
+    with pytest.raises(CallFailed, match="rows that a backfill skipped"):
+        notes("collections/drop_function", functionName="new")
     wait_for("the row that came back", lambda: notes.compact() and notes.values("new") == {0: [4, 1], 2: [3, 1], 3: [7, 1], 5: None})
     assert len(notes("entities/search", annsField="new", data=["query"])) == 3
+
+
+def test_a_compaction_lets_a_function_be_dropped_whose_backfill_skipped_rows(server, model):
+    def is_dropped():
+        notes("collections/compact")
+        return notes("collections/drop_function", functionName="new") is not None
+
+    notes = Collection(server, [TEXT, VECTOR], properties={"collection.ttl.seconds": "3600"})
+    notes("entities/insert", data=[{"id": key, "text": "text"} for key in range(20)])
+    notes("entities/delete", filter="id == 0")
+    notes.add_embedding(model)
+    wait_for("the drop", is_dropped, tolerate=CallFailed)
+    assert notes.values("new") == {key: [4, 1] for key in range(1, 20)}
 
 
 def test_a_function_is_not_dropped_before_it_has_embedded_an_import(server, model):

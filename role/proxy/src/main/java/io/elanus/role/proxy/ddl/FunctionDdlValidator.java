@@ -6,11 +6,13 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.engine.text.function.MinHashFunctionParams;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.validation.FunctionValidator;
 import io.elanus.role.proxy.validation.SchemaValidator;
+import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DataCoordService.FlushState;
@@ -105,7 +107,22 @@ final class FunctionDdlValidator {
                     + " during its backfill; wait for that, or drop its field too with"
                     + " drop_function_field");
           }
+          if (mayReturnSkippedRows(collection.meta())
+              && live.segments().stream().anyMatch(each -> each.stats().backfilledRows() > 0)) {
+            throw DbException.invalid(
+                "cannot drop function "
+                    + function.name()
+                    + " while rows that a backfill skipped as deleted or expired are stored; call"
+                    + " compact once they have left the history, or use drop_function_field");
+          }
         });
+  }
+
+  /// Returns whether a read of the past or a longer TTL could show a deleted or expired row.
+  private static boolean mayReturnSkippedRows(CollectionMeta collection) {
+    return PropertyKeys.historyMs(collection.options().properties()) > 0
+        || collection.ttlMs() > 0
+        || collection.expiryField() != null;
   }
 
   /// Validates a function that is added together with its output field, and resolves the field's
