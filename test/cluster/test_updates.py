@@ -218,6 +218,20 @@ def test_a_compaction_lets_a_function_be_dropped_whose_backfill_skipped_rows(ser
     assert notes.values("new") == {key: [4, 1] for key in range(1, 20)}
 
 
+def test_a_function_is_not_dropped_while_a_secondary_may_be_backfilling(model, tmp_path):
+    endpoints = "elanus.model.allowedEndpoints=http://127.0.0.1:*"
+    with standalone(tmp_path / "east", endpoints) as east, standalone(tmp_path / "west", "msgChannel.chanNamePrefix.cluster=west") as west:
+        notes = Collection(east, [TEXT, VECTOR])
+        notes("entities/insert", data=[{"id": 1, "text": "one"}])
+        east.run("replication", "add", "--target", west.uri)
+        notes.add_embedding(model)
+        notes("collections/flush")
+        wait_for("the backfill", lambda: notes.index_state() == "Finished")
+        with pytest.raises(CallFailed, match="while there are secondaries"):
+            notes("collections/drop_function", functionName="new")
+        notes("collections/drop_function_field", functionName="new")
+
+
 def test_a_function_is_not_dropped_before_it_has_embedded_an_import(server, model):
     notes = Collection(server, [TEXT, VECTOR])
     server.put_object("notes.json", json.dumps([{"id": 1, "text": "one"}]).encode())

@@ -229,21 +229,31 @@ class ModeledCollection:
         self.has_function = not self.has_function
         self.trace[-1] += f" {self.has_function}"
         if not self.has_function:
-            self.call("collections/drop_function", functionName="embed")
+            try:
+                self.call("collections/drop_function", functionName="embed")
+            except CallFailed as failure:
+                if "while there are secondaries" not in str(failure):
+                    raise
+                self.has_function = True
             return
         self.take_sent_texts()
         params = {"provider": "tei", "endpoint": f"http://127.0.0.1:{self.embedder.server_port}"}
         function = {"name": "embed", "type": "TextEmbedding", "inputFieldNames": ["text"], "outputFieldNames": ["e"], "params": params}
         self.call("collections/add_function", function=function)
         self.flush()
-        wait_for("the backfill", lambda: self.call("indexes/describe", indexName="e")[0]["indexState"] == "Finished", **POLLING)
-        # Unlike a query, a search waits until the rewritten segments are served.
-        self.call("entities/search", annsField="e", data=[[0, 0]], consistencyLevel="Strong")
+        self.await_backfill(self.server)
         missing = [version.row for version in self.versions if version.row.get("e") is None]
         for row in missing:
             row["e"] = embedding(row["text"])
         if others := self.take_sent_texts() - {row["text"] for row in missing}:
             raise Failure(f"the backfill embedded {others}, whose rows are deleted or have a vector")
+
+    def await_backfill(self, server):
+        index = lambda: server.rest("indexes/describe", collectionName=self.name, indexName="e")[0]
+        wait_for("the backfill", lambda: index()["indexState"] == "Finished", **POLLING)
+        self.load(server, self.name)
+        # Unlike a query, a search waits until the rewritten segments are served.
+        server.rest("entities/search", collectionName=self.name, annsField="e", data=[[0, 0]], consistencyLevel="Strong")
 
     # Jobs
 

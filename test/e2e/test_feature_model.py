@@ -134,6 +134,7 @@ class Group:
         self.each(lambda collection: collection.steps(STEPS_PER_ROUND))
         wait_for("equal clusters", lambda: self.server.run("replication", "verify", "--token", TOKEN), 30, tolerate=Failure)
         self.server.run("replication", "remove", "--target", self.secondary.name, "--token", TOKEN)
+        self.each(lambda collection: collection.await_backfill(self.secondary))
         self.each(lambda collection: collection.verify_copy(self.secondary))
 
     def initial_copy(self):

@@ -73,6 +73,16 @@ final class FunctionDdl {
       }
       case DdlRequest.DropFunction drop -> {
         FunctionSchema old = findByName(functions, drop.name());
+        // Each cluster runs its own backfill, and the drop would end an unfinished one.
+        if (old != null
+            && old.needsBackfillOf(/* schemaVersion= */ 0)
+            && catalog.replicationState().hasSecondaries()) {
+          throw DbException.invalid(
+              "cannot drop function "
+                  + old.name()
+                  + " while there are secondaries, whose backfills may be unfinished; drop its"
+                  + " field too with drop_function_field, or remove the secondaries first");
+        }
         yield old == null ? DdlPlan.NO_OP : planReplace(before, old, /* added= */ null);
       }
     };
