@@ -65,6 +65,7 @@ class Collection:
                    for each in fields if each["dataType"] == "FloatVector"] + list(indexes)
         self("collections/create", schema={"fields": [key, field("n", "Int32", True), *fields], "functions": functions},
              indexParams=indexes, consistencyLevel="Strong", params={"shardsNum": 2})
+        wait_for("the load", lambda: self("collections/get_load_state")["loadState"] == "LoadStateLoaded")
         if properties:
             self("collections/alter_properties", properties=properties)
 
