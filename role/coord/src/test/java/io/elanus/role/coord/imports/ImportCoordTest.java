@@ -104,6 +104,14 @@ class ImportCoordTest {
     fixture.threads.pump();
   }
 
+  private HybridTs nextTimestamp() {
+    return fixture
+        .await(
+            fixture.tso.allocTimestamp(
+                CallContext.background("test"), new AllocTimestamp(1, /* tickFor= */ null)))
+        .first();
+  }
+
   @Test
   void rowsBecomeLiveTogetherOnceEveryFileIsWritten() {
     fixture.dataNode.autoComplete = false;
@@ -129,12 +137,7 @@ class ImportCoordTest {
 
   @Test
   void stampsEarlierFilesWithReservedTimestampsAlsoAfterARestart() {
-    HybridTs before =
-        fixture
-            .await(
-                fixture.tso.allocTimestamp(
-                    CallContext.background("test"), new AllocTimestamp(1, /* tickFor= */ null)))
-            .first();
+    HybridTs before = nextTimestamp();
     fixture.dataNode.stamping = new CompletableFuture<>();
     start("import/a.json", "import/b.json", "import/c.json");
     assertThat(status().phase()).isEqualTo(ImportPhase.IMPORTING);
@@ -302,12 +305,7 @@ class ImportCoordTest {
     assertThat(liveRows()).isZero();
     fixture.restart();
     assertThat(status().phase()).isEqualTo(ImportPhase.UNCOMMITTED);
-    HybridTs before =
-        fixture
-            .await(
-                fixture.tso.allocTimestamp(
-                    CallContext.background("test"), new AllocTimestamp(1, /* tickFor= */ null)))
-            .first();
+    HybridTs before = nextTimestamp();
 
     end(/* commit= */ true);
     end(/* commit= */ true);
