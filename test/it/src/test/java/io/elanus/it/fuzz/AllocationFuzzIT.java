@@ -79,7 +79,7 @@ class AllocationFuzzIT {
     client = new FuzzClient(node.port(), /* token= */ "", findings);
     IndexedCollections.create(client.rest());
     heap = new HeapMonitor(node.memory());
-    idleBytes = heap.sample().unreservedBytes();
+    idleBytes = heap.sampleIdle().unreservedBytes();
   }
 
   @AfterAll
@@ -92,7 +92,7 @@ class AllocationFuzzIT {
   @AfterEach
   void foundAndRetainsNothing() {
     assertThat(findings.report()).as("seed %s", SEED).isEmpty();
-    HeapMonitor.Sample idle = heap.sample();
+    HeapMonitor.Sample idle = heap.sampleIdle();
     assertThat(idle.unreservedBytes() - idleBytes)
         .as("bytes retained with seed %s:%n%s", SEED, idle.evidence())
         .isLessThan(MAX_RETAINED_BYTES);
@@ -164,18 +164,18 @@ class AllocationFuzzIT {
     // Recall is sampled from the first search on that uses the index.
     assertThat(succeeds(Residue.search("").build())).isTrue();
     SoftAssertions softly = new SoftAssertions();
-    HeapMonitor.Sample before = heap.sample();
     for (Residue residue : Residue.values()) {
+      heap.emptyCaches();
+      HeapMonitor.Sample before = heap.sampleIdle();
       for (int i = 0; i < Scale.of(1, 10) * residue.requests; i++) {
         FuzzRequest request = residue.request(client, i);
         assertThat(request.send("", Duration.ofMinutes(1)).join()).as("%s", residue).isTrue();
       }
-      HeapMonitor.Sample after = heap.sample();
+      HeapMonitor.Sample after = heap.sampleIdle();
       softly
           .assertThat(after.unreservedBytes() - before.unreservedBytes())
           .as("bytes left by %s:%n%s", residue, after.evidence())
           .isLessThan(MAX_RESIDUE_BYTES);
-      before = after;
     }
     softly.assertAll();
   }

@@ -3,6 +3,7 @@ package io.elanus.it.fuzz;
 import com.sun.management.ThreadMXBean;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.MemoryUse;
+import io.elanus.base.memory.SharedCache;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.SystemClock;
 import java.lang.management.ManagementFactory;
@@ -69,8 +70,30 @@ final class HeapMonitor {
         : new Sample(worst.unreservedBytes - sample().unreservedBytes, worst.evidence);
   }
 
+  /// Measures the heap once no request has a reservation. A reservation is released after the
+  /// response is sent, and until then it would be subtracted from a heap that no longer holds it.
+  Sample sampleIdle() {
+    Deadline deadline = Deadline.after(SystemClock.INSTANCE, RELEASE_TIMEOUT);
+    while (budget.pool(MemoryUse.REQUESTS).reservedBytes() > 0) {
+      if (deadline.hasPassed(SystemClock.INSTANCE)) {
+        throw new AssertionError("an idle server still holds memory:\n" + sample().evidence);
+      }
+      LockSupport.parkNanos(POLL_NANOS);
+    }
+    return sample();
+  }
+
+  /// Evicts all entries. Their weights are upper bounds, so a later eviction would look like a
+  /// leak.
+  void emptyCaches() {
+    for (SharedCache cache : List.of(budget.requestCache(), budget.segmentCache())) {
+      cache.charge(cache.capacityBytes());
+      cache.charge(-cache.capacityBytes());
+    }
+  }
+
   /// Collects the garbage and measures the heap.
-  Sample sample() {
+  private Sample sample() {
     long reserved = reservedBytes();
     String stacks = stacks();
     // A line has a rank, the instances, their bytes and the class. Fillers are gaps in the heap.
