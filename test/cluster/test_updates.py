@@ -219,6 +219,21 @@ def test_a_compaction_lets_a_function_be_dropped_whose_backfill_skipped_rows(ser
     assert notes.values("new") == {key: [4, 1] for key in range(1, 20)}
 
 
+def test_dropping_a_function_embeds_the_rows_that_a_removed_ttl_brought_back(server, model):
+    notes = Collection(server, [TEXT, VECTOR, field("until", "Timestamptz", True)],
+                       properties={"ttl_field": "until", "elanus.history.seconds": "3600", "collection.autocompaction.enabled": "false"})
+    expiry = datetime.datetime.now(datetime.UTC) - datetime.timedelta(minutes=1)
+    notes("entities/insert", data=[{"id": key, "text": "text", "until": None if key else expiry.isoformat()} for key in range(20)])
+    notes("collections/flush")
+    notes.add_embedding(model)
+    wait_for("the backfill", lambda: notes.index_state() == "Finished")
+    notes("collections/drop_properties", propertyKeys=["ttl_field", "elanus.history.seconds"])
+    assert notes.values("new")[0] is None
+
+    notes("collections/drop_function", functionName="new")
+    wait_for("the compacted segment", lambda: notes.values("new") == {key: [4, 1] for key in range(20)})
+
+
 def test_a_function_is_not_dropped_while_a_secondary_may_be_backfilling(model, tmp_path):
     endpoints = "elanus.model.allowedEndpoints=http://127.0.0.1:*"
     with standalone(tmp_path / "east", endpoints) as east, standalone(tmp_path / "west", "msgChannel.chanNamePrefix.cluster=west") as west:

@@ -15,6 +15,9 @@ import io.elanus.role.proxy.validation.SchemaValidator;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataCoordService;
+import io.elanus.wire.service.DataCoordService.CompactCollection;
+import io.elanus.wire.service.DataCoordService.CompactionOptions;
+import io.elanus.wire.service.DataCoordService.CompactionStatus;
 import io.elanus.wire.service.DataCoordService.FlushState;
 import io.elanus.wire.service.DdlRequest;
 import java.util.ArrayList;
@@ -98,7 +101,7 @@ final class FunctionDdlValidator {
                 .pollUntil(
                     context, () -> data.flushState(context, state).thenApply(FlushState::flushed)))
         .thenCompose(_ -> data.segments(context, new DataCoordService.ListSegments(id)))
-        .thenAccept(live -> {
+        .thenCompose(live -> {
           if (live.segments().stream()
               .anyMatch(segment -> function.needsBackfillOf(segment.stats().schemaVersion()))) {
             throw DbException.invalid(
@@ -107,15 +110,42 @@ final class FunctionDdlValidator {
                     + " during its backfill; wait for that, or drop its field too with"
                     + " drop_function_field");
           }
-          if (mayReturnSkippedRows(collection.meta())
-              && live.segments().stream().anyMatch(each -> each.stats().backfilledRows() > 0)) {
+          if (live.segments().stream().allMatch(each -> each.stats().backfilledRows() == 0)) {
+            return CompletableFuture.completedFuture(null);
+          }
+          if (mayReturnSkippedRows(collection.meta())) {
             throw DbException.invalid(
                 "cannot drop function "
                     + function.name()
                     + " while rows that a backfill skipped as deleted or expired are stored; call"
                     + " compact once they have left the history, or use drop_function_field");
           }
+          return embedReturnedRows(context, id, function);
         });
+  }
+
+  /// Compacts the collection, which embeds the skipped rows that the removal of a TTL brought back.
+  private CompletableFuture<Void> embedReturnedRows(
+      CallContext context, CollectionId id, FunctionSchema function) {
+    DataCoordService data = deps.services().data();
+    return data.compact(context, new CompactCollection(id, CompactionOptions.DEFAULT))
+        .thenApply(started -> new DataCoordService.FindCompaction(started.compactionId()))
+        .thenCompose(job ->
+            deps.retry()
+                .pollUntil(
+                    context,
+                    () ->
+                        data.compactionStatus(context, job)
+                            .thenApply(status -> hasSucceeded(status, function))));
+  }
+
+  private static boolean hasSucceeded(CompactionStatus status, FunctionSchema function) {
+    if (status.failed() > 0) {
+      throw DbException.invalid(
+          "cannot drop function %s, because the compaction that completes its output failed; correct that, or use drop_function_field"
+              .formatted(function.name()));
+    }
+    return status.completed();
   }
 
   /// Returns whether a read of the past or a longer TTL could show a deleted or expired row.
