@@ -147,6 +147,7 @@ def test_a_failed_backfill_keeps_neither_a_dropped_field_nor_other_segments_from
     wait_for("the removal", lambda: not files_of_gone(server, client, name))
     compact(client, name)
 
-    assert sorted(each.num_rows for each in client.list_persistent_segments(name)) == [1, 2]
+    # An automatic compaction may have taken the segments first.
+    wait_for("the merge", lambda: sorted(each.num_rows for each in client.list_persistent_segments(name)) == [1, 2])
     assert [row["new"] is None for row in client.query(name, "id >= 0", ["new"])] == [True, False, False]
     assert client.describe_index(name, "new")["state"] != "Finished"
