@@ -19,9 +19,11 @@ class Launcher(Server):
 
     def __init__(self, directory):
         environment = os.environ | {"JAVA_OPTS": "-XX:TieredStopAtLevel=1", "ELANUS_PROXY_MAXDIMENSION": "8"}
-        # A shell starts background jobs with SIGINT ignored, which their children inherit.
+        # A shell starts background jobs with SIGINT ignored, which children inherit, unlike a handler. A preexec_fn would
+        # run gRPC's fork handlers, which can abort the child.
+        signal.signal(signal.SIGINT, signal.default_int_handler)
         super().__init__(directory / "data", directory / "cluster.log", ["rootCoord.dmlChannelNum=2"], mode="cluster", ports=(0, 0),
-                         environment=environment, preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL))
+                         environment=environment)
 
     def await_ready(self):
         self.uri = self.await_output(r"elanus ready: (\S+)")[1]
