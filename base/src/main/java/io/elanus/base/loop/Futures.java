@@ -1,7 +1,10 @@
 package io.elanus.base.loop;
 
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import java.util.Collection;
 import java.util.List;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -26,6 +29,19 @@ public final class Futures {
       cause = cause.getCause();
     }
     return cause;
+  }
+
+  /// Converts the failure of a future to a [DbException]. Unknown exceptions become UNEXPECTED.
+  public static DbException errorOf(Throwable failure) {
+    Throwable cause = unwrap(failure);
+    return switch (cause) {
+      case DbException error -> error;
+      case RejectedExecutionException full ->
+          DbException.of(ErrorCode.TOO_MANY_REQUESTS).causedBy(full);
+      case CancellationException cancelled ->
+          DbException.of(ErrorCode.CANCELED).causedBy(cancelled);
+      default -> DbException.unexpected(String.valueOf(cause.getMessage()), cause);
+    };
   }
 
   /// Returns the future of `call`, or a failed one if it throws a [RuntimeException].

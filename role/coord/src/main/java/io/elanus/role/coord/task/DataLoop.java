@@ -15,10 +15,12 @@ import io.elanus.wire.service.CallContext;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// The coordinator's *data loop*: the event loop of `DataCoord`, `QueryCoord` and `ImportCoord`.
 /// Remote calls, blocking work and timers run off the loop, and each ends in exactly one callback
@@ -121,6 +123,66 @@ public final class DataLoop {
   /// Runs `task` on the loop after `delay`.
   public Timers.Cancellable schedule(Duration delay, Runnable task) {
     return scheduler.schedule(delay, task);
+  }
+
+  /// Returns a future that mirrors `future` but completes in a new task on the loop. It fails only
+  /// with a [DbException].
+  public <T> CompletableFuture<T> onLoop(CompletableFuture<T> future) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    finish(future, (value, error) -> Futures.complete(result, value, error));
+    return result;
+  }
+
+  /// Ends a chain of futures: passes the value, or else the error, to `last` in a new task on the
+  /// loop. What `last` throws is a fault, whereas a future would swallow it.
+  public <T> void finish(CompletableFuture<T> future, BiConsumer<T, @Nullable DbException> last) {
+    future.whenComplete((value, failure) ->
+        post(() -> last.accept(value, failure == null ? null : Futures.errorOf(failure))));
+  }
+
+  /// Calls another role. The future completes [on the loop][#onLoop]. After `timeout` it fails with
+  /// DEADLINE_EXCEEDED, and a late response is discarded.
+  ///
+  /// @param description identifies the call in logs and error messages
+  public <T> CompletableFuture<T> rpc(
+      String description, Duration timeout, Function<CallContext, CompletableFuture<T>> call) {
+    CallContext context = new CallContext(Deadline.after(clock, timeout), description);
+    return onLoop(withTimeout(description, timeout, Futures.call(() -> call.apply(context))));
+  }
+
+  /// Like the other `rpc`, but the future fails as soon as `cancellation` is cancelled. The callee
+  /// is cancelled then, and also when the call fails or times out.
+  public <T> CompletableFuture<T> rpc(
+      String description,
+      Duration timeout,
+      Cancellation cancellation,
+      Function<CallContext, CompletableFuture<T>> call) {
+    Cancellation callee = new Cancellation();
+    CallContext context =
+        new CallContext(Deadline.after(clock, timeout), description).withCancellation(callee);
+    CompletableFuture<T> response = new CompletableFuture<>();
+    Cancellation.Registration registration = cancellation.onCancel(response::completeExceptionally);
+    if (!response.isDone()) {
+      Futures.forward(Futures.call(() -> call.apply(context)), response);
+    }
+    return onLoop(
+        withTimeout(description, timeout, response)
+            .whenComplete((_, failure) -> {
+              registration.close();
+              if (failure != null) {
+                callee.cancel(Futures.errorOf(failure));
+              }
+            }));
+  }
+
+  private <T> CompletableFuture<T> withTimeout(
+      String description, Duration timeout, CompletableFuture<T> response) {
+    return timeouts.withTimeout(
+        timeout,
+        response,
+        () ->
+            DbException.withMessageSuffix(
+                ErrorCode.DEADLINE_EXCEEDED, description + " took more than " + timeout));
   }
 
   /// Passes the outcome of `future` to `callback` in a new task on the loop.
