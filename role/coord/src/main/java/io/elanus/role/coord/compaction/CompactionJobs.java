@@ -5,14 +5,12 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.engine.storage.meta.KeyValue;
-import io.elanus.engine.storage.meta.RangeResult;
 import io.elanus.role.coord.context.FencedStore;
 import io.elanus.role.coord.context.MetadataBudget;
 import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.SegmentCatalog;
 import io.elanus.role.coord.segment.SegmentChange;
 import io.elanus.role.coord.segment.SegmentRecord;
-import io.elanus.role.coord.task.CallOutcome;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.role.coord.task.IdPool;
 import io.elanus.wire.codec.WireJson;
@@ -66,22 +64,15 @@ public final class CompactionJobs {
 
   /// Reads the persisted jobs. Call [#resume] afterwards to continue them.
   public CompletableFuture<Void> open() {
-    CompletableFuture<Void> done = new CompletableFuture<>();
-    loop.whenComplete(
-        store.prefix(KEY_PREFIX),
-        outcome -> {
-          switch (outcome) {
-            case CallOutcome.Failure<RangeResult>(var error) -> done.completeExceptionally(error);
-            case CallOutcome.Success<RangeResult>(var range) -> {
+    return store
+        .prefix(KEY_PREFIX)
+        .thenCompose(range ->
+            loop.run(() -> {
               for (KeyValue entry : range.entries()) {
                 CompactionJob job = WireJson.read(entry.value(), CompactionJob.class);
                 jobs.put(job.id(), job);
               }
-              done.complete(null);
-            }
-          }
-        });
-    return done;
+            }));
   }
 
   /// Resubmits the unfinished steps. A step fails if one of its inputs is no longer live.
@@ -169,15 +160,15 @@ public final class CompactionJobs {
       CompactionJob job, CompletableFuture<CompactionStarted> response, Runnable callback) {
     // Register the job first, so that a concurrent request finds it.
     jobs.put(job.id(), job);
-    loop.whenComplete(
+    loop.finish(
         segments.change(
             job.collectionId(),
             (_, change) -> {
               change.put(keyOf(job), WireJson.write(job));
               return true;
             }),
-        outcome -> {
-          if (outcome instanceof CallOutcome.Failure<Boolean>(var error)) {
+        (_, error) -> {
+          if (error != null) {
             jobs.remove(job.id());
             response.completeExceptionally(error);
             return;

@@ -29,7 +29,6 @@ import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.role.coord.segment.SegmentSealer;
 import io.elanus.role.coord.segment.SegmentUsage;
 import io.elanus.role.coord.segment.SnapshotCapturer;
-import io.elanus.role.coord.task.CallOutcome;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.role.coord.task.IdPool;
 import io.elanus.wire.meta.CollectionMeta;
@@ -317,11 +316,10 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
     /// The outcome is ignored, because the next check repeats the request.
     @Override
     public void requestFlush(CollectionMeta collection) {
-      loop.call(
+      loop.rpc(
           "flush collection " + collection.id() + " for a compaction",
           Duration.ofSeconds(10),
-          context -> sealer.seal(context, collection),
-          _ -> {});
+          context -> sealer.seal(context, collection));
     }
 
     @Override
@@ -371,10 +369,10 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
               }
               return true;
             });
-    loop.whenComplete(
+    loop.finish(
         committed,
-        outcome -> {
-          if (outcome instanceof CallOutcome.Success<Boolean>(var added) && added) {
+        (added, error) -> {
+          if (error == null && added) {
             metrics.onImported(imported);
             indexing.scheduleMissing(id);
             listener.notifyAllShards(catalog.collection(id));

@@ -10,7 +10,6 @@ import io.elanus.role.coord.index.IndexScheduler;
 import io.elanus.role.coord.segment.SchedulerDeps;
 import io.elanus.role.coord.segment.SegmentCatalog;
 import io.elanus.role.coord.segment.SegmentListener;
-import io.elanus.role.coord.task.CallOutcome;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.SegmentMeta;
@@ -77,10 +76,10 @@ final class FlushReportHandler {
               change.put(retirement.initialRecord(state, segment.withState(SegmentState.FLUSHED)));
               return true;
             });
-    loop.whenComplete(
+    loop.finish(
         committed,
-        outcome -> {
-          if (outcome instanceof CallOutcome.Success<Boolean>(var isNew) && isNew) {
+        (isNew, error) -> {
+          if (error == null && isNew) {
             metrics.onFlushed(segment);
             indexing.scheduleMissing(id);
             listener.onSegmentsChanged(id, segment.location().vchannel());
@@ -108,10 +107,10 @@ final class FlushReportHandler {
               change.put(delta);
               return true;
             });
-    loop.whenComplete(
+    loop.finish(
         committed,
-        outcome -> {
-          if (outcome instanceof CallOutcome.Success<Boolean>(var isNew) && isNew) {
+        (isNew, error) -> {
+          if (error == null && isNew) {
             listener.onSegmentsChanged(id, delta.vchannel());
             compaction.requestCheck(id);
           }
@@ -142,10 +141,10 @@ final class FlushReportHandler {
                           previous.truncationTick(), previous.emptyCompactionTick()));
               return true;
             });
-    loop.whenComplete(
+    loop.finish(
         committed,
-        outcome -> {
-          if (outcome instanceof CallOutcome.Success<Boolean>(var moved) && moved) {
+        (moved, error) -> {
+          if (error == null && moved) {
             listener.onSegmentsChanged(id, checkpoint.vchannel());
             gc.collect(id);
             if (!segments.of(id).deltas().isEmpty()) {

@@ -13,7 +13,6 @@ import io.elanus.role.coord.segment.SegmentCatalog;
 import io.elanus.role.coord.segment.SegmentListener;
 import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.role.coord.segment.SegmentUsage;
-import io.elanus.role.coord.task.CallOutcome;
 import io.elanus.role.coord.task.Coalescer;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.meta.CollectionMeta;
@@ -80,7 +79,7 @@ final class SegmentRetirement {
     if (catalog.storedCollection(id) == null) {
       return;
     }
-    loop.whenComplete(
+    loop.finish(
         segments.change(
             id,
             (state, change) -> {
@@ -95,8 +94,8 @@ final class SegmentRetirement {
               }
               return dropped;
             }),
-        outcome -> {
-          if (outcome instanceof CallOutcome.Success<Integer>(var dropped) && dropped > 0) {
+        (dropped, error) -> {
+          if (error == null && dropped > 0) {
             cancelObsoleteTasks();
             listener.notifyAllShards(catalog.collection(id));
             gc.collect(id);
@@ -130,7 +129,7 @@ final class SegmentRetirement {
     if (!any) {
       return;
     }
-    loop.whenComplete(
+    loop.finish(
         segments.change(
             id,
             (state, change) -> {
@@ -143,8 +142,8 @@ final class SegmentRetirement {
               }
               return dropped;
             }),
-        outcome -> {
-          if (outcome instanceof CallOutcome.Success<Integer>(var dropped) && dropped > 0) {
+        (dropped, error) -> {
+          if (error == null && dropped > 0) {
             gc.collect(id);
             dropReplacedNow(id);
           }
@@ -162,7 +161,7 @@ final class SegmentRetirement {
       return;
     }
     List<String> paths = new ArrayList<>();
-    loop.whenComplete(
+    loop.finish(
         segments.change(
             id,
             (state, change) -> {
@@ -184,8 +183,8 @@ final class SegmentRetirement {
               }
               return changed;
             }),
-        outcome -> {
-          if (outcome instanceof CallOutcome.Success<Integer>(var changed) && changed > 0) {
+        (changed, error) -> {
+          if (error == null && changed > 0) {
             paths.forEach(gc::discard);
             listener.notifyAllShards(catalog.collection(id));
             detachDroppedIndexes(id);
@@ -195,7 +194,7 @@ final class SegmentRetirement {
 
   /// Removes an unreadable index file from its segment's record and schedules a rebuild.
   void detachCorruptIndex(CollectionId collection, SegmentId segment, String path) {
-    loop.whenComplete(
+    loop.finish(
         segments.change(
             collection,
             (state, change) -> {
@@ -211,8 +210,8 @@ final class SegmentRetirement {
               }
               return false;
             }),
-        outcome -> {
-          if (outcome instanceof CallOutcome.Success<Boolean>(var changed) && changed) {
+        (changed, error) -> {
+          if (error == null && changed) {
             gc.discard(path);
             indexing.scheduleMissing(collection);
             listener.notifyAllShards(catalog.collection(collection));

@@ -19,7 +19,6 @@ import io.elanus.role.coord.segment.SegmentCatalog;
 import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.role.coord.segment.SegmentUsage;
 import io.elanus.role.coord.segment.SnapshotCapturer;
-import io.elanus.role.coord.task.CallOutcome;
 import io.elanus.role.coord.task.Coalescer;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.meta.CollectionMeta;
@@ -211,20 +210,19 @@ public final class GarbageCollector {
           }
           return count;
         };
-    loop.whenComplete(
+    loop.finish(
         guard.beforeDelete().thenCompose(_ -> loop.blocking(deletion)),
-        outcome -> {
-          switch (outcome) {
-            case CallOutcome.Success<Integer> _ -> onDeleted.run();
-            case CallOutcome.Failure<Integer>(var error) -> {
-              log.atWarn()
-                  .addKeyValue("prefixes", prefixes)
-                  .addKeyValue("reason", error.getMessage())
-                  .log("failed to delete objects; retrying");
-              if (!closed) {
-                loop.schedule(RETRY_DELAY, () -> delete(prefixes, keys, onDeleted));
-              }
-            }
+        (_, error) -> {
+          if (error == null) {
+            onDeleted.run();
+            return;
+          }
+          log.atWarn()
+              .addKeyValue("prefixes", prefixes)
+              .addKeyValue("reason", error.getMessage())
+              .log("failed to delete objects; retrying");
+          if (!closed) {
+            loop.schedule(RETRY_DELAY, () -> delete(prefixes, keys, onDeleted));
           }
         });
   }
@@ -287,7 +285,7 @@ public final class GarbageCollector {
 
   /// Removes a segment's record if the checkpoint has passed its rows and no record refers to it.
   private void removeRecord(CollectionId collection, SegmentId segment) {
-    loop.whenComplete(
+    loop.finish(
         segments.change(
             collection,
             (state, change) -> {
@@ -307,8 +305,8 @@ public final class GarbageCollector {
               change.remove(segment);
               return true;
             }),
-        outcome -> {
-          if (outcome instanceof CallOutcome.Success<Boolean>(var isRemoved)
+        (isRemoved, error) -> {
+          if (error == null
               && isRemoved
               && filesDeleted.remove(segment)) {
             collect(collection); // The record of its successor may be removable now.
@@ -328,7 +326,7 @@ public final class GarbageCollector {
   }
 
   private void removeDelta(CollectionId collection, DeltaLogMeta delta) {
-    loop.whenComplete(
+    loop.finish(
         segments.change(
             collection,
             (state, change) -> {
@@ -340,8 +338,8 @@ public final class GarbageCollector {
               change.removeDelta(delta.id());
               return true;
             }),
-        outcome -> {
-          if (outcome instanceof CallOutcome.Success<Boolean>(var isRemoved) && isRemoved) {
+        (isRemoved, error) -> {
+          if (error == null && isRemoved) {
             discard(delta.path());
           }
         });
@@ -432,16 +430,16 @@ public final class GarbageCollector {
         directoriesOf(id),
         List.of(),
         () ->
-            loop.whenComplete(
+            loop.finish(
                 segments.change(
                     id,
                     (_, change) -> {
                       change.removeAll();
                       return true;
                     }),
-                outcome -> {
+                (_, error) -> {
                   deleting.remove(id);
-                  if (outcome instanceof CallOutcome.Success<Boolean>) {
+                  if (error == null) {
                     removed.add(id);
                     if (removed.size() > MAX_REMOVED_COLLECTIONS) {
                       dropping.remove(removed.removeFirst());
@@ -463,18 +461,18 @@ public final class GarbageCollector {
   /// scan.
   private void scan() {
     Set<String> expected = livePaths();
-    loop.runBlocking(
-        () -> {
+    loop.finish(
+        loop.blocking(() -> {
           TreeMap<String, Long> found = new TreeMap<>();
           list(ObjectPaths.SEGMENTS, DATA_PATH_DEPTH, found);
           list(ObjectPaths.INDEXES, DATA_PATH_DEPTH, found);
           list(ObjectPaths.DELTAS, DATA_PATH_DEPTH, found);
           list(FileResourceMeta.DIRECTORY, FILE_RESOURCE_PATH_DEPTH, found);
           return found;
-        },
-        outcome -> {
+        }),
+        (found, error) -> {
           // Read the catalog after the listing, so that it covers concurrent writes.
-          if (outcome instanceof CallOutcome.Success<TreeMap<String, Long>>(var found)) {
+          if (error == null) {
             expected.retainAll(livePaths());
             removeOrphans(found, /* hasMissing= */ !found.keySet().containsAll(expected));
           }

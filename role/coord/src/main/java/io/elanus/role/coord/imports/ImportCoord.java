@@ -412,12 +412,12 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   /// Stops the job's writes on all DataNodes. Embedding a file could otherwise take hours more.
   private void stopWriting(HybridTs ts) {
     for (NodeId node : deps.nodes().nodes()) {
+      // Best effort: the result of a task that keeps running is ignored.
       deps.loop()
-          .call(
+          .rpc(
               "stop import",
               STOP_TIMEOUT,
-              context -> deps.nodes().node(node).stopImport(context, new StopImport(ts)),
-              _ -> {}); // Best effort: the result of a task that keeps running is ignored.
+              context -> deps.nodes().node(node).stopImport(context, new StopImport(ts)));
     }
   }
 

@@ -7,7 +7,6 @@ import io.elanus.base.time.Timers;
 import io.elanus.role.coord.broadcast.AckedBroadcast;
 import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.SegmentRecord;
-import io.elanus.role.coord.task.CallOutcome;
 import io.elanus.role.coord.task.DataNodeSlots;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.CollectionMeta;
@@ -254,15 +253,10 @@ final class ImportRun {
   /// Broadcasts the job's outcome, whose callback continues the job.
   private void publish(CollectionMeta collection, Message.Broadcast outcome) {
     publishing = true;
-    deps.loop()
-        .call(
-            "end import " + job.id(),
-            PUBLISH_TIMEOUT,
-            context ->
-                deps.outcomes()
-                    .publish(context, job.id(), collection, outcome)
-                    .thenApply(_ -> true),
-            _ -> {
+    CompletableFuture<?> published =
+        deps.loop().rpc("end import " + job.id(), PUBLISH_TIMEOUT,
+            context -> deps.outcomes().publish(context, job.id(), collection, outcome));
+    deps.loop().finish(published, (_, _) -> {
               publishing = false;
               if (!closed && !job.isCommitted() && !job.phase().isFinished()) {
                 scheduleStep(STORE_RETRY_DELAY);
@@ -365,13 +359,13 @@ final class ImportRun {
     commitRequested = true;
     CompletableFuture<Void> saved = beginSave();
     deps.loop()
-        .whenComplete(
+        .finish(
             allocateTimestamp(),
-            outcome -> {
-              switch (outcome) {
-                case CallOutcome.Success<TimestampRange>(var range) ->
-                    save(job.withTimestamp(range.last()).withPhase(ImportPhase.COMMITTING));
-                case CallOutcome.Failure<TimestampRange> _ -> endSave(job, outcome);
+            (range, error) -> {
+              if (error == null) {
+                save(job.withTimestamp(range.last()).withPhase(ImportPhase.COMMITTING));
+              } else {
+                endSave(job, error);
               }
             });
     return saved;
@@ -387,7 +381,7 @@ final class ImportRun {
   /// this coordinator has been deposed.
   private CompletableFuture<Void> save(ImportJob next) {
     CompletableFuture<Void> saved = beginSave();
-    deps.loop().whenComplete(deps.store().putJob(next), outcome -> endSave(next, outcome));
+    deps.loop().finish(deps.store().putJob(next), (_, error) -> endSave(next, error));
     return saved;
   }
 
@@ -399,10 +393,10 @@ final class ImportRun {
     return pendingSave;
   }
 
-  private void endSave(ImportJob next, CallOutcome<?> outcome) {
+  private void endSave(ImportJob next, @Nullable DbException error) {
     CompletableFuture<Void> saved = Objects.requireNonNull(pendingSave);
     pendingSave = null;
-    if (outcome instanceof CallOutcome.Failure<?>(var error)) {
+    if (error != null) {
       onSaveFailed(error);
       saved.completeExceptionally(error);
     } else {
@@ -461,13 +455,13 @@ final class ImportRun {
     beginSave();
     registrationStarted = true; // Even if the write reports a failure, the rows may be live.
     deps.loop()
-        .whenComplete(
+        .finish(
             deps.dataCoord()
                 .addImported(
                     collection(),
                     all.subList(job.registered(), to),
                     change -> ImportJobStore.addJob(next, change::put)),
-            outcome -> endSave(next, outcome));
+            (_, error) -> endSave(next, error));
   }
 
   /// Admits the segments to query views once all are indexed and loaded, and completes the job once

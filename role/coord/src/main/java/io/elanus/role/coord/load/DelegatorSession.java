@@ -6,10 +6,10 @@ import io.elanus.base.error.Invariant;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.RetryPolicy;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.HybridTs;
-import io.elanus.role.coord.task.CallOutcome;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DelegatorService;
@@ -215,7 +215,7 @@ final class DelegatorSession {
                 .status(context, new FindShardStatus(vchannel, replica))
                 .thenApply(Optional::of)
                 .exceptionallyCompose(failure ->
-                    isShardLost(CallOutcome.errorOf(failure))
+                    isShardLost(Futures.errorOf(failure))
                         ? CompletableFuture.completedFuture(Optional.empty())
                         : CompletableFuture.failedFuture(failure)),
         (Optional<ShardStatus> status) -> {
@@ -407,22 +407,19 @@ final class DelegatorSession {
     Invariant.check(!isCallInFlight(), "a call for %s is already in flight", vchannel);
     Object token = new Object();
     callInFlight = token;
-    loop.call(
-        description,
-        timeout,
-        call,
-        (CallOutcome<T> outcome) -> {
+    loop.finish(
+        loop.rpc(description, timeout, call),
+        (value, error) -> {
           if (!token.equals(callInFlight)) {
             return; // The channel has moved since.
           }
           callInFlight = null;
-          switch (outcome) {
-            case CallOutcome.Success<T>(var value) -> {
-              failures = 0;
-              failureReason = null;
-              onSuccess.accept(value);
-            }
-            case CallOutcome.Failure<T>(var error) -> onFailure(description, error);
+          if (error == null) {
+            failures = 0;
+            failureReason = null;
+            onSuccess.accept(value);
+          } else {
+            onFailure(description, error);
           }
           onCallFinished.run();
         });

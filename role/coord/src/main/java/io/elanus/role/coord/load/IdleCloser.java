@@ -3,7 +3,6 @@ package io.elanus.role.coord.load;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.Futures;
-import io.elanus.role.coord.task.CallOutcome;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DelegatorService.FindShardStatus;
 import io.elanus.wire.service.DelegatorService.ShardStatus;
@@ -66,12 +65,12 @@ final class IdleCloser {
   }
 
   private void closeIfIdle(CollectionLoad load) {
-    context.loop.call(
+    context.loop.finish(context.loop.rpc(
         "idle time of collection " + load.id(),
         context.config.channelTimeout(),
-        call -> idleTime(call, load),
-        (CallOutcome<Duration> outcome) -> {
-          if (!(outcome instanceof CallOutcome.Success<Duration>(var idle))) {
+        call -> idleTime(call, load)),
+        (idle, error) -> {
+          if (error != null) {
             // A delegator that has lost its shard must be watched again before it can be idle.
             load.shards().forEach(shard -> shard.probe(DelegatorSession.PROBE_INTERVAL));
             return;

@@ -19,7 +19,6 @@ import io.elanus.role.coord.datacoord.DataCoord;
 import io.elanus.role.coord.segment.SegmentListener;
 import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.role.coord.segment.SegmentUsage;
-import io.elanus.role.coord.task.CallOutcome;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
@@ -302,15 +301,12 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     if (shard != null) {
       shard.releaseStrays(node, segmentIds);
     } else if (collection == null) {
-      loop.call(
+      ReleaseSegments request = new ReleaseSegments(segmentIds, loadContext.epoch);
+      // The next inventory retries a failure.
+      loop.rpc(
           "release segments " + segmentIds,
           config.segmentTimeout(),
-          context ->
-              loadContext
-                  .queryNodes
-                  .node(node)
-                  .release(context, new ReleaseSegments(segmentIds, loadContext.epoch)),
-          (CallOutcome<Done> _) -> {}); // The next inventory retries a failure.
+          context -> loadContext.queryNodes.node(node).release(context, request));
     }
   }
 

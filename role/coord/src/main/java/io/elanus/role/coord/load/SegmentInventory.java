@@ -2,9 +2,7 @@ package io.elanus.role.coord.load;
 
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
-import io.elanus.role.coord.task.CallOutcome;
 import io.elanus.wire.service.QueryNodeService.HeldSegment;
-import io.elanus.wire.service.QueryNodeService.HeldSegments;
 import io.elanus.wire.service.QueryNodeService.ListHeldSegments;
 import io.elanus.wire.service.QueryNodeService.SegmentState;
 import java.time.Duration;
@@ -189,16 +187,12 @@ final class SegmentInventory {
       boolean withState,
       Consumer<List<HeldSegment>> onListed,
       Runnable onFailure) {
-    context.loop.call(
-        "segments of node " + id,
-        timeout,
-        call ->
-            context
-                .queryNodes
-                .node(id)
-                .segments(call, new ListHeldSegments(context.epoch, withState)),
-        (CallOutcome<HeldSegments> outcome) -> {
-          if (outcome instanceof CallOutcome.Success<HeldSegments>(var held)) {
+    ListHeldSegments request = new ListHeldSegments(context.epoch, withState);
+    context.loop.finish(
+        context.loop.rpc(
+            "segments of node " + id, timeout, call -> context.queryNodes.node(id).segments(call, request)),
+        (held, error) -> {
+          if (error == null) {
             record(id, held.segments().stream().map(HeldSegment::id).toList());
             held.segments().stream()
                 .filter(HeldSegment::suspect)

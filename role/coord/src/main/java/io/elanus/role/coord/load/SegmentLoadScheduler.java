@@ -13,14 +13,12 @@ import io.elanus.role.coord.load.SegmentDistribution.LoadedCopy;
 import io.elanus.role.coord.load.SegmentDistribution.LoadedFiles;
 import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.SegmentRecord;
-import io.elanus.role.coord.task.CallOutcome;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.LoadModes;
 import io.elanus.wire.meta.SegmentIndexMeta;
 import io.elanus.wire.meta.SegmentMeta;
-import io.elanus.wire.service.Done;
 import io.elanus.wire.service.QueryNodeService.LoadSegment;
 import io.elanus.wire.service.QueryNodeService.ReleaseSegments;
 import io.elanus.wire.service.QueryNodeService.SegmentLoaded;
@@ -197,18 +195,17 @@ final class SegmentLoadScheduler {
         loadContext.dataCoord.segmentCatalog().of(collection).deltasFor(record.meta());
     LoadSegment request = new LoadSegment(target, deltas, modes(record, copy));
     distribution.onLoadStarted(id, node);
-    loadContext.loop.call(
-        "load segment " + id,
-        loadContext.config.segmentTimeout(),
-        context -> loadContext.queryNodes.node(node).load(context, request),
-        (CallOutcome<SegmentLoaded> outcome) -> {
-          switch (outcome) {
-            case CallOutcome.Success<SegmentLoaded>(var response) ->
-                onLoaded(request, copy, response);
-            case CallOutcome.Failure<SegmentLoaded>(var error) -> {
-              distribution.onLoadFinished(id, node, /* loaded= */ null);
-              onLoadFailed(request, copy, error);
-            }
+    loadContext.loop.finish(
+        loadContext.loop.rpc(
+            "load segment " + id,
+            loadContext.config.segmentTimeout(),
+            context -> loadContext.queryNodes.node(node).load(context, request)),
+        (response, error) -> {
+          if (error == null) {
+            onLoaded(request, copy, response);
+          } else {
+            distribution.onLoadFinished(id, node, /* loaded= */ null);
+            onLoadFailed(request, copy, error);
           }
           shard.postStep();
           loadContext.slots.release(node);
@@ -345,28 +342,25 @@ final class SegmentLoadScheduler {
       onReleased(node, segments, callback);
       return;
     }
-    loadContext.loop.call(
-        "release segments " + segments,
-        loadContext.config.segmentTimeout(),
-        context ->
-            loadContext
-                .queryNodes
-                .node(node)
-                .release(context, new ReleaseSegments(segments, loadContext.epoch)),
-        (CallOutcome<Done> outcome) -> {
-          switch (outcome) {
-            case CallOutcome.Success<Done> _ -> onReleased(node, segments, callback);
-            case CallOutcome.Failure<Done>(var error) -> {
-              log.atWarn()
-                  .addKeyValue("node", node)
-                  .addKeyValue("segments", segments)
-                  .addKeyValue("reason", error.getMessage())
-                  .log("failed to release segments; retrying");
-              loadContext.loop.schedule(
-                  loadContext.backoff.delayAfterFailures(attempt),
-                  () -> release(node, segments, attempt + 1, callback));
-            }
+    ReleaseSegments request = new ReleaseSegments(segments, loadContext.epoch);
+    loadContext.loop.finish(
+        loadContext.loop.rpc(
+            "release segments " + segments,
+            loadContext.config.segmentTimeout(),
+            context -> loadContext.queryNodes.node(node).release(context, request)),
+        (_, error) -> {
+          if (error == null) {
+            onReleased(node, segments, callback);
+            return;
           }
+          log.atWarn()
+              .addKeyValue("node", node)
+              .addKeyValue("segments", segments)
+              .addKeyValue("reason", error.getMessage())
+              .log("failed to release segments; retrying");
+          loadContext.loop.schedule(
+              loadContext.backoff.delayAfterFailures(attempt),
+              () -> release(node, segments, attempt + 1, callback));
         });
   }
 

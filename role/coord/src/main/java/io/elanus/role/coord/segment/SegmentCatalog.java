@@ -3,12 +3,11 @@ package io.elanus.role.coord.segment;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.RetryPolicy;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.engine.storage.meta.KeyValue;
-import io.elanus.engine.storage.meta.RangeResult;
 import io.elanus.role.coord.context.FencedStore;
-import io.elanus.role.coord.task.CallOutcome;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.DeltaLogMeta;
@@ -82,26 +81,15 @@ public final class SegmentCatalog {
   }
 
   private <T> CompletableFuture<Void> read(String prefix, Class<T> type, EntryLoader<T> loader) {
-    CompletableFuture<Void> done = new CompletableFuture<>();
-    loop.whenComplete(
-        store.prefix(prefix),
-        outcome -> {
-          switch (outcome) {
-            case CallOutcome.Failure<RangeResult>(var error) -> done.completeExceptionally(error);
-            case CallOutcome.Success<RangeResult>(var range) -> {
-              try {
-                for (KeyValue entry : range.entries()) {
-                  T value = WireJson.read(entry.value(), type);
-                  update(collectionOf(prefix, entry.key()), state -> loader.load(state, value));
-                }
-                done.complete(null);
-              } catch (DbException e) {
-                done.completeExceptionally(e);
+    return store
+        .prefix(prefix)
+        .thenCompose(range ->
+            loop.run(() -> {
+              for (KeyValue entry : range.entries()) {
+                T value = WireJson.read(entry.value(), type);
+                update(collectionOf(prefix, entry.key()), state -> loader.load(state, value));
               }
-            }
-          }
-        });
-    return done;
+            }));
   }
 
   private static CollectionId collectionOf(String prefix, String key) {
@@ -183,10 +171,10 @@ public final class SegmentCatalog {
       response.complete(result);
       return;
     }
-    loop.whenComplete(
+    loop.finish(
         loop.scheduler().retry(() -> store.commit(change.txn()), this::onCommitFailed),
-        outcome -> {
-          if (outcome instanceof CallOutcome.Failure<?>(var error)) {
+        (_, error) -> {
+          if (error != null) {
             runNext(collection);
             response.completeExceptionally(error);
             return;
@@ -207,7 +195,7 @@ public final class SegmentCatalog {
   private @Nullable Duration onCommitFailed(Throwable cause, int retries) {
     // IO_FAILED leaves the outcome unknown, and no later error can settle it.
     if (store.isDeposed()
-        || (retries == 0 && CallOutcome.errorOf(cause).code() != ErrorCode.IO_FAILED)) {
+        || (retries == 0 && Futures.errorOf(cause).code() != ErrorCode.IO_FAILED)) {
       return null;
     }
     if (RetryPolicy.isWorthLogging(retries + 1)) {

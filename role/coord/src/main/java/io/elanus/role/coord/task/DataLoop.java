@@ -110,7 +110,7 @@ public final class DataLoop {
       if (failure == null) {
         response.complete(value);
       } else {
-        response.completeExceptionally(CallOutcome.errorOf(failure));
+        response.completeExceptionally(Futures.errorOf(failure));
       }
     });
   }
@@ -193,7 +193,7 @@ public final class DataLoop {
   private static <T> CallOutcome<T> outcome(T value, Throwable failure) {
     return failure == null
         ? new CallOutcome.Success<>(value)
-        : new CallOutcome.Failure<>(CallOutcome.errorOf(failure));
+        : new CallOutcome.Failure<>(Futures.errorOf(failure));
   }
 
   /// Calls another role and runs `callback` once on the loop. After `timeout` the outcome is
