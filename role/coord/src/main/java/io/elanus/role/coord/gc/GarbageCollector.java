@@ -21,6 +21,7 @@ import io.elanus.role.coord.segment.SegmentUsage;
 import io.elanus.role.coord.segment.SnapshotCapturer;
 import io.elanus.role.coord.task.Coalescer;
 import io.elanus.role.coord.task.DataLoop;
+import io.elanus.role.coord.task.Repeat;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.FileResourceMeta;
@@ -37,6 +38,7 @@ import java.util.SequencedSet;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -194,37 +196,30 @@ public final class GarbageCollector {
   /// Deletes the `keys` and everything under the `prefixes` off the loop, retrying failures, and
   /// then runs `onDeleted`.
   private void delete(List<String> prefixes, List<String> keys, Runnable onDeleted) {
-    Supplier<Integer> deletion =
+    Supplier<Boolean> deletion =
         () -> {
           List<String> listed = new ArrayList<>();
           prefixes.forEach(prefix -> objects.list(prefix).forEach(stat -> listed.add(stat.key())));
           listed.addAll(keys);
-          int count = 0;
           for (String key : listed) {
             // The guard and each deletion can take seconds. If this coordinator was deposed
             // meanwhile, its successor may have copied a collection to the same keys.
             if (closed) {
               throw DbException.of(ErrorCode.CANCELED);
             }
-            count += objects.delete(key) ? 1 : 0;
+            objects.delete(key);
           }
-          return count;
+          loop.post(onDeleted);
+          return true;
         };
-    loop.finish(
-        guard.beforeDelete().thenCompose(_ -> loop.blocking(deletion)),
-        (_, error) -> {
-          if (error == null) {
-            onDeleted.run();
-            return;
-          }
-          log.atWarn()
-              .addKeyValue("prefixes", prefixes)
-              .addKeyValue("reason", error.getMessage())
-              .log("failed to delete objects; retrying");
-          if (!closed) {
-            loop.schedule(RETRY_DELAY, () -> delete(prefixes, keys, onDeleted));
-          }
-        });
+    Repeat.untilDone(
+        loop.scheduler(),
+        "deleting " + prefixes,
+        RETRY_DELAY,
+        () ->
+            closed
+                ? CompletableFuture.completedFuture(true)
+                : guard.beforeDelete().thenCompose(_ -> loop.blocking(deletion)));
   }
 
   /// Schedules the removal of a collection's dropped segments and obsolete delta logs. Idempotent.
@@ -285,30 +280,25 @@ public final class GarbageCollector {
 
   /// Removes a segment's record if the checkpoint has passed its rows and no record refers to it.
   private void removeRecord(CollectionId collection, SegmentId segment) {
-    loop.finish(
-        segments.change(
-            collection,
-            (state, change) -> {
-              SegmentRecord record = state.record(segment);
-              if (record == null) {
-                return true;
-              }
-              SegmentMeta meta = record.meta();
-              if (!state
-                  .checkpointTick(meta.location().vchannel())
-                  .isAtLeast(meta.stats().maxTs())) {
-                return false;
-              }
-              if (!state.inputsOf(segment).isEmpty()) {
-                return false;
-              }
-              change.remove(segment);
-              return true;
-            }),
-        (isRemoved, error) -> {
-          if (error == null
-              && isRemoved
-              && filesDeleted.remove(segment)) {
+    segments.changeThen(
+        collection,
+        (state, change) -> {
+          SegmentRecord record = state.record(segment);
+          if (record == null) {
+            return true;
+          }
+          SegmentMeta meta = record.meta();
+          if (!state.checkpointTick(meta.location().vchannel()).isAtLeast(meta.stats().maxTs())) {
+            return false;
+          }
+          if (!state.inputsOf(segment).isEmpty()) {
+            return false;
+          }
+          change.remove(segment);
+          return true;
+        },
+        () -> {
+          if (filesDeleted.remove(segment)) {
             collect(collection); // The record of its successor may be removable now.
           }
         });
@@ -326,23 +316,18 @@ public final class GarbageCollector {
   }
 
   private void removeDelta(CollectionId collection, DeltaLogMeta delta) {
-    loop.finish(
-        segments.change(
-            collection,
-            (state, change) -> {
-              if (state.delta(delta.id()) == null
-                  || capturer.isReferenced(delta)
-                  || !isObsolete(state, delta)) {
-                return false;
-              }
-              change.removeDelta(delta.id());
-              return true;
-            }),
-        (isRemoved, error) -> {
-          if (error == null && isRemoved) {
-            discard(delta.path());
+    segments.changeThen(
+        collection,
+        (state, change) -> {
+          if (state.delta(delta.id()) == null
+              || capturer.isReferenced(delta)
+              || !isObsolete(state, delta)) {
+            return false;
           }
-        });
+          change.removeDelta(delta.id());
+          return true;
+        },
+        () -> discard(delta.path()));
   }
 
   /// Removes all files and records of a collection after the drop tolerance.
@@ -431,12 +416,7 @@ public final class GarbageCollector {
         List.of(),
         () ->
             loop.finish(
-                segments.change(
-                    id,
-                    (_, change) -> {
-                      change.removeAll();
-                      return true;
-                    }),
+                segments.change(id, (_, change) -> change.removeAll()),
                 (_, error) -> {
                   deleting.remove(id);
                   if (error == null) {

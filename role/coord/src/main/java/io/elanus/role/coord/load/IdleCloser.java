@@ -65,10 +65,11 @@ final class IdleCloser {
   }
 
   private void closeIfIdle(CollectionLoad load) {
-    context.loop.finish(context.loop.rpc(
-        "idle time of collection " + load.id(),
-        context.config.channelTimeout(),
-        call -> idleTime(call, load)),
+    context.loop.finish(
+        context.loop.rpc(
+            "idle time of collection " + load.id(),
+            context.config.channelTimeout(),
+            call -> idleTime(call, load)),
         (idle, error) -> {
           if (error != null) {
             // A delegator that has lost its shard must be watched again before it can be idle.

@@ -190,7 +190,9 @@ final class SegmentInventory {
     ListHeldSegments request = new ListHeldSegments(context.epoch, withState);
     context.loop.finish(
         context.loop.rpc(
-            "segments of node " + id, timeout, call -> context.queryNodes.node(id).segments(call, request)),
+            "segments of node " + id,
+            timeout,
+            call -> context.queryNodes.node(id).segments(call, request)),
         (held, error) -> {
           if (error == null) {
             record(id, held.segments().stream().map(HeldSegment::id).toList());

@@ -13,6 +13,7 @@ import io.elanus.role.coord.load.SegmentDistribution.LoadedCopy;
 import io.elanus.role.coord.load.SegmentDistribution.LoadedFiles;
 import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.SegmentRecord;
+import io.elanus.role.coord.task.Repeat;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.IndexMeta;
@@ -31,6 +32,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -334,38 +336,30 @@ final class SegmentLoadScheduler {
           distribution.onReleaseStarted(segment, node);
           loadContext.inventory.forget(segment, node);
         }));
-    copies.forEach((node, segments) -> release(node, segments, /* attempt= */ 1, callback));
+    copies.forEach((node, segments) ->
+        loadContext.loop.finish(
+            Repeat.untilDone(
+                loadContext.loop.scheduler(),
+                "releasing segments " + segments + " on node " + node,
+                loadContext.backoff::delayAfterFailures,
+                () -> tryRelease(node, segments)),
+            (_, _) -> {
+              segments.forEach(segment -> distribution.onReleased(segment, node));
+              callback.run();
+            }));
   }
 
-  private void release(NodeId node, List<SegmentId> segments, int attempt, Runnable callback) {
+  private CompletableFuture<Boolean> tryRelease(NodeId node, List<SegmentId> segments) {
     if (!loadContext.topology.queryNodes().contains(node)) {
-      onReleased(node, segments, callback);
-      return;
+      return CompletableFuture.completedFuture(true);
     }
     ReleaseSegments request = new ReleaseSegments(segments, loadContext.epoch);
-    loadContext.loop.finish(
-        loadContext.loop.rpc(
+    return loadContext
+        .loop
+        .rpc(
             "release segments " + segments,
             loadContext.config.segmentTimeout(),
-            context -> loadContext.queryNodes.node(node).release(context, request)),
-        (_, error) -> {
-          if (error == null) {
-            onReleased(node, segments, callback);
-            return;
-          }
-          log.atWarn()
-              .addKeyValue("node", node)
-              .addKeyValue("segments", segments)
-              .addKeyValue("reason", error.getMessage())
-              .log("failed to release segments; retrying");
-          loadContext.loop.schedule(
-              loadContext.backoff.delayAfterFailures(attempt),
-              () -> release(node, segments, attempt + 1, callback));
-        });
-  }
-
-  private void onReleased(NodeId node, List<SegmentId> segments, Runnable callback) {
-    segments.forEach(segment -> distribution.onReleased(segment, node));
-    callback.run();
+            context -> loadContext.queryNodes.node(node).release(context, request))
+        .thenApply(_ -> true);
   }
 }

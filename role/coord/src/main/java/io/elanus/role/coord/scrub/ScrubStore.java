@@ -87,10 +87,11 @@ final class ScrubStore {
   /// Stores the losses among the findings, and runs `then` after the first attempt.
   void saveDamage(Runnable then) {
     lastSave = lastSave.exceptionally(_ -> null).thenCompose(_ -> loop.submit(this::writeChanges));
-    loop.finish(
-        lastSave,
-        (_, error) -> {
-          if (error != null && !isRetryDue) {
+    CompletableFuture<?> save = lastSave;
+    loop.whenComplete(
+        save.thenApply(_ -> true),
+        _ -> {
+          if (save.isCompletedExceptionally() && !isRetryDue) {
             isRetryDue = true;
             loop.schedule(RETRY_DELAY, this::retry);
           }

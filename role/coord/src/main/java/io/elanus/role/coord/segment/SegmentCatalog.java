@@ -12,6 +12,7 @@ import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
+import io.elanus.wire.service.Done;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collection;
@@ -151,6 +152,22 @@ public final class SegmentCatalog {
     queues.put(collection, new ArrayDeque<>());
     run(collection, mutation, response);
     return response;
+  }
+
+  /// Like [#change], and runs `then` in a later task of the loop if `mutation` returned true.
+  public CompletableFuture<Done> changeThen(
+      CollectionId collection,
+      BiFunction<CollectionSegments, SegmentChange, Boolean> mutation,
+      Runnable then) {
+    CompletableFuture<Boolean> committed = change(collection, mutation);
+    loop.finish(
+        committed,
+        (hasChanged, error) -> {
+          if (error == null && hasChanged) {
+            then.run();
+          }
+        });
+    return committed.thenApply(_ -> Done.INSTANCE);
   }
 
   private <T> void run(

@@ -99,20 +99,14 @@ public final class DataLoop {
 
   private static <T> void respond(
       Supplier<CompletableFuture<T>> request, CompletableFuture<T> response) {
-    CompletableFuture<T> result;
     try {
-      result = request.get();
+      request
+          .get()
+          .whenComplete((value, failure) ->
+              Futures.complete(response, value, failure == null ? null : Futures.errorOf(failure)));
     } catch (DbException e) {
       response.completeExceptionally(e);
-      return;
     }
-    result.whenComplete((value, failure) -> {
-      if (failure == null) {
-        response.complete(value);
-      } else {
-        response.completeExceptionally(Futures.errorOf(failure));
-      }
-    });
   }
 
   /// Runs `event` on the loop, retrying while the mailbox is full. Discards it after [#close].

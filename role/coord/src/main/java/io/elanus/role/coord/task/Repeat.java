@@ -5,6 +5,7 @@ import io.elanus.base.loop.RetryPolicy;
 import io.elanus.base.loop.Scheduler;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,14 +16,14 @@ public final class Repeat {
 
   private final Scheduler scheduler;
   private final String description;
-  private final Duration interval;
+  private final IntFunction<Duration> interval;
   private final Supplier<CompletableFuture<Boolean>> step;
   private final CompletableFuture<Void> done = new CompletableFuture<>();
 
   private Repeat(
       Scheduler scheduler,
       String description,
-      Duration interval,
+      IntFunction<Duration> interval,
       Supplier<CompletableFuture<Boolean>> step) {
     this.scheduler = scheduler;
     this.description = description;
@@ -40,6 +41,16 @@ public final class Repeat {
       String description,
       Duration interval,
       Supplier<CompletableFuture<Boolean>> step) {
+    return untilDone(scheduler, description, _ -> interval, step);
+  }
+
+  /// Like the other `untilDone`, with an interval that depends on the number of consecutive
+  /// failures.
+  public static CompletableFuture<Void> untilDone(
+      Scheduler scheduler,
+      String description,
+      IntFunction<Duration> interval,
+      Supplier<CompletableFuture<Boolean>> step) {
     Repeat repeat = new Repeat(scheduler, description, interval, step);
     repeat.run(/* failures= */ 0);
     return repeat.done;
@@ -51,7 +62,7 @@ public final class Repeat {
     }
     Futures.call(step)
         .whenComplete((isDone, failure) -> {
-          if (failure == null && isDone) {
+          if (done.isDone() || (failure == null && isDone)) {
             done.complete(null);
             return;
           }
@@ -63,7 +74,8 @@ public final class Repeat {
                     description,
                     Futures.errorOf(failure).getMessage());
           }
-          scheduler.schedule(interval, () -> run(failure == null ? 0 : failures + 1));
+          int next = failure == null ? 0 : failures + 1;
+          scheduler.schedule(interval.apply(next), () -> run(next));
         });
   }
 }
