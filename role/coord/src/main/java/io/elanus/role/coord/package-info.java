@@ -14,6 +14,7 @@
 /// | `datacoord`, `segment` | DataCoord and its segment metadata |
 /// | `index`, `compaction`, `gc`, `task` | DataCoord's background work |
 /// | `load` | QueryCoord: segment placement and query views |
+/// | `runner` | slots, attempts and cancellation of all tasks on DataNodes |
 /// | `imports` | bulk import and snapshot restore jobs |
 ///
 /// At most one coordinator is active. Every metadata write is fenced by its term (rule R-20), and

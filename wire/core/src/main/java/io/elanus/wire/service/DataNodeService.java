@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 public interface DataNodeService {
-  /// The number of compactions, and of import tasks, that the coordinator may run on one node at a
-  /// time.
+  /// The number of tasks of one kind, other than index builds, that the coordinator may run on one
+  /// node at a time.
   int MAX_CONCURRENT_TASKS = 4;
 
   /// Builds one index for one flushed segment and uploads it.

@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -45,7 +46,7 @@ public final class CompactionJobs {
   private final FencedStore store;
   private final DataLoop loop;
   private final SegmentCatalog segments;
-  private final CompactionScheduler scheduler;
+  private final Compactions compactions;
   private final IdPool ids;
   private final TreeMap<Long, CompactionJob> jobs = new TreeMap<>();
 
@@ -53,12 +54,12 @@ public final class CompactionJobs {
       FencedStore store,
       DataLoop loop,
       SegmentCatalog segments,
-      CompactionScheduler scheduler,
+      Compactions compactions,
       IdPool ids) {
     this.store = store;
     this.loop = loop;
     this.segments = segments;
-    this.scheduler = scheduler;
+    this.compactions = compactions;
     this.ids = ids;
   }
 
@@ -97,7 +98,10 @@ public final class CompactionJobs {
                 .filter(record -> record != null && record.isLive())
                 .toList();
         if (live.size() == step.inputs().size()) {
-          scheduler.resume(job.collectionId(), live, job.sortedBy(), new StepHook(job.id(), i));
+          runStep(
+              job.id(),
+              i,
+              hook -> compactions.resume(job.collectionId(), live, job.sortedBy(), hook));
         } else {
           CompactionJob current = jobs.getOrDefault(job.id(), job);
           save(current.failed(i, "its segments were compacted or dropped"));
@@ -108,9 +112,9 @@ public final class CompactionJobs {
 
   /// Fails the job if its match has no attempts left, because that may be what stops the server.
   private void resumeUnplanned(CompactionJob job) {
-    String failure = scheduler.matchFailure(job.collectionId());
+    String failure = compactions.matchFailure(job.collectionId());
     if (failure == null) {
-      scheduler.whenIdle(job.collectionId(), error -> planDeferred(job, error));
+      compactions.whenIdle(job.collectionId(), error -> planDeferred(job, error));
     } else {
       save(job.with(List.of()).withFailure(failure));
     }
@@ -122,7 +126,7 @@ public final class CompactionJobs {
   ///
   /// @return the job's id once it is durable, or id -1 if there is nothing to compact
   public CompletableFuture<CompactionStarted> start(CollectionId collection) {
-    if (scheduler.mustAwaitIdle(collection)) {
+    if (compactions.mustAwaitIdle(collection)) {
       // The first waiting job may be matching already, and would miss the latest deletes.
       List<CompactionJob> joinable =
           jobs.values().stream()
@@ -133,55 +137,45 @@ public final class CompactionJobs {
       return startWhenIdle(
           collection, /* sortedBy= */ null, /* regular= */ true, joinable::contains);
     }
-    CompletableFuture<CompactionStarted> response = new CompletableFuture<>();
-    if (scheduler.manualPlans(collection, CompactionPlanner.Mode.MANUAL).isEmpty()) {
-      response.complete(NOTHING_TO_DO);
-      return response;
+    if (compactions.manualPlans(collection, CompactionPlanner.Mode.MANUAL).isEmpty()) {
+      return CompletableFuture.completedFuture(NOTHING_TO_DO);
     }
-    ids.next(id -> persistNew(id, collection, response), response::completeExceptionally);
-    return response;
+    return ids.next(1).thenCompose(id -> startPlanned(id, collection));
   }
 
   /// Plans the job again, because the segments may have changed while its id was allocated.
-  private void persistNew(
-      long id, CollectionId collection, CompletableFuture<CompactionStarted> response) {
-    List<CompactionPlan> plans = scheduler.manualPlans(collection, CompactionPlanner.Mode.MANUAL);
+  private CompletableFuture<CompactionStarted> startPlanned(long id, CollectionId collection) {
+    List<CompactionPlan> plans = compactions.manualPlans(collection, CompactionPlanner.Mode.MANUAL);
     if (plans.isEmpty()) {
-      response.complete(NOTHING_TO_DO);
-      return;
+      return CompletableFuture.completedFuture(NOTHING_TO_DO);
     }
     CompactionJob job =
         new CompactionJob(id, collection, List.of(), /* sortedBy= */ null, /* regular= */ true)
             .with(plans);
-    persistNew(job, response, () -> submit(job, plans));
+    return persistNew(job, () -> submit(job, plans));
   }
 
-  private void persistNew(
-      CompactionJob job, CompletableFuture<CompactionStarted> response, Runnable callback) {
+  private CompletableFuture<CompactionStarted> persistNew(CompactionJob job, Runnable start) {
     // Register the job first, so that a concurrent request finds it.
     jobs.put(job.id(), job);
-    loop.finish(
-        segments.change(
-            job.collectionId(),
-            (_, change) -> {
-              change.put(keyOf(job), WireJson.write(job));
-              return true;
-            }),
-        (_, error) -> {
-          if (error != null) {
+    return segments
+        .change(job.collectionId(), (_, change) -> change.put(keyOf(job), WireJson.write(job)))
+        .whenComplete((_, failure) -> {
+          if (failure != null) {
             jobs.remove(job.id());
-            response.completeExceptionally(error);
-            return;
           }
-          callback.run();
+        })
+        .thenApply(_ -> {
+          start.run();
           prune();
-          response.complete(new CompactionStarted(job.id(), job.steps().size()));
+          return new CompactionStarted(job.id(), job.steps().size());
         });
   }
 
   private void submit(CompactionJob job, List<CompactionPlan> plans) {
     for (int i = 0; i < plans.size(); i++) {
-      scheduler.submitRequested(plans.get(i), new StepHook(job.id(), i));
+      CompactionPlan plan = plans.get(i);
+      runStep(job.id(), i, hook -> compactions.submitRequested(plan, hook));
     }
   }
 
@@ -209,10 +203,10 @@ public final class CompactionJobs {
   /// @throws DbException `PARAMETER_INVALID` if the target size is too small
   public CompletableFuture<CompactionStarted> startForceMerge(
       CollectionId collection, long targetSizeMb) {
-    if (targetSizeMb < scheduler.maxSegmentMb()) {
+    if (targetSizeMb < compactions.maxSegmentMb()) {
       throw DbException.invalid(
           "targetSize %d MB must be at least dataCoord.segment.maxSize, which is %d MB"
-              .formatted(targetSizeMb, scheduler.maxSegmentMb()));
+              .formatted(targetSizeMb, compactions.maxSegmentMb()));
     }
     return startWhenIdle(
         collection,
@@ -239,19 +233,13 @@ public final class CompactionJobs {
     if (groups == 0) {
       return CompletableFuture.completedFuture(NOTHING_TO_DO);
     }
-    CompletableFuture<CompactionStarted> response = new CompletableFuture<>();
-    ids.next(
-        id -> {
-          List<CompactionJob.Step> steps =
-              Collections.nCopies((int) groups, CompactionJob.Step.UNPLANNED);
-          CompactionJob job = new CompactionJob(id, collection, steps, sortedBy, regular);
-          persistNew(
-              job,
-              response,
-              () -> scheduler.whenIdle(collection, error -> planDeferred(job, error)));
-        },
-        response::completeExceptionally);
-    return response;
+    List<CompactionJob.Step> steps =
+        Collections.nCopies((int) groups, CompactionJob.Step.UNPLANNED);
+    return ids.next(1)
+        .thenApply(id -> new CompactionJob(id, collection, steps, sortedBy, regular))
+        .thenCompose(job ->
+            persistNew(
+                job, () -> compactions.whenIdle(collection, error -> planDeferred(job, error))));
   }
 
   /// A failed match is reported as a failed step. It does not keep other segments from being
@@ -263,9 +251,9 @@ public final class CompactionJobs {
         job.regular() ? CompactionPlanner.Mode.MANUAL : CompactionPlanner.Mode.FORCE_MERGE;
     List<CompactionPlan> plans =
         clusteringKey == null
-            ? scheduler.manualPlans(collection, mode)
-            : scheduler.clusteringPlans(collection, clusteringKey);
-    Set<SegmentId> unchanged = new TreeSet<>(scheduler.unreservedSegments(collection));
+            ? compactions.manualPlans(collection, mode)
+            : compactions.clusteringPlans(collection, clusteringKey);
+    Set<SegmentId> unchanged = new TreeSet<>(compactions.unreservedSegments(collection));
     plans.forEach(plan -> plan.inputs().forEach(unchanged::remove));
     CompactionJob planned =
         job.with(plans).withUnchanged(job.regular() ? List.of() : List.copyOf(unchanged));
@@ -330,36 +318,29 @@ public final class CompactionJobs {
         job.failReason());
   }
 
-  /// Records the outcome of one step in its job.
-  private final class StepHook implements CompactionScheduler.CompletionHook {
-    private final long id;
-    private final int step;
+  /// Runs one step and records its outcome in its job.
+  private void runStep(
+      long id, int step, Function<Compactions.SwapHook, CompletableFuture<Void>> run) {
+    loop.finish(
+        run.apply((change, outputs) -> markDone(id, step, change, outputs)),
+        (_, error) -> {
+          CompactionJob job = jobs.get(id);
+          if (error != null && job != null) {
+            save(job.failed(step, String.valueOf(error.getMessage())));
+          }
+        });
+  }
 
-    StepHook(long id, int step) {
-      this.id = id;
-      this.step = step;
-    }
-
-    @Override
-    public void prepare(SegmentChange change, List<SegmentId> outputs) {
-      CompactionJob job = jobs.get(id);
-      if (job != null) {
-        CompactionJob changed = job.with(step, outputs, CompactionJob.State.DONE);
-        // Update the latest record, because another step may fail during the commit.
-        change
-            .put(keyOf(changed), WireJson.write(changed))
-            .afterCommit(() ->
-                jobs.computeIfPresent(
-                    id, (_, current) -> current.with(step, outputs, CompactionJob.State.DONE)));
-      }
-    }
-
-    @Override
-    public void onFailed(DbException error) {
-      CompactionJob job = jobs.get(id);
-      if (job != null) {
-        save(job.failed(step, String.valueOf(error.getMessage())));
-      }
+  private void markDone(long id, int step, SegmentChange change, List<SegmentId> outputs) {
+    CompactionJob job = jobs.get(id);
+    if (job != null) {
+      CompactionJob changed = job.with(step, outputs, CompactionJob.State.DONE);
+      // Update the latest record, because another step may fail during the commit.
+      change
+          .put(keyOf(changed), WireJson.write(changed))
+          .afterCommit(() ->
+              jobs.computeIfPresent(
+                  id, (_, current) -> current.with(step, outputs, CompactionJob.State.DONE)));
     }
   }
 }

@@ -9,13 +9,14 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.compaction.CompactionJobs;
 import io.elanus.role.coord.compaction.CompactionPlan;
-import io.elanus.role.coord.compaction.CompactionScheduler;
+import io.elanus.role.coord.compaction.Compactions;
 import io.elanus.role.coord.context.CatalogView;
 import io.elanus.role.coord.context.CoordinatorContext;
 import io.elanus.role.coord.context.SubCoordinator;
 import io.elanus.role.coord.context.Timeline;
 import io.elanus.role.coord.gc.GarbageCollector;
-import io.elanus.role.coord.index.IndexScheduler;
+import io.elanus.role.coord.index.IndexBuilds;
+import io.elanus.role.coord.runner.TaskRunner;
 import io.elanus.role.coord.scrub.OnlineRepair;
 import io.elanus.role.coord.scrub.Scrubber;
 import io.elanus.role.coord.segment.CollectionSegments;
@@ -67,8 +68,9 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   private final DataLoop loop;
   private final CatalogView catalog;
   private final SegmentCatalog segments;
-  private final IndexScheduler indexing;
-  private final CompactionScheduler compaction;
+  private final TaskRunner runner;
+  private final IndexBuilds indexing;
+  private final Compactions compaction;
   private final CompactionJobs jobs;
   private final GarbageCollector gc;
   private final SegmentSealer sealer;
@@ -107,13 +109,16 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
     this.gc =
         new GarbageCollector(
             deps, context.deps().stores(), config.gc(), attachedUsage, capturer, () -> holds);
-    this.indexing = new IndexScheduler(deps, config.indexing(), this::onBuildFinished, gc::discard);
+    this.runner = new TaskRunner(deps);
+    this.indexing = new IndexBuilds(deps, runner, config.indexing(), attachedListener, gc::discard);
     Gauge.builder("elanus_gc_held_orphans", gc, GarbageCollector::heldOrphans)
         .description("Unreferenced paths that are kept because the metadata may have lost them.")
         .register(context.deps().runtime().metrics());
     this.compaction =
-        new CompactionScheduler(
+        new Compactions(
             deps,
+            runner,
+            gc,
             config.compaction(),
             new CompactionObserver(),
             () -> holds.unreadySegments(),
@@ -122,7 +127,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
     this.queries =
         new SegmentQueries(catalog, segments, indexing, compaction, config.indexing().minRows());
     this.retirement =
-        new SegmentRetirement(deps, indexing, compaction, gc, attachedListener, attachedUsage);
+        new SegmentRetirement(deps, indexing, runner, gc, attachedListener, attachedUsage);
     this.reports =
         new FlushReportHandler(
             deps, indexing, compaction, gc, attachedListener, retirement, metrics);
@@ -151,6 +156,11 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   /// Returns the data loop, which `QueryCoord` and `ImportCoord` share.
   public DataLoop loop() {
     return loop;
+  }
+
+  /// Returns the runner of background tasks, which may be used only on the data loop.
+  public TaskRunner runner() {
+    return runner;
   }
 
   /// Returns the segment catalog, which may be used only on the data loop.
@@ -195,7 +205,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   @Override
   public void close() {
     loop.post(() -> {
-      indexing.close();
+      runner.close();
       compaction.close();
       gc.close();
       scrubber.stop();
@@ -220,7 +230,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
     boolean isRetained = catalog.storedCollection(collection.id()) != null;
     loop.post(
         isRetained
-            ? retirement::cancelObsoleteTasks
+            ? () -> runner.cancelObsolete(collection.id())
             : () -> retirement.dropCollection(collection.id()));
   }
 
@@ -263,7 +273,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
 
   @Override
   public void indexDropped(IndexMeta index) {
-    loop.post(indexing::cancelObsolete);
+    loop.post(() -> runner.cancelObsolete(index.collectionId()));
     loop.post(() -> {
       if (started) {
         retirement.detachDroppedIndexes(index.collectionId());
@@ -276,13 +286,9 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
     loop.post(() -> gc.collect(collection));
   }
 
-  // Events from the schedulers and from QueryCoord.
+  // Events from compactions and from QueryCoord.
 
-  private void onBuildFinished(CollectionId collection, SegmentRecord record) {
-    listener.onSegmentsChanged(collection, record.meta().location().vchannel());
-  }
-
-  private final class CompactionObserver implements CompactionScheduler.Observer {
+  private final class CompactionObserver implements Compactions.Observer {
     @Override
     public void onSwapped(CompactionPlan plan, List<SegmentMeta> outputs) {
       metrics.onCompacted(outputs);
@@ -296,16 +302,6 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
     public void onDeletesMatched(CollectionId collection) {
       listener.notifyAllShards(catalog.collection(collection));
       gc.collect(collection);
-    }
-
-    @Override
-    public void discard(String path) {
-      gc.discard(path);
-    }
-
-    @Override
-    public boolean wasRemovedAsOrphan(String path) {
-      return gc.wasRemovedAsOrphan(path);
     }
 
     @Override
@@ -356,30 +352,24 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   /// @return a future that completes once the transaction is durable
   public CompletableFuture<Done> addImported(
       CollectionId id, List<SegmentMeta> imported, Consumer<SegmentChange> addJobRecord) {
-    CompletableFuture<Boolean> committed =
-        segments.change(
-            id,
-            (state, change) -> {
-              if (gc.isDropping(id)) {
-                return false;
-              }
-              addJobRecord.accept(change);
-              for (SegmentMeta segment : imported) {
-                change.put(retirement.initialRecord(state, segment));
-              }
-              return true;
-            });
-    loop.finish(
-        committed,
-        (added, error) -> {
-          if (error == null && added) {
-            metrics.onImported(imported);
-            indexing.scheduleMissing(id);
-            listener.notifyAllShards(catalog.collection(id));
-            gc.collect(id);
+    return segments.changeThen(
+        id,
+        (state, change) -> {
+          if (gc.isDropping(id)) {
+            return false;
           }
+          addJobRecord.accept(change);
+          for (SegmentMeta segment : imported) {
+            change.put(retirement.initialRecord(state, segment));
+          }
+          return true;
+        },
+        () -> {
+          metrics.onImported(imported);
+          indexing.scheduleMissing(id);
+          listener.notifyAllShards(catalog.collection(id));
+          gc.collect(id);
         });
-    return committed.thenApply(_ -> Done.INSTANCE);
   }
 
   /// Admits the segments of an import to views and compaction, once they are ready in all shards.
@@ -516,7 +506,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
     return serve(() -> repair.discard(request.path()))
         .thenCompose(id ->
             serveValue(() -> {
-              retirement.cancelObsoleteTasks();
+              runner.cancelObsolete(id);
               listener.notifyAllShards(catalog.collection(id));
               gc.collect(id);
               return Done.INSTANCE;

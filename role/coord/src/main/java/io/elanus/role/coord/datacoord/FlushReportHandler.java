@@ -4,13 +4,12 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.time.HybridTs;
-import io.elanus.role.coord.compaction.CompactionScheduler;
+import io.elanus.role.coord.compaction.Compactions;
 import io.elanus.role.coord.gc.GarbageCollector;
-import io.elanus.role.coord.index.IndexScheduler;
+import io.elanus.role.coord.index.IndexBuilds;
 import io.elanus.role.coord.segment.SchedulerDeps;
 import io.elanus.role.coord.segment.SegmentCatalog;
 import io.elanus.role.coord.segment.SegmentListener;
-import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.meta.SegmentState;
@@ -26,10 +25,9 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// Confined to the coordinator's data loop.
 final class FlushReportHandler {
-  private final DataLoop loop;
   private final SegmentCatalog segments;
-  private final IndexScheduler indexing;
-  private final CompactionScheduler compaction;
+  private final IndexBuilds indexing;
+  private final Compactions compaction;
   private final GarbageCollector gc;
   private final SegmentListener listener;
   private final SegmentRetirement retirement;
@@ -37,14 +35,13 @@ final class FlushReportHandler {
 
   FlushReportHandler(
       SchedulerDeps deps,
-      IndexScheduler indexing,
-      CompactionScheduler compaction,
+      IndexBuilds indexing,
+      Compactions compaction,
       GarbageCollector gc,
       SegmentListener listener,
       SegmentRetirement retirement,
       WriteMetrics metrics) {
     this.metrics = metrics;
-    this.loop = deps.loop();
     this.segments = deps.segments();
     this.indexing = indexing;
     this.compaction = compaction;
@@ -61,33 +58,27 @@ final class FlushReportHandler {
       return CompletableFuture.completedFuture(Done.INSTANCE);
     }
     rejectIfCollected(segment.path());
-    CompletableFuture<Boolean> committed =
-        segments.change(
-            id,
-            (state, change) -> {
-              // A checkpoint only passes reported segments. An unknown segment below it was
-              // compacted or dropped, and is being reported again after a WAL replay.
-              if (state.record(segment.id()) != null
-                  || state
-                      .checkpointTick(segment.location().vchannel())
-                      .isAtLeast(segment.stats().maxTs())) {
-                return false;
-              }
-              change.put(retirement.initialRecord(state, segment.withState(SegmentState.FLUSHED)));
-              return true;
-            });
-    loop.finish(
-        committed,
-        (isNew, error) -> {
-          if (error == null && isNew) {
-            metrics.onFlushed(segment);
-            indexing.scheduleMissing(id);
-            listener.onSegmentsChanged(id, segment.location().vchannel());
-            compaction.requestCheck(id);
-            gc.collect(id);
+    return segments.changeThen(
+        id,
+        (state, change) -> {
+          // A checkpoint only passes reported segments. An unknown segment below it was
+          // compacted or dropped, and is being reported again after a WAL replay.
+          if (state.record(segment.id()) != null
+              || state
+                  .checkpointTick(segment.location().vchannel())
+                  .isAtLeast(segment.stats().maxTs())) {
+            return false;
           }
+          change.put(retirement.initialRecord(state, segment.withState(SegmentState.FLUSHED)));
+          return true;
+        },
+        () -> {
+          metrics.onFlushed(segment);
+          indexing.scheduleMissing(id);
+          listener.onSegmentsChanged(id, segment.location().vchannel());
+          compaction.requestCheck(id);
+          gc.collect(id);
         });
-    return committed.thenApply(_ -> Done.INSTANCE);
   }
 
   /// Adds a delta log. Throws IO_KEY_NOT_FOUND if its file was removed as an orphan.
@@ -97,25 +88,19 @@ final class FlushReportHandler {
       return CompletableFuture.completedFuture(Done.INSTANCE);
     }
     rejectIfCollected(delta.path());
-    CompletableFuture<Boolean> committed =
-        segments.change(
-            id,
-            (state, change) -> {
-              if (state.delta(delta.id()) != null) {
-                return false;
-              }
-              change.put(delta);
-              return true;
-            });
-    loop.finish(
-        committed,
-        (isNew, error) -> {
-          if (error == null && isNew) {
-            listener.onSegmentsChanged(id, delta.vchannel());
-            compaction.requestCheck(id);
+    return segments.changeThen(
+        id,
+        (state, change) -> {
+          if (state.delta(delta.id()) != null) {
+            return false;
           }
+          change.put(delta);
+          return true;
+        },
+        () -> {
+          listener.onSegmentsChanged(id, delta.vchannel());
+          compaction.requestCheck(id);
         });
-    return committed.thenApply(_ -> Done.INSTANCE);
   }
 
   /// Advances a channel's checkpoint. A report that is not ahead of it is ignored.
@@ -124,38 +109,32 @@ final class FlushReportHandler {
     if (gc.isDropping(id)) {
       return CompletableFuture.completedFuture(Done.INSTANCE);
     }
-    CompletableFuture<Boolean> committed =
-        segments.change(
-            id,
-            (state, change) -> {
-              // A report may lack earlier truncations and never knows of compactions, so the stored
-              // ticks of both are carried over.
-              ChannelCheckpoint previous = state.checkpoint(checkpoint.vchannel());
-              if (previous != null && !isAhead(checkpoint, previous)) {
-                return false;
-              }
-              change.put(
-                  previous == null
-                      ? checkpoint
-                      : checkpoint.withTicksAtLeast(
-                          previous.truncationTick(), previous.emptyCompactionTick()));
-              return true;
-            });
-    loop.finish(
-        committed,
-        (moved, error) -> {
-          if (error == null && moved) {
-            listener.onSegmentsChanged(id, checkpoint.vchannel());
-            gc.collect(id);
-            if (!segments.of(id).deltas().isEmpty()) {
-              compaction.requestCheck(id);
-            }
-            if (!checkpoint.truncationTick().equals(HybridTs.ZERO)) {
-              retirement.dropObsolete(id);
-            }
+    return segments.changeThen(
+        id,
+        (state, change) -> {
+          // A report may lack earlier truncations and never knows of compactions, so the stored
+          // ticks of both are carried over.
+          ChannelCheckpoint previous = state.checkpoint(checkpoint.vchannel());
+          if (previous != null && !isAhead(checkpoint, previous)) {
+            return false;
+          }
+          change.put(
+              previous == null
+                  ? checkpoint
+                  : checkpoint.withTicksAtLeast(
+                      previous.truncationTick(), previous.emptyCompactionTick()));
+          return true;
+        },
+        () -> {
+          listener.onSegmentsChanged(id, checkpoint.vchannel());
+          gc.collect(id);
+          if (!segments.of(id).deltas().isEmpty()) {
+            compaction.requestCheck(id);
+          }
+          if (!checkpoint.truncationTick().equals(HybridTs.ZERO)) {
+            retirement.dropObsolete(id);
           }
         });
-    return committed.thenApply(_ -> Done.INSTANCE);
   }
 
   private static boolean isAhead(ChannelCheckpoint checkpoint, ChannelCheckpoint previous) {

@@ -7,11 +7,11 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
-import io.elanus.role.coord.compaction.CompactionScheduler;
+import io.elanus.role.coord.compaction.Compactions;
 import io.elanus.role.coord.context.CatalogView;
+import io.elanus.role.coord.index.IndexBuilds;
 import io.elanus.role.coord.index.IndexFilePolicy;
 import io.elanus.role.coord.index.IndexProgress;
-import io.elanus.role.coord.index.IndexScheduler;
 import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.SegmentCatalog;
 import io.elanus.role.coord.segment.SegmentRecord;
@@ -47,15 +47,15 @@ import org.jspecify.annotations.Nullable;
 final class SegmentQueries {
   private final CatalogView catalog;
   private final SegmentCatalog segments;
-  private final IndexScheduler indexing;
-  private final CompactionScheduler compaction;
+  private final IndexBuilds indexing;
+  private final Compactions compaction;
   private final int minIndexedRows;
 
   SegmentQueries(
       CatalogView catalog,
       SegmentCatalog segments,
-      IndexScheduler indexing,
-      CompactionScheduler compaction,
+      IndexBuilds indexing,
+      Compactions compaction,
       int minIndexedRows) {
     this.catalog = catalog;
     this.segments = segments;
@@ -215,7 +215,7 @@ final class SegmentQueries {
     }
     for (IndexMeta index : catalog.indexesToLoad(id)) {
       if (IndexFilePolicy.isMissing(record.meta(), index, collection, minIndexedRows)
-          && indexing.failureOf(id, record.id(), index.id()) == null) {
+          && indexing.failureOf(record, index.id()) == null) {
         return false;
       }
     }

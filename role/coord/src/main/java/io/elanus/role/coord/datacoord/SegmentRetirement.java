@@ -3,10 +3,10 @@ package io.elanus.role.coord.datacoord;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.IndexId;
 import io.elanus.base.id.SegmentId;
-import io.elanus.role.coord.compaction.CompactionScheduler;
 import io.elanus.role.coord.context.CatalogView;
 import io.elanus.role.coord.gc.GarbageCollector;
-import io.elanus.role.coord.index.IndexScheduler;
+import io.elanus.role.coord.index.IndexBuilds;
+import io.elanus.role.coord.runner.TaskRunner;
 import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.SchedulerDeps;
 import io.elanus.role.coord.segment.SegmentCatalog;
@@ -14,13 +14,16 @@ import io.elanus.role.coord.segment.SegmentListener;
 import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.role.coord.segment.SegmentUsage;
 import io.elanus.role.coord.task.Coalescer;
-import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.SegmentIndexMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeSet;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 
 /// Marks segments as dropped and detaches index files once they are no longer needed. The
 /// [GarbageCollector] deletes the files afterwards.
@@ -33,11 +36,10 @@ final class SegmentRetirement {
   /// Keeps a transaction within the operation limit of the metadata store.
   private static final int MAX_RECORDS_PER_TXN = 48;
 
-  private final DataLoop loop;
   private final CatalogView catalog;
   private final SegmentCatalog segments;
-  private final IndexScheduler indexing;
-  private final CompactionScheduler compaction;
+  private final IndexBuilds indexing;
+  private final TaskRunner runner;
   private final GarbageCollector gc;
   private final SegmentListener listener;
   private final SegmentUsage usage;
@@ -45,25 +47,24 @@ final class SegmentRetirement {
 
   SegmentRetirement(
       SchedulerDeps deps,
-      IndexScheduler indexing,
-      CompactionScheduler compaction,
+      IndexBuilds indexing,
+      TaskRunner runner,
       GarbageCollector gc,
       SegmentListener listener,
       SegmentUsage usage) {
-    this.loop = deps.loop();
     this.catalog = deps.catalog();
     this.segments = deps.segments();
     this.indexing = indexing;
-    this.compaction = compaction;
+    this.runner = runner;
     this.gc = gc;
     this.listener = listener;
     this.usage = usage;
-    this.replacedScans = new Coalescer<>(loop, segments::recordCount, this::dropReplacedNow);
+    this.replacedScans = new Coalescer<>(deps.loop(), segments::recordCount, this::dropReplacedNow);
   }
 
   /// Cancels the tasks of a dropped collection and schedules the removal of its data.
   void dropCollection(CollectionId id) {
-    cancelObsoleteTasks();
+    runner.cancelObsolete(id);
     gc.collectionDropped(id);
   }
 
@@ -79,28 +80,35 @@ final class SegmentRetirement {
     if (catalog.storedCollection(id) == null) {
       return;
     }
-    loop.finish(
-        segments.change(
-            id,
-            (state, change) -> {
-              int dropped = 0;
-              for (SegmentRecord record : state.records()) {
-                if (!record.isDropped()
-                    && dropped < MAX_RECORDS_PER_TXN
-                    && isObsolete(state, record.meta())) {
-                  change.put(record.dropped());
-                  dropped++;
-                }
-              }
-              return dropped;
-            }),
-        (dropped, error) -> {
-          if (error == null && dropped > 0) {
-            cancelObsoleteTasks();
-            listener.notifyAllShards(catalog.collection(id));
-            gc.collect(id);
-            dropObsolete(id); // Continue with any that did not fit in this transaction.
-          }
+    rewrite(
+        id,
+        record -> !record.isDropped() && isObsolete(segments.of(id), record.meta()),
+        SegmentRecord::dropped,
+        () -> {
+          runner.cancelObsolete(id);
+          listener.notifyAllShards(catalog.collection(id));
+          gc.collect(id);
+        });
+  }
+
+  /// Replaces the records that match `isDue` by the result of `next`, which must not match. Runs
+  /// `afterEach` after each transaction.
+  private void rewrite(
+      CollectionId id,
+      Predicate<SegmentRecord> isDue,
+      UnaryOperator<SegmentRecord> next,
+      Runnable afterEach) {
+    segments.changeThen(
+        id,
+        (state, change) -> {
+          List<SegmentRecord> due =
+              state.records().stream().filter(isDue).limit(MAX_RECORDS_PER_TXN).toList();
+          due.forEach(record -> change.put(next.apply(record)));
+          return !due.isEmpty();
+        },
+        () -> {
+          afterEach.run();
+          rewrite(id, isDue, next, afterEach);
         });
   }
 
@@ -114,40 +122,15 @@ final class SegmentRetirement {
     return collection != null && collection.partition(segment.location().partitionId()) == null;
   }
 
-  void cancelObsoleteTasks() {
-    indexing.cancelObsolete();
-    compaction.cancelObsolete();
-  }
-
   /// Drops the compaction inputs that are no longer in use.
   void dropReplaced(CollectionId id) {
     replacedScans.request(id);
   }
 
   private void dropReplacedNow(CollectionId id) {
-    boolean any = segments.of(id).records().stream().anyMatch(record -> isRetirable(id, record));
-    if (!any) {
-      return;
+    if (segments.of(id).records().stream().anyMatch(record -> isRetirable(id, record))) {
+      rewrite(id, record -> isRetirable(id, record), SegmentRecord::dropped, () -> gc.collect(id));
     }
-    loop.finish(
-        segments.change(
-            id,
-            (state, change) -> {
-              int dropped = 0;
-              for (SegmentRecord record : state.records()) {
-                if (isRetirable(id, record) && dropped < MAX_RECORDS_PER_TXN) {
-                  change.put(record.dropped());
-                  dropped++;
-                }
-              }
-              return dropped;
-            }),
-        (dropped, error) -> {
-          if (error == null && dropped > 0) {
-            gc.collect(id);
-            dropReplacedNow(id);
-          }
-        });
   }
 
   private boolean isRetirable(CollectionId id, SegmentRecord record) {
@@ -157,65 +140,40 @@ final class SegmentRetirement {
 
   /// Removes dropped indexes from the segment records and discards their files.
   void detachDroppedIndexes(CollectionId id) {
-    if (catalog.collection(id) == null) {
-      return;
-    }
-    List<String> paths = new ArrayList<>();
-    loop.finish(
-        segments.change(
-            id,
-            (state, change) -> {
-              TreeSet<IndexId> defined = new TreeSet<>();
-              catalog.indexesToBuild(id).forEach(index -> defined.add(index.id()));
-              int changed = 0;
-              for (SegmentRecord record : state.records()) {
-                List<SegmentIndexMeta> kept =
-                    record.meta().indexes().stream()
-                        .filter(index -> defined.contains(index.indexId()))
-                        .toList();
-                if (kept.size() < record.meta().indexes().size() && changed < MAX_RECORDS_PER_TXN) {
-                  record.meta().indexes().stream()
-                      .filter(index -> !kept.contains(index))
-                      .forEach(index -> paths.add(index.path()));
-                  change.put(record.withMeta(record.meta().withIndexes(kept)));
-                  changed++;
-                }
-              }
-              return changed;
-            }),
-        (changed, error) -> {
-          if (error == null && changed > 0) {
-            paths.forEach(gc::discard);
-            listener.notifyAllShards(catalog.collection(id));
-            detachDroppedIndexes(id);
-          }
-        });
+    Set<IndexId> defined = definedIndexes(id);
+    // An index can be created, or the collection dropped, before the change runs.
+    detach(
+        id,
+        _ -> catalog.collection(id) != null,
+        file -> !defined.contains(file.indexId()) && !definedIndexes(id).contains(file.indexId()));
+  }
+
+  private Set<IndexId> definedIndexes(CollectionId id) {
+    return catalog.indexesToBuild(id).stream().map(IndexMeta::id).collect(Collectors.toSet());
   }
 
   /// Removes an unreadable index file from its segment's record and schedules a rebuild.
-  void detachCorruptIndex(CollectionId collection, SegmentId segment, String path) {
-    loop.finish(
-        segments.change(
-            collection,
-            (state, change) -> {
-              SegmentRecord record = state.record(segment);
-              if (record == null) {
-                return false;
-              }
-              List<SegmentIndexMeta> intact =
-                  record.meta().indexes().stream().filter(i -> !i.path().equals(path)).toList();
-              if (intact.size() < record.meta().indexes().size()) {
-                change.put(record.withMeta(record.meta().withIndexes(intact)));
-                return true;
-              }
-              return false;
-            }),
-        (changed, error) -> {
-          if (error == null && changed) {
-            gc.discard(path);
-            indexing.scheduleMissing(collection);
-            listener.notifyAllShards(catalog.collection(collection));
-          }
+  void detachCorruptIndex(CollectionId id, SegmentId segment, String path) {
+    detach(id, segment::equals, file -> file.path().equals(path));
+  }
+
+  private void detach(
+      CollectionId id, Predicate<SegmentId> isInScope, Predicate<SegmentIndexMeta> isUnwanted) {
+    List<String> paths = new ArrayList<>();
+    rewrite(
+        id,
+        record ->
+            isInScope.test(record.id()) && record.meta().indexes().stream().anyMatch(isUnwanted),
+        record -> {
+          List<SegmentIndexMeta> kept = new ArrayList<>(record.meta().indexes());
+          kept.removeIf(file -> isUnwanted.test(file) && paths.add(file.path()));
+          return record.withMeta(record.meta().withIndexes(kept));
+        },
+        () -> {
+          paths.forEach(gc::discard);
+          paths.clear();
+          indexing.scheduleMissing(id);
+          listener.notifyAllShards(catalog.collection(id));
         });
   }
 }

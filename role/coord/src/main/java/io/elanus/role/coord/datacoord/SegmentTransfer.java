@@ -6,10 +6,10 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
-import io.elanus.role.coord.compaction.CompactionScheduler;
+import io.elanus.role.coord.compaction.Compactions;
 import io.elanus.role.coord.context.CatalogView;
 import io.elanus.role.coord.gc.GarbageCollector;
-import io.elanus.role.coord.index.IndexScheduler;
+import io.elanus.role.coord.index.IndexBuilds;
 import io.elanus.role.coord.segment.ImportHolds;
 import io.elanus.role.coord.segment.ImportHolds.Jobs;
 import io.elanus.role.coord.segment.SchedulerDeps;
@@ -52,8 +52,8 @@ public final class SegmentTransfer {
   private final SegmentCatalog segments;
   private final SnapshotCapturer capturer;
   private final GarbageCollector gc;
-  private final IndexScheduler indexing;
-  private final CompactionScheduler compaction;
+  private final IndexBuilds indexing;
+  private final Compactions compaction;
   private final Supplier<ImportHolds> imports;
   private final AtomicInteger pauses = new AtomicInteger();
 
@@ -61,8 +61,8 @@ public final class SegmentTransfer {
       SchedulerDeps deps,
       SnapshotCapturer capturer,
       GarbageCollector gc,
-      IndexScheduler indexing,
-      CompactionScheduler compaction,
+      IndexBuilds indexing,
+      Compactions compaction,
       Supplier<ImportHolds> imports) {
     this.loop = deps.loop();
     this.catalog = deps.catalog();

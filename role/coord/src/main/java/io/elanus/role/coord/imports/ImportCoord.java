@@ -17,7 +17,6 @@ import io.elanus.role.coord.context.SubCoordinator;
 import io.elanus.role.coord.datacoord.DataCoord;
 import io.elanus.role.coord.load.QueryCoord;
 import io.elanus.role.coord.task.DataLoop;
-import io.elanus.role.coord.task.DataNodeSlots;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.Message.CreateCollection.Restore;
@@ -69,7 +68,6 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
 
   private final ImportDeps deps;
   private final ImportConfig config;
-  private final DataNodeSlots slots;
   private final ImportHistory history;
 
   /// The unfinished jobs.
@@ -125,7 +123,6 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
             this::isUnsent,
             // Best effort: a record that remains expires again after the next start.
             this::forget);
-    this.slots = new DataNodeSlots(deps.loop(), deps.nodes());
     dataCoord.attach(new JobHolds(runs.values(), history, this::isUnsent, this::lacksRestoredRows));
   }
 
@@ -189,7 +186,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   }
 
   private ImportRun addRun(ImportJob job) {
-    ImportRun run = new ImportRun(deps, slots, job, this::onJobFinished);
+    ImportRun run = new ImportRun(deps, job, this::onJobFinished);
     runs.put(job.id(), run);
     admission().add(job.id(), run.collection());
     ImportJob.SnapshotSource source = job.source();
@@ -228,11 +225,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
 
   @Override
   public void close() {
-    deps.loop()
-        .post(() -> {
-          slots.close();
-          runs.values().forEach(ImportRun::close);
-        });
+    deps.loop().post(() -> runs.values().forEach(ImportRun::close));
   }
 
   // Broadcast callbacks.

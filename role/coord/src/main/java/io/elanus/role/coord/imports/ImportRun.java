@@ -7,7 +7,6 @@ import io.elanus.base.time.Timers;
 import io.elanus.role.coord.broadcast.AckedBroadcast;
 import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.SegmentRecord;
-import io.elanus.role.coord.task.DataNodeSlots;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.ImportPhase;
@@ -34,7 +33,7 @@ import org.slf4j.LoggerFactory;
 /// *replicated* counterpart on a secondary only collects the primary's segments until then.
 ///
 /// Each step is durable before the next begins, so a restart resumes after the last one. Output of
-/// an interrupted step is left unreferenced. [ImportFileScheduler] does the per-file work.
+/// an interrupted step is left unreferenced. [FileTasks] plans the per-file work.
 ///
 /// Confined to the coordinator's data loop, except for [#job()].
 final class ImportRun {
@@ -50,7 +49,7 @@ final class ImportRun {
   private final ImportDeps deps;
   private final Consumer<ImportRun> onFinished;
   private final ImportProgress progress = new ImportProgress();
-  private final ImportFileScheduler files;
+  private final FileTasks files;
   private volatile ImportJob job;
   private @Nullable CompletableFuture<Void> timestampAssigned;
 
@@ -72,11 +71,11 @@ final class ImportRun {
   /// Creates the state machine, which is idle until the first [#step].
   ///
   /// @param onFinished called once, when the job's completion or failure is durable
-  ImportRun(ImportDeps deps, DataNodeSlots slots, ImportJob job, Consumer<ImportRun> onFinished) {
+  ImportRun(ImportDeps deps, ImportJob job, Consumer<ImportRun> onFinished) {
     this.deps = deps;
     this.job = job;
     this.onFinished = onFinished;
-    this.files = new ImportFileScheduler(deps, slots, progress, this::job, this::step);
+    this.files = new FileTasks(deps, progress, this::job, this::step);
   }
 
   ImportJob job() {
@@ -254,9 +253,15 @@ final class ImportRun {
   private void publish(CollectionMeta collection, Message.Broadcast outcome) {
     publishing = true;
     CompletableFuture<?> published =
-        deps.loop().rpc("end import " + job.id(), PUBLISH_TIMEOUT,
-            context -> deps.outcomes().publish(context, job.id(), collection, outcome));
-    deps.loop().finish(published, (_, _) -> {
+        deps.loop()
+            .rpc(
+                "end import " + job.id(),
+                PUBLISH_TIMEOUT,
+                context -> deps.outcomes().publish(context, job.id(), collection, outcome));
+    deps.loop()
+        .finish(
+            published,
+            (_, _) -> {
               publishing = false;
               if (!closed && !job.isCommitted() && !job.phase().isFinished()) {
                 scheduleStep(STORE_RETRY_DELAY);

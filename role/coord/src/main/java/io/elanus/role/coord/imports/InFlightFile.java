@@ -3,5 +3,5 @@ package io.elanus.role.coord.imports;
 /// The persisted marker of a file whose current task has started but not finished.
 ///
 /// @param index the position of the file in the request
-/// @param times the number of coordinators that have started the task, including the current one
+/// @param times the attempts that count against the task, including one that is running
 record InFlightFile(int index, int times) {}

@@ -1,7 +1,7 @@
 /// Import and snapshot restore jobs (docs/internals/import.md).
 ///
 /// [ImportCoord] is the entry point. Each job has an [ImportRun], which advances its phases and
-/// runs its files through an [ImportFileScheduler]. [ImportJobStore] persists every step.
+/// plans the [FileTasks] of each. [ImportJobStore] persists every step.
 ///
 /// Each segment of a job has one timestamp. No segment becomes live before every file is written,
 /// and each is registered exactly once, across any number of restarts.

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 public record IndexProgress(
     CollectionMeta collection,
     CollectionSegments state,
-    IndexScheduler builds,
+    IndexBuilds builds,
     Function<SegmentRecord, @Nullable String> backfillFailure,
     int minRows) {
   // Values of Milvus's IndexState.
@@ -88,7 +88,7 @@ public record IndexProgress(
         indexed += record.meta().stats().backfilledRows();
         failure = backfillFailure.apply(record);
       } else if (IndexFilePolicy.isMissing(record.meta(), index, collection, minRows)) {
-        failure = builds.failureOf(collection.id(), record.id(), index.id());
+        failure = builds.failureOf(record, index.id());
       } else {
         indexed += rows;
         continue;

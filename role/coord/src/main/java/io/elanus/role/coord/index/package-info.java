@@ -1,6 +1,6 @@
 /// Schedules the index builds of flushed segments.
 ///
-/// [IndexScheduler] runs the builds that [IndexFilePolicy] requires, and [IndexProgress] reports
+/// [IndexBuilds] plans the builds that [IndexFilePolicy] requires, and [IndexProgress] reports
 /// their state.
 ///
 /// The queue is not persisted, but derived from the index definitions and segment records. Every

@@ -29,8 +29,8 @@ public record DataCoordConfig(
               value = "dataCoord.index.tasksPerNode",
               defaultValue = "2",
               doc =
-                  "Maximum number of concurrent index builds per DataNode. While all of them"
-                      + " are long-running, up to six other collections get one extra build each.")
+                  "Maximum number of concurrent index builds per DataNode and database. A DataNode"
+                      + " runs up to six more, for other databases or while these are long-running.")
           int tasksPerNode,
       @Key(
               value = "dataCoord.index.taskTimeout",

@@ -112,7 +112,8 @@ public record SegmentRecord(
     return new SegmentRecord(meta, replacedBy, all, deletes);
   }
 
-  SegmentRecord withoutAttempts(LongPredicate tasks) {
+  /// Returns a copy without the history of the matching `tasks`.
+  public SegmentRecord withoutAttempts(LongPredicate tasks) {
     return new SegmentRecord(
         meta,
         replacedBy,

@@ -2,7 +2,7 @@
 /// (docs/internals/format/segment-catalog.md).
 ///
 /// [SegmentCatalog] is the entry point: readers use [CollectionSegments], and writers fill a
-/// [SegmentChange]. [AttemptTracker] records task failures on segments, and [SnapshotCapturer]
+/// [SegmentChange]. [TaskAttempts] records task failures on segments, and [SnapshotCapturer]
 /// selects the contents of snapshots.
 ///
 /// All state is confined to the data loop. A change becomes visible only after it is durable, so a

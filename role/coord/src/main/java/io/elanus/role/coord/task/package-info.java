@@ -1,7 +1,7 @@
 /// Execution support shared by `DataCoord`, `QueryCoord` and `ImportCoord`.
 ///
-/// [DataLoop] is the event loop that owns their state; results of asynchronous work return to it as
-/// a [CallOutcome]. [DataNodeSlots] queues tasks for DataNodes, and [IdPool] supplies ids.
+/// [DataLoop] is the event loop that owns their state; asynchronous work returns to it as futures
+/// that complete there. [Repeat] repeats a step, and [IdPool] supplies ids.
 ///
 /// Code on the loop never blocks and needs no locks.
 @NullMarked

@@ -13,6 +13,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.BroadcastId;
 import io.elanus.base.id.MessageId;
+import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.broadcast.AckCallback.Effect;
@@ -20,6 +21,7 @@ import io.elanus.role.coord.broadcast.AckedBroadcast;
 import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.role.coord.datacoord.SegmentTransfer;
 import io.elanus.role.coord.fixture.DataCoordFixture;
+import io.elanus.role.coord.fixture.FakeDataNode;
 import io.elanus.role.coord.fixture.FakeDataNode.Build;
 import io.elanus.role.coord.segment.ImportHolds.Jobs;
 import io.elanus.wire.message.Message;
@@ -234,16 +236,15 @@ class ImportCoordTest {
   void failsJobWhenFileIsRepeatedlyInterrupted() {
     fixture.dataNode.autoComplete = false;
     start("import/a.json", "import/b.json");
-    interrupt(ImportFileScheduler.MAX_INTERRUPTED - 1);
+    interrupt(/* times= */ 4);
     assertThat(status().phase()).isEqualTo(ImportPhase.PRE_IMPORTING);
 
     interrupt(1);
 
     assertThat(status().phase()).isEqualTo(ImportPhase.FAILED);
     assertThat(status().reason())
-        .isEqualTo(
-            "file import/a.json was abandoned: the server stopped 5 times while it was being"
-                + " imported");
+        .startsWith("file import/a.json was abandoned")
+        .contains("5 attempts", "the server stopped");
     assertThat(fixture.dataNode.checks).isEmpty();
   }
 
@@ -252,9 +253,9 @@ class ImportCoordTest {
     fixture.dataNode.autoComplete = false;
     start("import/a.json");
 
-    interrupt(ImportFileScheduler.MAX_INTERRUPTED - 1);
+    interrupt(/* times= */ 4);
     finishNextFileTask();
-    interrupt(ImportFileScheduler.MAX_INTERRUPTED - 1);
+    interrupt(/* times= */ 4);
     finishNextFileTask();
 
     assertThat(status().phase()).isEqualTo(ImportPhase.COMPLETED);
@@ -387,6 +388,16 @@ class ImportCoordTest {
 
     fixture.dataNode.failure = null;
     fixture.threads.advance(Duration.ofSeconds(2));
+
+    assertThat(status().phase()).isEqualTo(ImportPhase.COMPLETED);
+  }
+
+  @Test
+  void movesFileFromANodeWithAFullDisk() {
+    fixture.dataNode.failure = DbException.of(ErrorCode.DISK_LIMIT_EXCEEDED);
+    fixture.dataNodes.add(new NodeId(4), new FakeDataNode(fixture.objects));
+
+    start("import/a.json");
 
     assertThat(status().phase()).isEqualTo(ImportPhase.COMPLETED);
   }

@@ -14,6 +14,7 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.IndexId;
 import io.elanus.base.id.NodeId;
 import io.elanus.role.coord.fixture.DataCoordFixture;
+import io.elanus.role.coord.fixture.FakeDataNode;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.SegmentMeta;
@@ -179,6 +180,21 @@ class TaskAttemptsTest {
                 .await(fixture.dataCoord.compactionStatus(CONTEXT, new FindCompaction(job)))
                 .done())
         .isOne();
+  }
+
+  @Test
+  void buildAndManualCompactionMoveFromANodeWithTooLittleMemory() {
+    fixture.dataNode.failure = DbException.of(ErrorCode.MEMORY_LIMIT_EXCEEDED);
+    fixture.dataNodes.add(new NodeId(4), new FakeDataNode(fixture.objects));
+    fixture.createIndex(1, VECTOR_FIELD, "HNSW");
+    fixture.flush(1, /* rows= */ 2000);
+    fixture.flush(2, /* rows= */ 100);
+
+    compact();
+    fixture.threads.pump();
+
+    assertThat(fixture.liveSegments()).hasSize(1);
+    assertThat(fixture.indexStatus().state()).isEqualTo(FINISHED);
   }
 
   private long compact() {

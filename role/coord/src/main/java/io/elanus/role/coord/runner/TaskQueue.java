@@ -1,0 +1,282 @@
+package io.elanus.role.coord.runner;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.DatabaseId;
+import io.elanus.base.id.NodeId;
+import io.elanus.base.time.Timers;
+import io.elanus.role.coord.task.DataLoop;
+import io.elanus.wire.service.DataNodeService;
+import io.elanus.wire.service.ServiceRegistry;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SequencedMap;
+import java.util.SequencedSet;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Decides when and on which node a task runs. For each [TaskKind]:
+///
+/// - The database with the fewest running tasks is served first, and within it the collection with
+///   the fewest. Ties are broken round-robin.
+/// - A database has its own slots on each node. While all its tasks there are *long*, each of its
+///   collections without a running task gets an extra slot.
+///
+/// Confined to the coordinator's data loop.
+final class TaskQueue {
+  private static final Duration DISPATCH_INTERVAL = Duration.ofSeconds(1);
+
+  /// The age at which a task is long.
+  private static final Duration LONG_TASK = Duration.ofSeconds(5);
+
+  /// Suspect tasks start this far apart, so that one that crashes the process does not exhaust the
+  /// attempts of the others.
+  private static final Duration SUSPECT_GAP = Duration.ofMinutes(1);
+
+  /// A task as the queue sees it.
+  abstract static class Ticket {
+    final TaskKind kind;
+    final DatabaseId database;
+    final CollectionId collection;
+
+    /// The nodes to avoid while there are others.
+    final Set<NodeId> failedNodes = new TreeSet<>();
+
+    boolean isSuspect;
+
+    Ticket(TaskKind kind, DatabaseId database, CollectionId collection) {
+      this.kind = kind;
+      this.database = database;
+      this.collection = collection;
+    }
+
+    /// Starts an attempt, which holds a slot until [TaskQueue#release].
+    abstract void start(NodeId node);
+
+    /// Stops the attempt. With CANCELED, the task is not at fault and needs no backoff.
+    abstract void interrupt(DbException reason);
+  }
+
+  private record Slot(Ticket ticket, NodeId node, long startedNanos) {}
+
+  private final DataLoop loop;
+  private final ServiceRegistry<DataNodeService> nodes;
+
+  /// Databases and collections are in round-robin order. The inner maps and sets are not empty.
+  private final Map<
+          TaskKind, SequencedMap<DatabaseId, SequencedMap<CollectionId, SequencedSet<Ticket>>>>
+      waiting = new LinkedHashMap<>();
+
+  /// Oldest first.
+  private final List<Slot> running = new ArrayList<>();
+
+  private Timers.@Nullable Cancellable timer;
+  private boolean isDispatchPosted;
+  private boolean closed;
+
+  TaskQueue(DataLoop loop, ServiceRegistry<DataNodeService> nodes) {
+    this.loop = loop;
+    this.nodes = nodes;
+    nodes.onChange(() -> loop.post(this::dispatchLater));
+  }
+
+  void add(Ticket ticket) {
+    waiting
+            .computeIfAbsent(ticket.kind, _ -> new LinkedHashMap<>())
+            .computeIfAbsent(ticket.database, _ -> new LinkedHashMap<>())
+            .computeIfAbsent(ticket.collection, _ -> new LinkedHashSet<>())
+        .add(ticket);
+    dispatchLater();
+  }
+
+  /// Removes a task that has not started, and returns whether it was queued.
+  boolean remove(Ticket ticket) {
+    var databases = waiting.get(ticket.kind);
+    var collections = databases == null ? null : databases.get(ticket.database);
+    var tickets = collections == null ? null : collections.get(ticket.collection);
+    if (databases == null || collections == null || tickets == null || !tickets.remove(ticket)) {
+      return false;
+    }
+    if (tickets.isEmpty()) {
+      collections.remove(ticket.collection);
+    }
+    if (collections.isEmpty()) {
+      databases.remove(ticket.database);
+    }
+    return true;
+  }
+
+  /// Frees the task's slot, if it has one.
+  void release(Ticket ticket) {
+    running.removeIf(slot -> slot.ticket().equals(ticket));
+    dispatchLater();
+  }
+
+  /// Returns whether a task that has failed because of `node` can be repeated at once on another node.
+  boolean move(Ticket ticket, NodeId node, DbException error) {
+    ticket.failedNodes.add(node);
+    return !nodes.contains(node) || !ticket.failedNodes.containsAll(usableNodes());
+  }
+
+  void close() {
+    closed = true;
+  }
+
+  /// Dispatches in a later task of the loop, once for all changes until then.
+  private void dispatchLater() {
+    if (!isDispatchPosted) {
+      isDispatchPosted = true;
+      loop.post(this::dispatch);
+    }
+  }
+
+  private void dispatch() {
+    isDispatchPosted = false;
+    if (closed) {
+      return;
+    }
+    // The call to a node that was frozen or cut off would otherwise last until its timeout.
+    for (Slot slot : slots(each -> !nodes.contains(each.node()))) {
+      slot.ticket()
+          .interrupt(DbException.withFields(ErrorCode.NODE_NOT_AVAILABLE, "node", slot.node()));
+    }
+    List<TaskKind> kinds = new ArrayList<>(waiting.keySet());
+    kinds.sort(Comparator.comparing(kind -> kind.after() != null));
+    for (TaskKind kind : kinds) {
+      boolean hasStarted;
+      do {
+        hasStarted = startNext(kind);
+      } while (hasStarted);
+    }
+    if (timer == null && waiting.values().stream().anyMatch(databases -> !databases.isEmpty())) {
+      timer = loop.schedule(DISPATCH_INTERVAL, this::onTimer);
+    }
+  }
+
+  private void onTimer() {
+    timer = null;
+    dispatchLater();
+  }
+
+  /// Starts the first task for which there is room, and returns whether there was one. The cost
+  /// does not grow with the number of waiting collections.
+  private boolean startNext(TaskKind kind) {
+    var databases = Objects.requireNonNull(waiting.get(kind));
+    List<Slot> peers = slots(slot -> slot.ticket().kind.equals(kind));
+    boolean admitsSuspects =
+        peers.stream().allMatch(slot -> !slot.ticket().isSuspect || hasRunFor(slot, SUSPECT_GAP));
+    List<NodeId> usable = usableNodes();
+    Iterator<DatabaseId> order = byLoad(databases.keySet(), peers, ticket -> ticket.database);
+    while (order.hasNext()) {
+      DatabaseId database = order.next();
+      if (findRoom(kind, database, usable, /* isIdle= */ true) == null) {
+        continue;
+      }
+      var collections = Objects.requireNonNull(databases.get(database));
+      Iterator<CollectionId> ids = byLoad(collections.keySet(), peers, ticket -> ticket.collection);
+      while (ids.hasNext()) {
+        CollectionId id = ids.next();
+        SequencedSet<Ticket> tickets = Objects.requireNonNull(collections.get(id));
+        Ticket next =
+            tickets.stream()
+                .filter(each -> admitsSuspects || !each.isSuspect)
+                .findFirst()
+                .orElse(null);
+        NodeId room = next == null ? null : findRoom(next, usable, peers);
+        if (next != null && room != null) {
+          databases.putLast(database, collections);
+          collections.putLast(id, tickets);
+          start(next, room);
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  private void start(Ticket ticket, NodeId room) {
+    remove(ticket);
+    running.add(new Slot(ticket, room, loop.nanoTime()));
+    ticket.start(room);
+  }
+
+  /// Returns `keys` by their number of tasks among `peers`, and otherwise in their own order. Those
+  /// without a task are not visited in advance.
+  private static <K> Iterator<K> byLoad(Set<K> keys, List<Slot> peers, Function<Ticket, K> keyOf) {
+    Map<K, Integer> loads = new LinkedHashMap<>();
+    peers.forEach(slot -> loads.merge(keyOf.apply(slot.ticket()), 1, Integer::sum));
+    Stream<K> idle = keys.stream().filter(key -> !loads.containsKey(key));
+    Stream<K> busy =
+        keys.stream().filter(loads::containsKey).sorted(Comparator.comparing(loads::get));
+    return Stream.concat(idle, busy).iterator();
+  }
+
+  /// Returns the nodes that are not stopping, or all if there is none.
+  private List<NodeId> usableNodes() {
+    return preferring(nodes.nodes(), node -> !nodes.isStopping(node));
+  }
+
+  private static List<NodeId> preferring(List<NodeId> all, Predicate<NodeId> isPreferred) {
+    List<NodeId> preferred = all.stream().filter(isPreferred).toList();
+    return preferred.isEmpty() ? all : preferred;
+  }
+
+  private @Nullable NodeId findRoom(Ticket ticket, List<NodeId> usable, List<Slot> peers) {
+    return findRoom(
+        ticket.kind,
+        ticket.database,
+        preferring(usable, node -> !ticket.failedNodes.contains(node)),
+        peers.stream().noneMatch(slot -> slot.ticket().collection.equals(ticket.collection)));
+  }
+
+  /// Returns room on the least busy of `candidates` that has some, or null.
+  ///
+  /// @param isIdle whether the task's collection runs no task of this kind
+  private @Nullable NodeId findRoom(
+      TaskKind kind, DatabaseId database, List<NodeId> candidates, boolean isIdle) {
+    List<NodeId> byLoad = new ArrayList<>(candidates);
+    byLoad.sort(Comparator.comparingInt(node -> slotsOn(node, kind).size()));
+    for (NodeId node : byLoad) {
+      List<Slot> all = slotsOn(node, kind);
+      List<Slot> own = slotsOf(database, all);
+      boolean isEntitled =
+          own.size() < kind.slots()
+              || (isIdle && own.stream().allMatch(slot -> hasRunFor(slot, LONG_TASK)));
+      if (!isEntitled || !slotsOn(node, kind.after()).isEmpty()) {
+        continue;
+      }
+      if (all.size() < kind.maxSlots()) {
+        return node;
+      }
+    }
+    return null;
+  }
+
+  private List<Slot> slots(Predicate<Slot> filter) {
+    return running.stream().filter(filter).toList();
+  }
+
+  private List<Slot> slotsOn(NodeId node, @Nullable TaskKind kind) {
+    return slots(slot -> slot.node().equals(node) && slot.ticket().kind.equals(kind));
+  }
+
+  private static List<Slot> slotsOf(DatabaseId database, List<Slot> slots) {
+    return slots.stream().filter(slot -> slot.ticket().database.equals(database)).toList();
+  }
+
+  private boolean hasRunFor(Slot slot, Duration time) {
+    return loop.nanoTime() - slot.startedNanos() >= time.toNanos();
+  }
+}
