@@ -7,6 +7,7 @@ import io.elanus.base.loop.Tasks;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.loop.WorkPool;
 import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.Reservation;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.time.Clock;
 import io.elanus.base.work.WorkScope;
@@ -27,12 +28,14 @@ import io.elanus.wire.service.Done;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Runs index builds, compactions and imports, each kind on a separate thread pool. Every build has
+/// Runs the coordinator's background tasks, each kind on a separate thread pool. Every build has
 /// one dedicated thread and shares helper threads with other builds. Builds and compactions have a
 /// lower priority than searches. A task runs in a [Workspace] and stops when its call is cancelled.
 ///
@@ -61,18 +64,20 @@ public final class DataNode implements DataNodeService, AutoCloseable {
   /// Cancelled by [#close], which in turn cancels every running task.
   private final Cancellation stopping = new Cancellation();
 
-  private final WorkPool builds;
+  private final List<Lane> lanes = new ArrayList<>();
+  private final Lane builds;
+  private final Lane compactions;
+  private final Lane matches;
+  private final Lane imports;
+  private final Lane checksums;
   private final WorkPool buildHelpers;
   private final int buildThreads;
-  private final WorkPool compactions;
-  private final WorkPool imports;
   private final FileImporter importer;
   private final EmbeddingBackfill backfill;
-  private final TaskMetrics buildMetrics;
-  private final TaskMetrics compactionMetrics;
-  private final TaskMetrics matchMetrics;
-  private final TaskMetrics importMetrics;
-  private final TaskMetrics checksumMetrics;
+
+  /// The threads and metrics of one kind of task. Kinds share no threads, so that a task to which
+  /// the coordinator has given a slot never waits for those of another kind.
+  private record Lane(WorkPool pool, TaskMetrics metrics) {}
 
   /// Creates the node and its thread pools, which [#close] shuts down.
   public DataNode(
@@ -83,26 +88,35 @@ public final class DataNode implements DataNodeService, AutoCloseable {
       MemoryBudget memory,
       MeterRegistry registry) {
     this.memory = memory;
-    this.buildMetrics = new TaskMetrics(registry, "index", "milvus_indexnode_build_index_latency");
-    this.compactionMetrics =
-        new TaskMetrics(registry, "compaction", "milvus_datanode_compaction_latency");
-    this.matchMetrics = new TaskMetrics(registry, "match", "elanus_datanode_match_duration");
-    this.importMetrics = new TaskMetrics(registry, "import", "elanus_datanode_import_duration");
-    this.checksumMetrics =
-        new TaskMetrics(registry, "checksum", "elanus_datanode_checksum_duration");
     this.clock = threads.clock();
     this.store = store;
     this.backfill = new EmbeddingBackfill(embedder, threads, config.backfillRowsPerSecond());
     this.buildThreads = config.threadsForBuilds();
+    int queue = config.queueLength();
     this.builds =
-        threads.backgroundPool(
-            "data/build", Math.max(MIN_BUILD_SLOTS, buildThreads), config.queueLength());
+        addLane(
+            threads.backgroundPool("data/build", Math.max(MIN_BUILD_SLOTS, buildThreads), queue),
+            new TaskMetrics(registry, "index", "milvus_indexnode_build_index_latency"));
+    this.compactions =
+        addLane(
+            threads.backgroundPool("data/compaction", config.compactionThreads(), queue),
+            new TaskMetrics(registry, "compaction", "milvus_datanode_compaction_latency"));
+    this.matches =
+        addLane(
+            threads.backgroundPool("data/match", MAX_CONCURRENT_TASKS, queue),
+            new TaskMetrics(registry, "match", "elanus_datanode_match_duration"));
+    // The restore of a backup uses these threads without taking a slot.
+    this.imports =
+        addLane(
+            threads.pool("data/import", 2 * MAX_CONCURRENT_TASKS, queue),
+            new TaskMetrics(registry, "import", "elanus_datanode_import_duration"));
+    this.checksums =
+        addLane(
+            threads.backgroundPool("data/checksum", MAX_CONCURRENT_TASKS, queue),
+            new TaskMetrics(registry, "checksum", "elanus_datanode_checksum_duration"));
     this.buildHelpers =
         threads.backgroundPool(
             "data/build-helper", Math.max(1, buildThreads - 1), 4 * buildThreads);
-    this.compactions =
-        threads.backgroundPool("data/compaction", config.compactionThreads(), config.queueLength());
-    this.imports = threads.pool("data/import", MAX_CONCURRENT_TASKS, config.queueLength());
     this.importer =
         new FileImporter(
             config.importDirectory().isEmpty()
@@ -113,11 +127,16 @@ public final class DataNode implements DataNodeService, AutoCloseable {
             FileImporter.Limits.of(config.maxImportFileBytes(), memory));
   }
 
+  private Lane addLane(WorkPool pool, TaskMetrics metrics) {
+    lanes.add(new Lane(pool, metrics));
+    return lanes.getLast();
+  }
+
   @Override
   public CompletableFuture<IndexBuilt> buildIndex(CallContext context, BuildIndex request) {
     return run(
         builds,
-        buildMetrics,
+        request.collection().owner().databaseId(),
         context,
         workspace ->
             new IndexBuilt(
@@ -128,7 +147,7 @@ public final class DataNode implements DataNodeService, AutoCloseable {
   public CompletableFuture<Compacted> compact(CallContext context, Compact request) {
     return run(
         compactions,
-        compactionMetrics,
+        request.collection().owner().databaseId(),
         context,
         workspace ->
             new Compacted(
@@ -142,22 +161,26 @@ public final class DataNode implements DataNodeService, AutoCloseable {
   @Override
   public CompletableFuture<DeletesMatched> matchDeletes(CallContext context, MatchDeletes request) {
     return run(
-        compactions,
-        matchMetrics,
+        matches,
+        /* owner= */ matches,
         context,
         workspace -> new DeleteMatcher(store, workspace).run(request));
   }
 
   @Override
   public CompletableFuture<FileChecked> checkFile(CallContext context, CheckFile request) {
-    return run(imports, importMetrics, context, workspace -> importer.check(request, workspace));
+    return run(
+        imports,
+        request.collection().owner().databaseId(),
+        context,
+        workspace -> importer.check(request, workspace));
   }
 
   @Override
   public CompletableFuture<FileImported> importFile(CallContext context, ImportFile request) {
     return run(
         imports,
-        importMetrics,
+        request.collection().owner().databaseId(),
         context,
         workspace -> new FileImported(importer.write(request, context.deadline(), workspace)));
   }
@@ -179,7 +202,7 @@ public final class DataNode implements DataNodeService, AutoCloseable {
   public CompletableFuture<FileImported> stampSegments(CallContext context, StampSegments request) {
     return run(
         imports,
-        importMetrics,
+        request.collection().owner().databaseId(),
         context,
         workspace -> new FileImported(importer.stamp(request, workspace)));
   }
@@ -189,7 +212,7 @@ public final class DataNode implements DataNodeService, AutoCloseable {
       CallContext context, RestoreSegment request) {
     return run(
         imports,
-        importMetrics,
+        request.collection().owner().databaseId(),
         context,
         workspace -> new FileImported(new SegmentRestorer(store, workspace).run(request)));
   }
@@ -198,24 +221,26 @@ public final class DataNode implements DataNodeService, AutoCloseable {
   public CompletableFuture<RowChecksum> checksumSegment(
       CallContext context, RestoreSegment.Origin request) {
     return run(
-        compactions,
-        checksumMetrics,
+        checksums,
+        request.collection().owner().databaseId(),
         context,
         workspace -> SegmentChecksum.of(store, workspace, request));
   }
 
+  /// Queues a task whose heap counts toward the share of `owner`, which is its database if the
+  /// request names one.
   private <T> CompletableFuture<T> run(
-      WorkPool pool, TaskMetrics metrics, CallContext context, Function<Workspace, T> task) {
+      Lane lane, Object owner, CallContext context, Function<Workspace, T> task) {
     CompletableFuture<T> response = new CompletableFuture<>();
     Tasks.executeOrFail(
-        pool,
+        lane.pool(),
         () -> {
           if (context.deadline().hasPassed(clock)) {
             response.completeExceptionally(
                 DbException.withMessageSuffix(ErrorCode.DEADLINE_EXCEEDED, context.requestId()));
             return;
           }
-          execute(context, task, metrics, response);
+          execute(context, owner, task, lane.metrics(), response);
         },
         response::completeExceptionally);
     return response;
@@ -224,6 +249,7 @@ public final class DataNode implements DataNodeService, AutoCloseable {
   /// Runs a task on the current thread. Its memory is released before `response` completes.
   private <T> void execute(
       CallContext context,
+      Object owner,
       Function<Workspace, T> task,
       TaskMetrics metrics,
       CompletableFuture<T> response) {
@@ -235,7 +261,9 @@ public final class DataNode implements DataNodeService, AutoCloseable {
         var _ = stopping.onCancel(cancellation::cancel);
         Workspace workspace =
             Workspace.open(memory, "the task '" + context.requestId() + "'", cancellation);
+        Reservation heap = workspace.heap();
         var _ = WorkScope.of(workspace)) {
+      heap.assignTo(owner);
       workspace.checkCancelled();
       value = task.apply(workspace);
     } catch (DbException e) {
@@ -264,12 +292,8 @@ public final class DataNode implements DataNodeService, AutoCloseable {
   public void close() {
     stopping.cancel(
         DbException.withMessageSuffix(ErrorCode.SERVICE_UNAVAILABLE, "the DataNode is stopping"));
-    builds.cancel();
-    compactions.cancel();
-    imports.cancel();
-    builds.close();
+    lanes.forEach(lane -> lane.pool().cancel());
+    lanes.forEach(lane -> lane.pool().close());
     buildHelpers.close();
-    compactions.close();
-    imports.close();
   }
 }

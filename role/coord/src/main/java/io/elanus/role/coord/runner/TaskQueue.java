@@ -5,6 +5,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.DatabaseId;
 import io.elanus.base.id.NodeId;
+import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.Timers;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.service.DataNodeService;
@@ -33,13 +34,20 @@ import org.jspecify.annotations.Nullable;
 ///   the fewest. Ties are broken round-robin.
 /// - A database has its own slots on each node. While all its tasks there are *long*, each of its
 ///   collections without a running task gets an extra slot.
+/// - On a full node, the youngest task of the database with the most tasks *yields*: it is
+///   cancelled and queued again. Older tasks keep their work and the oldest never yields, so long
+///   tasks finish. A task's *quantum* doubles whenever it yields, so that two tasks that take turns
+///   lose a bounded share of their work.
 ///
 /// Confined to the coordinator's data loop.
 final class TaskQueue {
   private static final Duration DISPATCH_INTERVAL = Duration.ofSeconds(1);
 
-  /// The age at which a task is long.
+  /// The age at which a task is long, which is also its first quantum.
   private static final Duration LONG_TASK = Duration.ofSeconds(5);
+
+  private static final ExponentialBackoff QUANTUM =
+      new ExponentialBackoff(LONG_TASK, Duration.ofDays(1));
 
   /// Suspect tasks start this far apart, so that one that crashes the process does not exhaust the
   /// attempts of the others.
@@ -55,6 +63,7 @@ final class TaskQueue {
     final Set<NodeId> failedNodes = new TreeSet<>();
 
     boolean isSuspect;
+    private int yields;
 
     Ticket(TaskKind kind, DatabaseId database, CollectionId collection) {
       this.kind = kind;
@@ -71,6 +80,9 @@ final class TaskQueue {
 
   private record Slot(Ticket ticket, NodeId node, long startedNanos) {}
 
+  /// Room on `node`, which is free unless `victim` must yield it.
+  private record Room(NodeId node, @Nullable Slot victim) {}
+
   private final DataLoop loop;
   private final ServiceRegistry<DataNodeService> nodes;
 
@@ -81,6 +93,9 @@ final class TaskQueue {
 
   /// Oldest first.
   private final List<Slot> running = new ArrayList<>();
+
+  /// The databases that start no task while memory passes from one to another.
+  private final List<DatabaseId> paused = new ArrayList<>();
 
   private Timers.@Nullable Cancellable timer;
   private boolean isDispatchPosted;
@@ -93,11 +108,16 @@ final class TaskQueue {
   }
 
   void add(Ticket ticket) {
-    waiting
+    SequencedSet<Ticket> tickets =
+        waiting
             .computeIfAbsent(ticket.kind, _ -> new LinkedHashMap<>())
             .computeIfAbsent(ticket.database, _ -> new LinkedHashMap<>())
-            .computeIfAbsent(ticket.collection, _ -> new LinkedHashSet<>())
-        .add(ticket);
+            .computeIfAbsent(ticket.collection, _ -> new LinkedHashSet<>());
+    if (ticket.yields > 0) {
+      tickets.addFirst(ticket); // Otherwise its collection would return with the first quantum.
+    } else {
+      tickets.add(ticket);
+    }
     dispatchLater();
   }
 
@@ -124,10 +144,43 @@ final class TaskQueue {
     dispatchLater();
   }
 
-  /// Returns whether a task that has failed because of `node` can be repeated at once on another node.
+  /// Returns whether a task that has failed because of `node` can be repeated at once: on another
+  /// node, or with memory that another database yields.
   boolean move(Ticket ticket, NodeId node, DbException error) {
     ticket.failedNodes.add(node);
-    return !nodes.contains(node) || !ticket.failedNodes.containsAll(usableNodes());
+    return !nodes.contains(node)
+        || !ticket.failedNodes.containsAll(usableNodes())
+        || (error.code() == ErrorCode.RATE_LIMIT && reclaimMemory(ticket, node));
+  }
+
+  /// Interrupts the youngest task of any kind on `node` that has had its quantum and belongs to a
+  /// database with more tasks there. Returns whether there was one.
+  private boolean reclaimMemory(Ticket claimant, NodeId node) {
+    List<Slot> others = slots(slot -> slot.node().equals(node) && !slot.ticket().equals(claimant));
+    for (Slot slot : others.reversed()) {
+      Ticket holder = slot.ticket();
+      if (slotsOf(holder.database, others).size() > slotsOf(claimant.database, others).size()
+          && hasRunFor(slot, QUANTUM.delay(holder.yields))) {
+        preempt(slot);
+        // The claimant starts once the memory is free, and before the holder takes it again.
+        pause(claimant.database, DISPATCH_INTERVAL);
+        pause(holder.database, LONG_TASK);
+        claimant.failedNodes.remove(node);
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private void pause(DatabaseId database, Duration time) {
+    paused.add(database);
+    loop.schedule(time, () -> paused.remove(database));
+  }
+
+  private void preempt(Slot slot) {
+    slot.ticket().yields++;
+    running.remove(slot);
+    slot.ticket().interrupt(DbException.withMessageSuffix(ErrorCode.CANCELED, "the task yields"));
   }
 
   void close() {
@@ -181,7 +234,8 @@ final class TaskQueue {
     Iterator<DatabaseId> order = byLoad(databases.keySet(), peers, ticket -> ticket.database);
     while (order.hasNext()) {
       DatabaseId database = order.next();
-      if (findRoom(kind, database, usable, /* isIdle= */ true) == null) {
+      if (paused.contains(database)
+          || findRoom(kind, database, usable, /* isIdle= */ true, LONG_TASK) == null) {
         continue;
       }
       var collections = Objects.requireNonNull(databases.get(database));
@@ -194,7 +248,7 @@ final class TaskQueue {
                 .filter(each -> admitsSuspects || !each.isSuspect)
                 .findFirst()
                 .orElse(null);
-        NodeId room = next == null ? null : findRoom(next, usable, peers);
+        Room room = next == null ? null : findRoom(next, usable, peers);
         if (next != null && room != null) {
           databases.putLast(database, collections);
           collections.putLast(id, tickets);
@@ -206,10 +260,13 @@ final class TaskQueue {
     return false;
   }
 
-  private void start(Ticket ticket, NodeId room) {
+  private void start(Ticket ticket, Room room) {
+    if (room.victim() != null) {
+      preempt(room.victim());
+    }
     remove(ticket);
-    running.add(new Slot(ticket, room, loop.nanoTime()));
-    ticket.start(room);
+    running.add(new Slot(ticket, room.node(), loop.nanoTime()));
+    ticket.start(room.node());
   }
 
   /// Returns `keys` by their number of tasks among `peers`, and otherwise in their own order. Those
@@ -233,19 +290,24 @@ final class TaskQueue {
     return preferred.isEmpty() ? all : preferred;
   }
 
-  private @Nullable NodeId findRoom(Ticket ticket, List<NodeId> usable, List<Slot> peers) {
+  private @Nullable Room findRoom(Ticket ticket, List<NodeId> usable, List<Slot> peers) {
     return findRoom(
         ticket.kind,
         ticket.database,
         preferring(usable, node -> !ticket.failedNodes.contains(node)),
-        peers.stream().noneMatch(slot -> slot.ticket().collection.equals(ticket.collection)));
+        peers.stream().noneMatch(slot -> slot.ticket().collection.equals(ticket.collection)),
+        QUANTUM.delay(ticket.yields));
   }
 
   /// Returns room on the least busy of `candidates` that has some, or null.
   ///
   /// @param isIdle whether the task's collection runs no task of this kind
-  private @Nullable NodeId findRoom(
-      TaskKind kind, DatabaseId database, List<NodeId> candidates, boolean isIdle) {
+  private @Nullable Room findRoom(
+      TaskKind kind,
+      DatabaseId database,
+      List<NodeId> candidates,
+      boolean isIdle,
+      Duration quantum) {
     List<NodeId> byLoad = new ArrayList<>(candidates);
     byLoad.sort(Comparator.comparingInt(node -> slotsOn(node, kind).size()));
     for (NodeId node : byLoad) {
@@ -258,10 +320,35 @@ final class TaskQueue {
         continue;
       }
       if (all.size() < kind.maxSlots()) {
-        return node;
+        return new Room(node, /* victim= */ null);
+      }
+      Slot victim = victimAmong(all, database);
+      if (victim != null) {
+        boolean isUnfair = slotsOf(victim.ticket().database, all).size() > own.size() + 1;
+        // A short task is never interrupted on its first attempt.
+        boolean isLong = victim.ticket().yields > 0 || hasRunFor(victim, LONG_TASK);
+        if ((isUnfair && isLong) || (isIdle && hasRunFor(victim, quantum))) {
+          return new Room(node, victim);
+        }
       }
     }
     return null;
+  }
+
+  /// Returns the youngest task of the database that would have the most if `claimant` had one more.
+  /// Returns null if there is only the oldest task.
+  private static @Nullable Slot victimAmong(List<Slot> all, DatabaseId claimant) {
+    Slot victim = null;
+    int most = 0;
+    for (Slot slot : all.subList(1, all.size())) {
+      DatabaseId database = slot.ticket().database;
+      int count = slotsOf(database, all).size() + (database.equals(claimant) ? 1 : 0);
+      if (count >= most) {
+        victim = slot;
+        most = count;
+      }
+    }
+    return victim;
   }
 
   private List<Slot> slots(Predicate<Slot> filter) {
