@@ -3,6 +3,7 @@ package io.elanus.base.loop;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import java.util.Collection;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -81,6 +82,38 @@ public final class Futures {
   public static <T> CompletableFuture<Void> allOf(
       Collection<T> items, Function<T, CompletableFuture<?>> action) {
     return allOf(items.stream().map(action).toList());
+  }
+
+  /// Applies `step` to one item after another, and stops at the first failure.
+  public static <T> CompletableFuture<Void> forEach(
+      Collection<T> items, Function<T, CompletableFuture<?>> step) {
+    CompletableFuture<Void> finished = new CompletableFuture<>();
+    continueWith(List.copyOf(items).iterator(), step, finished);
+    return finished;
+  }
+
+  /// Iterates while the steps complete at once, because recursion would overflow the stack.
+  private static <T> void continueWith(
+      Iterator<T> items, Function<T, CompletableFuture<?>> step, CompletableFuture<Void> finished) {
+    while (items.hasNext()) {
+      CompletableFuture<?> running = done().thenCompose(_ -> step.apply(items.next()));
+      if (!running.isDone() || running.isCompletedExceptionally()) {
+        running.whenComplete((_, failure) -> {
+          if (failure == null) {
+            continueWith(items, step, finished);
+          } else {
+            finished.completeExceptionally(failure);
+          }
+        });
+        return;
+      }
+    }
+    finished.complete(null);
+  }
+
+  /// Returns a completed future.
+  public static CompletableFuture<Void> done() {
+    return CompletableFuture.completedFuture(null);
   }
 
   /// Like [#allOf(Collection)], but completes with the results in the order of `futures`.

@@ -163,7 +163,8 @@ public final class Coordinator implements AutoCloseable {
                 router,
                 dataCoord.transfer(),
                 importCoord,
-                dataCoord.scrubber()),
+                dataCoord.scrubber(),
+                Replicator.newLoop(context)),
             options.replication(),
             rootCoord::invalidateProxyCaches);
     importCoord.attach(

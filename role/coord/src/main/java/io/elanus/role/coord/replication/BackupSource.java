@@ -3,14 +3,13 @@ package io.elanus.role.coord.replication;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.role.coord.broadcast.AckedBroadcast;
 import io.elanus.role.coord.segment.ImportHolds.Jobs;
 import io.elanus.role.coord.segment.ObjectPaths;
-import io.elanus.role.coord.task.CallOutcome;
-import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageCodec;
@@ -47,7 +46,6 @@ final class BackupSource {
   private static final int PART_BYTES = 2 << 20;
 
   private final ReplicationDeps deps;
-  private final DataLoop loop;
   private final SyncPoints syncPoints;
 
   /// The most recently used backup is the last.
@@ -63,9 +61,8 @@ final class BackupSource {
     }
   }
 
-  BackupSource(ReplicationDeps deps, DataLoop loop, SyncPoints syncPoints) {
+  BackupSource(ReplicationDeps deps, SyncPoints syncPoints) {
     this.deps = deps;
-    this.loop = loop;
     this.syncPoints = syncPoints;
   }
 
@@ -74,16 +71,10 @@ final class BackupSource {
       throw DbException.invalid(
           "cannot back up a cluster whose restore or initial copy is incomplete");
     }
-    return Calls.during(
-        loop,
-        context,
-        calls ->
-            calls
-                .once(Calls.TIMEOUT, _ -> deps.timestamp(1))
-                .thenCompose(now -> begin(calls, now)));
+    return deps.call(context, _ -> deps.timestamp(1)).thenCompose(now -> begin(context, now));
   }
 
-  private CompletableFuture<AllocatedIds> begin(Calls calls, HybridTs start) {
+  private CompletableFuture<AllocatedIds> begin(CallContext caller, HybridTs start) {
     // Rejecting the new one instead would let killed clients block their successors.
     if (backups.size() == MAX_BACKUPS) {
       end(backups.firstEntry().getKey());
@@ -91,12 +82,10 @@ final class BackupSource {
     long id = start.value();
     Backup backup = new Backup(syncPoints.expect(id, /* withRetained= */ false, Jobs.ALL));
     backups.put(id, backup);
-    return calls
-        .once(SyncPoints.MAX_WAIT, context -> capture(context, backup.point))
+    return deps.call(caller, SyncPoints.MAX_WAIT, context -> capture(context, backup.point))
         .thenCompose(capture ->
-            calls.once(
-                SyncPoints.MAX_WAIT,
-                _ -> loop.blocking(() -> WireJson.write(manifestOf(capture, start)))))
+            deps.call(caller, SyncPoints.MAX_WAIT,
+                _ -> deps.loop().blocking(() -> WireJson.write(manifestOf(capture, start)))))
         .thenApply(manifest -> {
           renew(id).manifest = manifest;
           return new AllocatedIds(id);
@@ -123,7 +112,7 @@ final class BackupSource {
         .send(context, new BroadcastSyncPoint(deps.clusterId(), point.id()))
         .whenComplete((_, _) -> primary.close())
         .exceptionally(failure -> {
-          throw CallOutcome.errorOf(failure)
+          throw Futures.errorOf(failure)
               .inContext("the backup of a secondary needs its primary " + source);
         })
         .thenCompose(_ -> point.captured());
@@ -172,7 +161,7 @@ final class BackupSource {
   CompletableFuture<BackupObjects> list(ListBackup request) {
     renew(request.id());
     String path = ObjectAssembler.validate(request.path());
-    return loop.blocking(() ->
+    return deps.loop().blocking(() ->
         new BackupObjects(
             ObjectPaths.formatOf(path).list(deps.objects(), path).stream()
                 .map(ObjectStat::key)
@@ -184,7 +173,7 @@ final class BackupSource {
     byte[] manifest = renew(request.id()).manifest;
     boolean isManifest = request.key().equals(BackupManifest.KEY);
     long offset = request.offset();
-    return loop.blocking(() -> {
+    return deps.loop().blocking(() -> {
       long size =
           isManifest
               ? manifest.length
@@ -208,7 +197,7 @@ final class BackupSource {
     }
     backups.putLast(id, backup);
     backup.expiry.cancel();
-    backup.expiry = loop.schedule(IDLE_TIMEOUT, () -> end(id));
+    backup.expiry = deps.loop().schedule(IDLE_TIMEOUT, () -> end(id));
     return backup;
   }
 
@@ -218,6 +207,6 @@ final class BackupSource {
       backup.expiry.cancel();
       backup.point.close();
     }
-    return Calls.done();
+    return Futures.done();
   }
 }

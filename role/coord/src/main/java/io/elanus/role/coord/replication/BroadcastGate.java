@@ -2,8 +2,8 @@ package io.elanus.role.coord.replication;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.BroadcastId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.HybridTs;
-import io.elanus.role.coord.task.CallOutcome;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.service.StreamingService.LogEntry;
 import java.util.LinkedHashSet;
@@ -77,7 +77,7 @@ final class BroadcastGate {
   private void onPrepared(BroadcastId id, @Nullable Throwable failure) {
     preparing.remove(id);
     if (failure != null) {
-      onFailed.accept(CallOutcome.errorOf(failure));
+      onFailed.accept(Futures.errorOf(failure));
       return;
     }
     prepared.add(id);

@@ -61,7 +61,7 @@ final class ChannelSender {
           "the secondary has lost messages of " + log.pchannel() + " that it had confirmed");
       return;
     }
-    session.then(session.calls().once(Calls.TIMEOUT, _ -> log.refresh()), _ -> busy = false);
+    session.then(session.call(ReplicationDeps.TIMEOUT, _ -> log.refresh()), _ -> busy = false);
   }
 
   boolean hasFoundCheckpoint() {
@@ -186,7 +186,7 @@ final class ChannelSender {
       refreshing = true;
       HybridTs horizon = session.latestTickRead();
       session.then(
-          session.calls().once(Calls.TIMEOUT, _ -> log.refresh()),
+          session.call(ReplicationDeps.TIMEOUT, _ -> log.refresh()),
           _ -> {
             refreshing = false;
             refreshedFor = horizon;

@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.role.coord.broadcast.BroadcastHandle;
 import io.elanus.role.coord.broadcast.BroadcastResult;
 import io.elanus.role.coord.datacoord.SegmentTransfer;
@@ -44,7 +45,7 @@ final class CopyReceiver {
   private final ReplicationDeps deps;
   private final ResyncBackup backup;
   private final AtomicInteger queued = new AtomicInteger();
-  private CompletableFuture<?> last = Calls.done();
+  private CompletableFuture<?> last = Futures.done();
 
   CopyReceiver(ReplicationDeps deps, ResyncBackup backup) {
     this.deps = deps;
@@ -90,10 +91,10 @@ final class CopyReceiver {
         throw superseded(id);
       }
       if (current == id) {
-        return Calls.done();
+        return Futures.done();
       }
       boolean replacesData = request.discard() && state.copyId() == 0 && !deps.contents().isEmpty();
-      return (replacesData ? backup.request() : Calls.done())
+      return (replacesData ? backup.request() : Futures.done())
           .thenCompose(_ -> deps.tso().advanceIdsToNow())
           .thenCompose(_ -> fence(request, source))
           .thenCompose(_ -> backup.write(() -> broadcast(new Message.SyncPoint(id))))
@@ -132,12 +133,12 @@ final class CopyReceiver {
   }
 
   private CompletableFuture<Void> dropAll(Collection<Message.Broadcast> created) {
-    return Calls.forEach(
+    return Futures.forEach(
         List.copyOf(created).reversed(),
         each -> {
           Message.Broadcast drop = CatalogImage.inverseOf(each);
           return drop == null
-              ? Calls.done()
+              ? Futures.done()
               : lock(drop)
                   .thenCompose(
                       handle -> handle.broadcast(deps.router().route(drop, shardsOf(each))));
@@ -158,7 +159,7 @@ final class CopyReceiver {
     List<Message.Broadcast> messages = request.messages().stream().map(this::decode).toList();
     return enqueue(() -> {
       requireCopy(request.copyId());
-      return Calls.forEach(
+      return Futures.forEach(
           messages,
           message ->
               message instanceof Message.CreateCollection create
@@ -205,7 +206,7 @@ final class CopyReceiver {
     CollectionId id = create.collection().id();
     CompletableFuture<?> created =
         deps.catalog().storedCollection(id) != null
-            ? Calls.done()
+            ? Futures.done()
             : deps.segments()
                 .reclaim(id)
                 .thenCompose(_ -> handle.broadcast(deps.router().route(create, shardsOf(create))));

@@ -1,5 +1,6 @@
 package io.elanus.role.coord.replication;
 
+import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.loop.Futures;
@@ -7,11 +8,11 @@ import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.engine.storage.object.ObjectVerifier.Format;
 import io.elanus.role.coord.segment.ObjectPaths;
-import io.elanus.role.coord.task.CallOutcome;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.meta.SnapshotMeta;
+import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReplicationRequest;
 import io.elanus.wire.service.ReplicationRequest.AllocateIds;
 import io.elanus.wire.service.ReplicationRequest.Heartbeat;
@@ -20,10 +21,17 @@ import io.elanus.wire.service.ReplicationRequest.StageImport;
 import io.elanus.wire.service.ReplicationRequest.StagedFile;
 import io.elanus.wire.service.ReplicationResponse.Accepted;
 import io.elanus.wire.service.ReplicationResponse.AllocatedIds;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /// Verifies and uploads immutable files to a secondary: those of the initial copy, and those that a
 /// message in the log refers to.
@@ -31,18 +39,24 @@ import java.util.stream.IntStream;
 /// Confined to the replication loop.
 final class FileShipper {
   private static final int PARALLEL_PARTS = 4;
+  private static final Duration IO_TIMEOUT = Duration.ofMinutes(10);
 
   private final ReplicationDeps deps;
-  private final Calls calls;
+  private final CallContext caller;
   private final PeerClient peer;
   private final ChannelMapping mapping;
   private final long epoch;
+  private final Consumer<@Nullable DbException> onRetried;
   private long sentBytes;
 
+  /// Creates a shipper that stops when `caller` is cancelled.
+  ///
+  /// @param onRetried receives each error that is retried, and null when a retry succeeds
   FileShipper(
-      ReplicationDeps deps, Calls calls, PeerClient peer, ChannelMapping mapping, long epoch) {
-    this.deps = deps;
-    this.calls = calls;
+      ReplicationDeps deps, CallContext caller, PeerClient peer, ChannelMapping mapping, long epoch, Consumer<@Nullable DbException> onRetried) {
+ this.onRetried = onRetried;
+ this.deps = deps;
+    this.caller = caller;
     this.peer = peer;
     this.mapping = mapping;
     this.epoch = epoch;
@@ -78,15 +92,13 @@ final class FileShipper {
       case Message.AlterReplicateConfig _ -> advanceClock();
       // Restored rows keep their timestamps, and later writes must follow them there too.
       case Message.CreateCollection create when create.restore() != null -> advanceClock();
-      default -> Calls.done();
+      default -> Futures.done();
     };
   }
 
   /// Advances the secondary's timestamps and ids beyond all that this cluster has allocated.
   CompletableFuture<?> advanceClock() {
-    return calls.retrying(
-        Calls.TIMEOUT,
-        context ->
+    return retry(ReplicationDeps.TIMEOUT, context ->
             deps.timestamp(1)
                 .thenCompose(
                     now -> peer.send(context, new Heartbeat(epoch, now, /* advanceIds= */ true))));
@@ -96,16 +108,15 @@ final class FileShipper {
   private static CompletableFuture<Void> unlessRemoved(
       CompletableFuture<Void> upload, BooleanSupplier isRemoved) {
     return upload.exceptionallyCompose(failure ->
-        CallOutcome.errorOf(failure).code() == ErrorCode.IO_KEY_NOT_FOUND
+        Futures.errorOf(failure).code() == ErrorCode.IO_KEY_NOT_FOUND
                 && isRemoved.getAsBoolean()
-            ? Calls.done()
+            ? Futures.done()
             : CompletableFuture.failedFuture(failure));
   }
 
   private CompletableFuture<Void> stageImport(long jobId) {
-    return calls
-        .retrying(Calls.TIMEOUT, _ -> deps.imports().export(jobId, Calls.TIMEOUT.dividedBy(2)))
-        .thenCompose(export -> Calls.forEach(export.files(), file -> stage(export.job(), file)));
+    return retry(ReplicationDeps.TIMEOUT, _ -> deps.imports().export(jobId, ReplicationDeps.TIMEOUT.dividedBy(2)))
+        .thenCompose(export -> Futures.forEach(export.files(), file -> stage(export.job(), file)));
   }
 
   private CompletableFuture<?> stage(String job, StagedFile file) {
@@ -153,21 +164,18 @@ final class FileShipper {
   }
 
   private CompletableFuture<Long> allocateIds(int count) {
-    return calls
-        .retrying(
-            Calls.TIMEOUT,
-            context ->
+    return retry(ReplicationDeps.TIMEOUT, context ->
                 peer.call(context, new AllocateIds(epoch, Math.max(1, count)), AllocatedIds.class))
         .thenApply(AllocatedIds::first);
   }
 
   private CompletableFuture<Void> copyObjects(List<DeltaLogMeta> from, List<DeltaLogMeta> to) {
-    return Calls.forEach(
+    return Futures.forEach(
         indexesOf(from), i -> copyObject(Format.DELTA_LOG, from.get(i).path(), to.get(i).path()));
   }
 
   private CompletableFuture<Void> copyDirectories(List<SegmentMeta> from, List<SegmentMeta> to) {
-    return Calls.forEach(
+    return Futures.forEach(
         indexesOf(from),
         i ->
             copyDirectory(
@@ -176,8 +184,7 @@ final class FileShipper {
   }
 
   private CompletableFuture<Void> copyDirectory(String from, String to) {
-    return calls
-        .blocking(() -> {
+    return blocking(() -> {
           deps.verifier().verify(Format.SEGMENT, from, /* expected= */ null);
           return deps.objects().list(from);
         })
@@ -185,15 +192,14 @@ final class FileShipper {
           if (listed.isEmpty()) {
             throw ObjectKeys.notFound(from);
           }
-          return Calls.forEach(
+          return Futures.forEach(
               listed.stream().filter(file -> !ObjectAssembler.isPart(file.key())).toList(),
               file -> upload(file, to + file.key().substring(from.length())));
         });
   }
 
   private CompletableFuture<Void> copyObject(Format format, String from, String to) {
-    return calls
-        .blocking(() -> {
+    return blocking(() -> {
           deps.verifier().verify(format, from, /* expected= */ null);
           return deps.objects().sizeOrFail(from);
         })
@@ -202,8 +208,8 @@ final class FileShipper {
 
   private CompletableFuture<Void> upload(ObjectStat file, String to) {
     int last = PutObject.partCount(file.sizeBytes()) - 1;
-    return Calls.forEach(
-            Calls.chunks(IntStream.range(0, last).boxed().toList(), PARALLEL_PARTS),
+    return Futures.forEach(
+            IntStream.range(0, last).boxed().gather(Gatherers.windowFixed(PARALLEL_PARTS)).toList(),
             parts -> Futures.allOf(parts, part -> uploadPart(file, to, part)))
         .thenCompose(_ -> uploadPart(file, to, last));
   }
@@ -214,8 +220,7 @@ final class FileShipper {
     // Parts share the connection, and the last one waits while the secondary joins them.
     long work =
         (long) PARALLEL_PARTS * length + (offset + length == file.sizeBytes() ? offset / 100 : 0);
-    return calls
-        .blocking(
+    return blocking(
             () -> length == 0 ? new byte[0] : deps.objects().getRange(file.key(), offset, length))
         .thenCompose(data -> send(new PutObject(epoch, to, file.sizeBytes(), part, data), work))
         .thenRun(() -> sentBytes += length);
@@ -223,6 +228,27 @@ final class FileShipper {
 
   /// Sends a request of about `bytes` until the secondary accepts it.
   CompletableFuture<Accepted> send(ReplicationRequest request, long bytes) {
-    return calls.retrying(Calls.timeoutFor(bytes), context -> peer.send(context, request));
+    return retry(ReplicationDeps.timeoutFor(bytes), context -> peer.send(context, request));
+  }
+
+  private <T> CompletableFuture<T> blocking(Supplier<T> task) {
+    return retry(IO_TIMEOUT, _ -> deps.loop().blocking(task));
+  }
+
+  private <T> CompletableFuture<T> retry(
+      Duration timeout, Function<CallContext, CompletableFuture<T>> call) {
+    AtomicBoolean isRetried = new AtomicBoolean();
+    return deps.retry(
+        caller,
+        () ->
+            deps.call(caller, timeout, call)
+                .whenComplete((_, failure) -> {
+                  if (failure != null && deps.mayRetry(caller, Futures.errorOf(failure))) {
+                    isRetried.set(true);
+                    onRetried.accept(Futures.errorOf(failure));
+                  } else if (failure == null && isRetried.get()) {
+                    onRetried.accept(null);
+                  }
+                }));
   }
 }

@@ -2,6 +2,7 @@ package io.elanus.role.coord.replication;
 
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.role.coord.datacoord.SegmentTransfer;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageCodec;
@@ -18,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Gatherers;
 
 /// Copies a primary's state at a sync point to a secondary (rule X-03), in this order: definitions,
 /// delta logs and segments, access control, load state. The secondary builds its own indexes.
@@ -76,9 +78,9 @@ final class InitialCopy {
         .thenCompose(_ -> restore(image.definitions()))
         // Only now: creating a collection removes the files that remain of its previous
         // incarnation.
-        .thenCompose(_ -> Calls.forEach(image.definitions().values(), shipper::prepare))
+        .thenCompose(_ -> Futures.forEach(image.definitions().values(), shipper::prepare))
         .thenCompose(_ ->
-            Calls.forEach(image.collections(), each -> copyRows(each.id(), capture.filesOf(each))))
+            Futures.forEach(image.collections(), each -> copyRows(each.id(), capture.filesOf(each))))
         .thenCompose(_ -> restore(image.access()))
         .thenCompose(_ -> restore(image.loads()));
   }
@@ -91,8 +93,8 @@ final class InitialCopy {
 
   private CompletableFuture<Void> restore(Map<String, Message.Broadcast> objects) {
     VChannel control = mapping.to().getFirst().controlChannel();
-    return Calls.forEach(
-        Calls.chunks(List.copyOf(objects.values()), MESSAGES_PER_CALL),
+    return Futures.forEach(
+        objects.values().stream().gather(Gatherers.windowFixed(MESSAGES_PER_CALL)).toList(),
         chunk -> {
           List<byte[]> encoded =
               chunk.stream()
@@ -107,11 +109,11 @@ final class InitialCopy {
   /// Delta logs come first, so that no compaction on the secondary sees a segment without its
   /// deletes.
   private CompletableFuture<Void> copyRows(CollectionId collection, SnapshotMeta.Contents files) {
-    return Calls.forEach(
-            Calls.chunks(files.deltas(), FILES_PER_CALL), chunk -> copyDeltas(collection, chunk))
+    return Futures.forEach(
+            files.deltas().stream().gather(Gatherers.windowFixed(FILES_PER_CALL)).toList(), chunk -> copyDeltas(collection, chunk))
         .thenCompose(_ ->
-            Calls.forEach(
-                Calls.chunks(files.segments(), FILES_PER_CALL),
+            Futures.forEach(
+                files.segments().stream().gather(Gatherers.windowFixed(FILES_PER_CALL)).toList(),
                 chunk -> copySegments(collection, chunk)));
   }
 

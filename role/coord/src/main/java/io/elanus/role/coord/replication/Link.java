@@ -1,18 +1,20 @@
 package io.elanus.role.coord.replication;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.fs.DiskBudget;
 import io.elanus.base.id.MessageId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.segment.ImportHolds.Jobs;
-import io.elanus.role.coord.task.CallOutcome;
-import io.elanus.role.coord.task.DataLoop;
+import io.elanus.role.coord.task.Repeat;
 import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.meta.ReplicationState.Target;
+import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReplicationRequest.Describe;
 import io.elanus.wire.service.ReplicationRequest.Heartbeat;
 import io.elanus.wire.service.ReplicationResponse.ChannelLag;
@@ -70,7 +72,6 @@ final class Link implements LogSession.Owner {
   /// `announceFence` completes when no proxy accepts writes any more.
   record Shared(
       ReplicationDeps deps,
-      DataLoop loop,
       SyncPoints syncPoints,
       ProgressStore store,
       ReplicationConfig config,
@@ -81,7 +82,7 @@ final class Link implements LogSession.Owner {
   private final ReplicationDeps deps;
   private final PeerClient peer;
   private final LinkHealth health;
-  private final Calls lifetime;
+  private final CallContext lifetime = newActivity();
 
   /// When the link ends if it stays stuck on a disk that its log has filled.
   private Deadline diskDeadline;
@@ -91,8 +92,8 @@ final class Link implements LogSession.Owner {
   private long epoch;
   private @Nullable String ended;
 
-  /// The activities of the current epoch: following the logs, and copying files.
-  private Calls epochCalls;
+  /// The activity of the current epoch: following the logs, and copying files.
+  private CallContext epochWork = newActivity();
 
   private List<LogFollower> logs = List.of();
   private @Nullable BroadcastGate gate;
@@ -120,9 +121,30 @@ final class Link implements LogSession.Owner {
     this.target = target;
     this.peer = new PeerClient(deps, target.cluster(), deps.state().config());
     this.health = new LinkHealth(deps, id());
-    this.lifetime = new Calls(shared.loop());
+    
     this.diskDeadline = Deadline.after(deps.clock(), MAX_DISK_EXHAUSTION);
-    this.epochCalls = new Calls(shared.loop());
+    }
+
+  /// Returns the context of calls that continue until [#cancel].
+  static CallContext newActivity() {
+    return CallContext.background("replication").withCancellation(new Cancellation());
+  }
+
+  static void cancel(CallContext activity) {
+    activity.cancellation().cancel(DbException.of(ErrorCode.CANCELED));
+  }
+
+  /// Returns whether the link has neither ended nor been closed.
+  private boolean isActive() {
+    return ended == null && !lifetime.cancellation().isCancelled();
+  }
+
+  /// Repeats `step` until it is done or the link is closed.
+  private void repeat(
+      String description, Duration interval, Supplier<CompletableFuture<Boolean>> step) {
+    CompletableFuture<Void> repeating =
+        Repeat.untilDone(deps.loop().scheduler(), description + " " + id(), interval, step);
+    lifetime.cancellation().onCancel(repeating::completeExceptionally);
   }
 
   void start() {
@@ -137,7 +159,15 @@ final class Link implements LogSession.Owner {
       restoreEpoch();
       connect();
     }
-    tick();
+    repeat(
+        "checking the link to",
+        HEARTBEAT_INTERVAL,
+        () -> {
+          if (!isGone()) {
+            tick();
+          }
+          return CompletableFuture.completedFuture(isGone());
+        });
   }
 
   String id() {
@@ -186,14 +216,14 @@ final class Link implements LogSession.Owner {
   }
 
   void close() {
-    lifetime.cancel();
+    cancel(lifetime);
     stop();
     health.close();
   }
 
   private void stop() {
     closeSession();
-    epochCalls.cancel();
+    cancel(epochWork);
     peer.close();
   }
 
@@ -227,20 +257,19 @@ final class Link implements LogSession.Owner {
   }
 
   private FileShipper beginEpoch(long next) {
-    epochCalls.cancel();
-    epochCalls =
-        new Calls(
-            shared.loop(),
-            error -> {
-              transferError = error;
-              reportProgress();
-            });
+    cancel(epochWork);
+    epochWork = newActivity();
     epoch = next;
     transferError = null;
     follow(List.of());
-    FileShipper shipper = new FileShipper(deps, epochCalls, peer, mapping(), epoch);
+    FileShipper shipper = new FileShipper(deps, epochWork, peer, mapping(), epoch, this::onTransferRetried);
     gate = new BroadcastGate(shipper, this::step, this::onPreparationFailed);
     return shipper;
+  }
+
+  private void onTransferRetried(@Nullable DbException error) {
+    transferError = error;
+    reportProgress();
   }
 
   private void follow(List<LinkProgress.Position> positions) {
@@ -249,7 +278,7 @@ final class Link implements LogSession.Owner {
             .mapToObj(i ->
                 new LogFollower(
                     deps,
-                    epochCalls,
+                    epochWork,
                     deps.pchannels().get(i),
                     positions.get(i),
                     shared.config().linger(),
@@ -267,19 +296,18 @@ final class Link implements LogSession.Owner {
   // Connecting.
 
   private void connect() {
-    if (ended != null) {
+    if (!isActive()) {
       return;
     }
     if (target.draining() && epoch == 0) {
       end(DRAINED);
       return;
     }
-    lifetime
-        .once(HEARTBEAT_TIMEOUT, context -> peer.call(context, new Describe(), ClusterState.class))
+    describe(peer)
         .thenAccept(this::onDescribed)
         .whenComplete((_, failure) -> {
           if (failure != null) {
-            onFailed(CallOutcome.errorOf(failure));
+            onFailed(Futures.errorOf(failure));
           }
         });
   }
@@ -329,20 +357,32 @@ final class Link implements LogSession.Owner {
   /// Keeps asking the secondary of an ended link, which may have been promoted during the outage
   /// that ended it.
   private void watchForPromotion() {
-    if (target.draining() || superseded) {
-      return;
-    }
+    repeat(
+        "asking for a promotion of",
+        PROMOTION_CHECK_INTERVAL,
+        () ->
+            target.draining() || superseded
+                ? CompletableFuture.completedFuture(true)
+                : fenceIfPromoted());
+  }
+
+  private CompletableFuture<Boolean> fenceIfPromoted() {
     PeerClient probe = new PeerClient(deps, target.cluster(), deps.state().config());
-    lifetime
-        .once(HEARTBEAT_TIMEOUT, context -> probe.call(context, new Describe(), ClusterState.class))
-        .whenComplete((remote, failure) -> {
-          probe.close();
-          if (failure == null && needsFence(remote)) {
+    return describe(probe)
+        .whenComplete((_, _) -> probe.close())
+        .thenApply(remote -> {
+          if (needsFence(remote)) {
             fence();
-          } else {
-            lifetime.schedule(PROMOTION_CHECK_INTERVAL, this::watchForPromotion);
           }
+          return superseded;
         });
+  }
+
+  private CompletableFuture<ClusterState> describe(PeerClient client) {
+    return deps.call(
+        lifetime,
+        HEARTBEAT_TIMEOUT,
+        context -> client.call(context, new Describe(), ClusterState.class));
   }
 
   /// Makes this cluster reject writes, also after a restart, before the link reports the promotion.
@@ -351,11 +391,9 @@ final class Link implements LogSession.Owner {
     LinkProgress stored = shared.store().of(target);
     LinkProgress fenced =
         new LinkProgress(stored.linkId(), stored.epoch(), stored.channels(), ended, superseded);
-    lifetime
-        .retrying(Calls.TIMEOUT, _ -> shared.store().save(id(), fenced))
+    deps.retry(lifetime, _ -> shared.store().save(id(), fenced))
         .thenCompose(_ ->
-            lifetime.retrying(
-                Calls.TIMEOUT, _ -> shared.announceFence().get().thenApply(_ -> true)))
+            deps.retry(lifetime, _ -> shared.announceFence().get()))
         .thenRun(() -> {
           isFenceAnnounced = true;
           connect();
@@ -366,7 +404,6 @@ final class Link implements LogSession.Owner {
     LogSession started =
         new LogSession(
             deps,
-            new Calls(shared.loop()),
             new LogSession.Destination(id(), peer, mapping(), epoch),
             this);
     session = started;
@@ -407,10 +444,10 @@ final class Link implements LogSession.Owner {
 
   private void reconnect(LinkState state, String reason, Duration delay) {
     closeSession();
-    if (ended == null && !lifetime.isCancelled()) {
+    if (isActive()) {
       health.set(state, reason);
       failures++;
-      lifetime.schedule(delay, this::connect);
+      deps.loop().schedule(delay, this::connect);
     }
   }
 
@@ -444,13 +481,12 @@ final class Link implements LogSession.Owner {
   private void startCopy() {
     superseded = false;
     isFenceAnnounced = false;
-    lifetime
-        .retrying(Calls.TIMEOUT, _ -> deps.timestamp(2))
-        .thenCompose(now -> ended == null ? copy(now.value()) : Calls.done())
+    deps.retry(lifetime, _ -> deps.timestamp(2))
+        .thenCompose(now -> ended == null ? copy(now.value()) : Futures.done())
         .whenComplete((_, failure) -> {
           copy = null;
           retain(null);
-          if (ended != null || lifetime.isCancelled()) {
+          if (!isActive()) {
             return;
           }
           if (failure == null) {
@@ -460,48 +496,46 @@ final class Link implements LogSession.Owner {
           restoreEpoch();
           health.set(
               LinkState.STALLED,
-              "the initial copy failed: " + CallOutcome.errorOf(failure).getMessage());
-          lifetime.schedule(RECOPY.delay(failedCopies++), this::connect);
+              "the initial copy failed: " + Futures.errorOf(failure).getMessage());
+          deps.loop().schedule(RECOPY.delay(failedCopies++), this::connect);
         });
   }
 
   private CompletableFuture<Void> copy(long copyId) {
     InitialCopy running = new InitialCopy(beginEpoch(copyId), mapping(), copyId);
-    Calls calls = epochCalls;
+    CallContext caller = epochWork;
     copy = running;
     reportProgress();
     return running
         .begin(deps.state().config())
         // Not earlier: the secondary may still finish the previous copy, and then refuses this one.
         .thenCompose(_ ->
-            calls.retrying(
-                Calls.TIMEOUT, _ -> shared.store().save(id(), LinkProgress.uncopied(target.id()))))
-        .thenCompose(_ -> copyFromSyncPoint(running, calls, copyId))
+            deps.retry(caller, _ -> shared.store().save(id(), LinkProgress.uncopied(target.id()))))
+        .thenCompose(_ -> copyFromSyncPoint(running, caller, copyId))
         .thenRun(() -> failedCopies = 0);
   }
 
-  private CompletableFuture<?> copyFromSyncPoint(InitialCopy running, Calls calls, long copyId) {
+  private CompletableFuture<?> copyFromSyncPoint(InitialCopy running, CallContext caller, long copyId) {
     retain(Collections.nCopies(deps.pchannels().size(), WalRetention.Retained.EVERYTHING.from()));
     // The rows of an import follow in the log. So would those of a restore, but without the deletes
     // that apply to them.
     SyncPoints.Expectation point =
         shared.syncPoints().expect(copyId, /* withRetained= */ true, Jobs.RESTORES);
-    return calls
-        .once(SyncPoints.MAX_WAIT, point::broadcast)
-        .thenCompose(capture -> transfer(running, calls, capture))
+    return deps.call(caller, SyncPoints.MAX_WAIT, point::broadcast)
+        .thenCompose(capture -> transfer(running, caller, capture))
         .whenComplete((_, _) -> point.close());
   }
 
   /// Starts following the logs after the sync point, and sends what precedes it.
   private CompletableFuture<?> transfer(
-      InitialCopy running, Calls calls, SyncPoints.Capture capture) {
+      InitialCopy running, CallContext caller, SyncPoints.Capture capture) {
     List<MessageId> starts =
         deps.pchannels().stream().map(each -> capture.copyOn(each).position().next()).toList();
     retain(starts);
     follow(starts.stream().map(LinkProgress.Position::startingAt).toList());
     return running
         .transfer(capture)
-        .thenCompose(_ -> calls.retrying(Calls.TIMEOUT, _ -> shared.store().save(id(), progress())))
+        .thenCompose(_ -> deps.retry(caller, _ -> shared.store().save(id(), progress())))
         .thenCompose(_ -> running.finish(capture.image()));
   }
 
@@ -513,9 +547,6 @@ final class Link implements LogSession.Owner {
   // Periodic work.
 
   private void tick() {
-    if (isGone()) {
-      return;
-    }
     if (target.draining()
         && drainDeadline.isNone()
         && deps.state().config().cluster(id()) == null) {
@@ -542,8 +573,7 @@ final class Link implements LogSession.Owner {
         && !saving
         && !progress().equals(shared.store().of(target))) {
       saving = true;
-      lifetime
-          .once(Calls.TIMEOUT, _ -> shared.store().save(id(), progress()))
+      deps.call(lifetime, _ -> shared.store().save(id(), progress()))
           .whenComplete((_, _) -> {
             saving = false;
             shared.onRetentionChanged().run();
@@ -551,7 +581,7 @@ final class Link implements LogSession.Owner {
     }
     heartbeat();
     health.remind();
-    lifetime.schedule(HEARTBEAT_INTERVAL, this::tick);
+    
   }
 
   /// A draining or superseded link is spared, because its log has writes that the new primary
@@ -577,9 +607,7 @@ final class Link implements LogSession.Owner {
       return;
     }
     beating = true;
-    current
-        .calls()
-        .once(
+    current.call(
             HEARTBEAT_TIMEOUT,
             context ->
                 deps.timestamp(1)
@@ -598,11 +626,11 @@ final class Link implements LogSession.Owner {
                 || gate().isPreparing()) {
               onSent(0);
             }
-          } else if (CallOutcome.errorOf(failure).code() == ErrorCode.DEADLINE_EXCEEDED) {
+          } else if (Futures.errorOf(failure).code() == ErrorCode.DEADLINE_EXCEEDED) {
             // On a slow network the heartbeat queues behind batches, which must not be abandoned.
             health.set(LinkState.STALLED, "cluster " + id() + " does not respond");
           } else {
-            onFailed(CallOutcome.errorOf(failure));
+            onFailed(Futures.errorOf(failure));
           }
         });
   }
@@ -612,8 +640,7 @@ final class Link implements LogSession.Owner {
     LinkProgress last = progress();
     stop();
     reportEnd(reason);
-    lifetime
-        .retrying(Calls.TIMEOUT, _ -> shared.store().save(id(), last))
+    deps.retry(lifetime, _ -> shared.store().save(id(), last))
         .thenRun(shared.onRetentionChanged());
   }
 

@@ -3,6 +3,8 @@ package io.elanus.role.coord.replication;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.time.HybridTs;
+import io.elanus.role.coord.task.Repeat;
+import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.StreamingService.LogEntry;
 import io.elanus.wire.service.StreamingService.LogState;
 import io.elanus.wire.service.StreamingService.PollLog;
@@ -18,9 +20,9 @@ final class LogFollower {
   private static final Duration RETRY_DELAY = Duration.ofMillis(100);
 
   private final ReplicationDeps deps;
-  private final Calls calls;
+  private final CallContext caller;
   private final PChannel pchannel;
-  private final Duration linger;
+  
   private final Runnable onChange;
   private MessageId next;
   private HybridTs tick;
@@ -31,20 +33,20 @@ final class LogFollower {
   /// No unconfirmed entry was written before this time, in epoch milliseconds.
   private volatile long confirmedUntilMs;
 
-  /// Starts following the log until `calls` is cancelled.
+  /// Starts following the log until `caller` is cancelled.
   ///
   /// @param linger the minimum time between two polls, in which writes accumulate
   LogFollower(
       ReplicationDeps deps,
-      Calls calls,
+      CallContext caller,
       PChannel pchannel,
       LinkProgress.Position start,
       Duration linger,
       Runnable onChange) {
     this.deps = deps;
-    this.calls = calls;
+    this.caller = caller;
     this.pchannel = pchannel;
-    this.linger = linger;
+    
     this.onChange = onChange;
     this.next = start.next();
     this.tick = start.tick();
@@ -52,13 +54,13 @@ final class LogFollower {
     this.endBytes = start.bytes();
     // After a restart, the last confirmed entry is the only bound.
     this.confirmedUntilMs = tick.equals(HybridTs.ZERO) ? deps.clock().wallMs() : tick.physicalMs();
-    follow(/* waitMs= */ 0);
-  }
-
-  private void follow(long waitMs) {
-    poll(waitMs)
-        .whenComplete((_, failure) ->
-            calls.schedule(failure == null ? linger : RETRY_DELAY, () -> follow(POLL_WAIT_MS)));
+    CompletableFuture<Void> following =
+        Repeat.untilDone(
+            deps.loop().scheduler(),
+            "polling the log of " + pchannel,
+            failures -> failures == 0 ? linger : RETRY_DELAY,
+            () -> poll(POLL_WAIT_MS).thenApply(_ -> false));
+    caller.cancellation().onCancel(following::completeExceptionally);
   }
 
   /// Updates the end of the log to include every append that has been acknowledged so far.
@@ -68,9 +70,7 @@ final class LogFollower {
 
   private CompletableFuture<Void> poll(long waitMs) {
     PollLog request = new PollLog(pchannel, end.next(), waitMs);
-    return calls
-        .once(
-            Duration.ofMillis(waitMs).plusSeconds(2),
+    return deps.call(caller, Duration.ofMillis(waitMs).plusSeconds(2),
             context -> deps.wal().pollLog(context, request))
         .thenAccept(this::onPolled);
   }

@@ -2,20 +2,23 @@ package io.elanus.role.coord.replication;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.PChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.HybridTs;
-import io.elanus.role.coord.task.CallOutcome;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.ReplicateCheckpoint;
+import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReplicationRequest.Replicate;
 import io.elanus.wire.service.ReplicationResponse.ChannelLog;
 import io.elanus.wire.service.StreamingService.LogBatch;
 import io.elanus.wire.service.StreamingService.LogEntry;
 import io.elanus.wire.service.StreamingService.ReadLog;
 import io.elanus.wire.service.StreamingService.ReplicateEntries;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /// Streams all PChannels to a secondary from its checkpoints until the first error.
 ///
@@ -48,7 +51,7 @@ final class LogSession {
   record Destination(String id, PeerClient peer, ChannelMapping mapping, long epoch) {}
 
   private final ReplicationDeps deps;
-  private final Calls calls;
+  private final CallContext caller = Link.newActivity();
   private final Destination destination;
   private final Owner owner;
   private final List<ChannelSender> senders = new ArrayList<>();
@@ -58,9 +61,9 @@ final class LogSession {
   /// The sender that is stepped first. It rotates so that every channel gets a slot.
   private int first;
 
-  LogSession(ReplicationDeps deps, Calls calls, Destination destination, Owner owner) {
+  LogSession(ReplicationDeps deps, Destination destination, Owner owner) {
     this.deps = deps;
-    this.calls = calls;
+    
     this.destination = destination;
     this.owner = owner;
   }
@@ -79,11 +82,17 @@ final class LogSession {
   }
 
   void close() {
-    calls.cancel();
+    Link.cancel(caller);
   }
 
-  Calls calls() {
-    return calls;
+  /// Makes a call that fails once the session is closed.
+  <T> CompletableFuture<T> call(
+      Duration timeout, Function<CallContext, CompletableFuture<T>> call) {
+    return deps.call(caller, timeout, call);
+  }
+
+  private boolean isOpen() {
+    return !caller.cancellation().isCancelled();
   }
 
   /// Returns whether every checkpoint of the secondary has been found in the log.
@@ -93,10 +102,10 @@ final class LogSession {
 
   /// Lets every sender continue that can.
   void step() {
-    for (int i = 0; i < senders.size() && !calls.isCancelled(); i++) {
+    for (int i = 0; i < senders.size() && isOpen(); i++) {
       senders.get((first + i) % senders.size()).step();
     }
-    if (!calls.isCancelled() && senders.stream().allMatch(ChannelSender::isFinished)) {
+    if (isOpen() && senders.stream().allMatch(ChannelSender::isFinished)) {
       owner.onDrained();
     }
   }
@@ -109,14 +118,14 @@ final class LogSession {
               step();
             })
         .whenComplete((_, failure) -> {
-          if (failure != null && !calls.isCancelled()) {
-            owner.onFailed(CallOutcome.errorOf(failure));
+          if (failure != null && isOpen()) {
+            owner.onFailed(Futures.errorOf(failure));
           }
         });
   }
 
   void diverged(String reason) {
-    if (!calls.isCancelled()) {
+    if (isOpen()) {
       owner.onDiverged(reason);
     }
   }
@@ -139,8 +148,7 @@ final class LogSession {
   }
 
   CompletableFuture<LogBatch> read(ReadLog request) {
-    return calls
-        .once(Calls.TIMEOUT, context -> deps.wal().readLog(context, request))
+    return deps.call(caller, context -> deps.wal().readLog(context, request))
         .thenApply(batch -> {
           if (!batch.entries().isEmpty()) {
             latestTickRead = HybridTs.max(latestTickRead, batch.entries().getLast().tick());
@@ -182,9 +190,7 @@ final class LogSession {
     long bytes = entries.stream().mapToLong(LogEntry::sizeBytes).sum();
     Replicate request =
         new Replicate(new ReplicateEntries(destination.mapping().map(pchannel), mapped));
-    return calls
-        .once(
-            Calls.timeoutFor(LARGE_READS * bytes),
+    return deps.call(caller, ReplicationDeps.timeoutFor(LARGE_READS * bytes),
             context -> destination.peer().send(context, request))
         .thenRun(() -> owner.onSent(bytes));
   }

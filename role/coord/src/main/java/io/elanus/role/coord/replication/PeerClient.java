@@ -3,7 +3,7 @@ package io.elanus.role.coord.replication;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
-import io.elanus.role.coord.task.CallOutcome;
+import io.elanus.base.loop.Futures;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.meta.ReplicateConfig.Cluster;
 import io.elanus.wire.meta.ReplicateConfig.Connection;
@@ -84,7 +84,7 @@ final class PeerClient implements AutoCloseable {
     ReplicationConnector.Peer used = connect();
     return used.call(context, request)
         .exceptionallyCompose(failure ->
-            CallOutcome.errorOf(failure).code() == ErrorCode.NOT_AUTHENTICATED
+            Futures.errorOf(failure).code() == ErrorCode.NOT_AUTHENTICATED
                     && rotate(used, attempts)
                 ? attempt(context, request, attempts + 1)
                 : CompletableFuture.failedFuture(failure));

@@ -1,5 +1,6 @@
 package io.elanus.role.coord.replication;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.context.FencedStore;
@@ -22,7 +23,7 @@ public final class ProgressStore {
   private final Map<String, LinkProgress> stored = new ConcurrentSkipListMap<>();
 
   /// Orders the writes, so that those of a replaced link cannot overtake its successor's.
-  private CompletableFuture<?> lastWrite = Calls.done();
+  private CompletableFuture<?> lastWrite = Futures.done();
 
   ProgressStore(FencedStore store) {
     this.store = store;

@@ -1,12 +1,15 @@
 package io.elanus.role.coord.replication;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.ErrorType;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.time.Clock;
+import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.storage.object.ObjectVerifier;
@@ -17,6 +20,8 @@ import io.elanus.role.coord.context.CoordinatorContext;
 import io.elanus.role.coord.datacoord.SegmentTransfer;
 import io.elanus.role.coord.imports.ImportCoord;
 import io.elanus.role.coord.scrub.Scrubber;
+import io.elanus.role.coord.task.DataLoop;
+import io.elanus.role.coord.task.Repeat;
 import io.elanus.role.coord.tso.Tso;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.ReplicationState;
@@ -30,10 +35,16 @@ import io.elanus.wire.service.StreamingService.PollLog;
 import io.elanus.wire.service.TsoService.AllocTimestamp;
 import io.elanus.wire.service.TsoService.TimestampRange;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
-/// The components of the coordinator that replication uses.
+/// The components of the coordinator that replication uses, and the calls to them.
+///
+/// @param loop the *replication loop*, which the [Replicator] closes
 public record ReplicationDeps(
     CoordinatorContext context,
     Catalog catalog,
@@ -42,7 +53,78 @@ public record ReplicationDeps(
     BroadcastRouter router,
     SegmentTransfer segments,
     ImportCoord imports,
-    Scrubber scrubber) {
+    Scrubber scrubber,
+    DataLoop loop) {
+  static final Duration TIMEOUT = Duration.ofSeconds(20);
+
+  /// A transfer times out if the network is slower than this.
+  private static final long MIN_BYTES_PER_SECOND = 20_000;
+
+  private static final Duration MAX_BACKOFF = Duration.ofSeconds(2);
+  private static final ExponentialBackoff BACKOFF =
+      new ExponentialBackoff(Duration.ofMillis(25), MAX_BACKOFF);
+
+  /// Returns the timeout of a call that sends `bytes`.
+  static Duration timeoutFor(long bytes) {
+    return TIMEOUT.plusSeconds(bytes / MIN_BYTES_PER_SECOND);
+  }
+
+  /// Makes one attempt for `caller`, which ends early enough for it to report a timeout. The future
+  /// completes on the loop, and fails if `caller` has been cancelled by then.
+  <T> CompletableFuture<T> call(
+      CallContext caller, Duration timeout, Function<CallContext, CompletableFuture<T>> call) {
+    Duration left = caller.deadline().remaining(clock()).dividedBy(10).multipliedBy(9);
+    Cancellation cancellation = caller.cancellation();
+    return loop.rpc(
+            "a replication call", Collections.min(List.of(timeout, left)), cancellation, call)
+        .whenComplete((_, _) -> cancellation.check());
+  }
+
+  <T> CompletableFuture<T> call(
+      CallContext caller, Function<CallContext, CompletableFuture<T>> call) {
+    return call(caller, TIMEOUT, call);
+  }
+
+  /// Repeats an idempotent call until it succeeds, fails permanently, or `caller` has no time left.
+  <T> CompletableFuture<T> retry(
+      CallContext caller, Duration timeout, Function<CallContext, CompletableFuture<T>> call) {
+    return retry(caller, () -> call(caller, timeout, call));
+  }
+
+  <T> CompletableFuture<T> retry(
+      CallContext caller, Function<CallContext, CompletableFuture<T>> call) {
+    return retry(caller, TIMEOUT, call);
+  }
+
+  <T> CompletableFuture<T> retry(CallContext caller, Supplier<CompletableFuture<T>> attempt) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    Repeat.untilDone(
+        loop.scheduler(),
+        "a replication call",
+        BACKOFF::delay,
+        () ->
+            attempt
+                .get()
+                .handle((value, failure) -> {
+                  if (failure != null && mayRetry(caller, Futures.errorOf(failure))) {
+                    throw Futures.errorOf(failure);
+                  }
+                  Futures.complete(result, value, failure);
+                  return true;
+                }));
+    return result;
+  }
+
+  boolean mayRetry(CallContext caller, DbException error) {
+    return !caller.cancellation().isCancelled()
+        && caller.deadline().remaining(clock()).compareTo(MAX_BACKOFF) > 0
+        && switch (error.code()) {
+          case NOT_AUTHENTICATED -> true; // An operator can update the token.
+          case IO_KEY_NOT_FOUND, DATA_INTEGRITY, OPERATION_UNSUPPORTED -> false;
+          default -> error.type() != ErrorType.INPUT;
+        };
+  }
+
   String clusterId() {
     return context.deps().config().channels().clusterPrefix();
   }

@@ -4,8 +4,10 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.broadcast.AckCallbacks;
+import io.elanus.role.coord.context.CoordinatorContext;
 import io.elanus.role.coord.context.SubCoordinator;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.message.Message;
@@ -106,24 +108,26 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
       ReplicationConfig config,
       Supplier<CompletableFuture<Void>> invalidateProxies) {
     this.deps = deps;
-    this.loop =
-        DataLoop.of(
-            deps.context().deps().runtime().threads(), "coord/replication", MAILBOX_CAPACITY);
-    SyncPoints syncPoints = new SyncPoints(deps, loop);
+    this.loop = deps.loop();
+    SyncPoints syncPoints = new SyncPoints(deps);
     this.shared =
         new Link.Shared(
             deps,
-            loop,
             syncPoints,
             new ProgressStore(deps.context().store()),
             config,
             this::updateRetention,
             invalidateProxies);
-    this.receiver = new CopyReceiver(deps, new ResyncBackup(deps, loop));
-    this.backups = new BackupSource(deps, loop, syncPoints);
-    this.restores = new RestoreReceiver(deps, loop, receiver);
-    this.verifier = new Verifier(deps, loop, syncPoints);
-    this.checks = new TopologyChecks(deps, loop, links::get);
+    this.receiver = new CopyReceiver(deps, new ResyncBackup(deps));
+    this.backups = new BackupSource(deps, syncPoints);
+    this.restores = new RestoreReceiver(deps, receiver);
+    this.verifier = new Verifier(deps, syncPoints);
+    this.checks = new TopologyChecks(deps, links::get);
+  }
+
+  /// Creates the loop for a [ReplicationDeps].
+  public static DataLoop newLoop(CoordinatorContext context) {
+    return DataLoop.of(context.deps().runtime().threads(), "coord/replication", MAILBOX_CAPACITY);
   }
 
   /// Registers the ack callback of the SyncPoint message.
@@ -166,7 +170,7 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
                           "Seconds since a secondary last heard from its primary; 0 on a primary.")
                       .register(deps.metrics());
               reconcile();
-              return Calls.done();
+              return Futures.done();
             }));
   }
 
@@ -247,7 +251,7 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
   public CompletableFuture<ReplicationResponse> call(
       CallContext context, ReplicationRequest request) {
     // Composing turns any exception about a malformed request into an error response.
-    return loop.submit(() -> Calls.done().thenCompose(_ -> serve(context, request)))
+    return loop.submit(() -> Futures.done().thenCompose(_ -> serve(context, request)))
         .thenApply(result ->
             result instanceof ReplicationResponse response ? response : Accepted.INSTANCE);
   }
@@ -260,7 +264,7 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
     return switch (request) {
       case FindStatus _ -> CompletableFuture.completedFuture(status());
       case Verify r -> verifier.verify(context, requireLink(r.target()));
-      case Resync r -> Calls.during(loop, context, calls -> resync(calls, r));
+      case Resync r -> resync(context, r);
       case BeginBackup _ -> backups.begin(context);
       case ListBackup r -> backups.list(r);
       case ReadBackup r -> backups.read(r);
@@ -290,17 +294,13 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
               r.epoch(),
               () -> {
                 verifier.expect(r.id());
-                return Calls.done();
+                return Futures.done();
               });
       case AwaitSyncPoint r -> shared.syncPoints().settled(r.id());
       case BroadcastSyncPoint r -> verifier.broadcastFor(context, requireLink(r.target()), r.id());
       case ComputeChecksums r -> verifier.checksums(context, r.id());
       case FindUnreplicated r ->
-          Calls.during(
-              loop,
-              context,
-              calls ->
-                  new UnreplicatedWrites(deps, calls).find(progressOf(r.target()), r.salvage()));
+          new UnreplicatedWrites(deps, context).find(progressOf(r.target()), r.salvage());
       case ChangeTopology _ -> throw DbException.invalid("a topology is changed through DDL");
       case Replicate _, Dump _ -> throw DbException.invalid("a coordinator does not serve the log");
     };
@@ -329,7 +329,7 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
 
   private CompletableFuture<Accepted> onHeartbeat(Heartbeat request) {
     return advanceClock(request.now())
-        .thenCompose(_ -> request.advanceIds() ? deps.tso().advanceIdsToNow() : Calls.done())
+        .thenCompose(_ -> request.advanceIds() ? deps.tso().advanceIdsToNow() : Futures.done())
         .thenApply(_ -> new Accepted(deps.objects().disk().isLow()));
   }
 
@@ -403,15 +403,15 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
   // Resync.
 
   /// Plans twice, because either cluster can change its role while this one's data is verified.
-  private CompletableFuture<ResyncPlan> resync(Calls calls, Resync request) {
-    CompletableFuture<ResyncPlan> plan = resync(calls, request, /* discards= */ false);
+  private CompletableFuture<ResyncPlan> resync(CallContext caller, Resync request) {
+    CompletableFuture<ResyncPlan> plan = resync(caller, request, /* discards= */ false);
     return request.apply()
-        ? plan.thenCompose(_ -> verifySource(calls))
-            .thenCompose(_ -> resync(calls, request, /* discards= */ true))
+        ? plan.thenCompose(_ -> verifySource(caller))
+            .thenCompose(_ -> resync(caller, request, /* discards= */ true))
         : plan;
   }
 
-  private CompletableFuture<ResyncPlan> resync(Calls calls, Resync request, boolean discards) {
+  private CompletableFuture<ResyncPlan> resync(CallContext caller, Resync request, boolean discards) {
     requirePrimary();
     ReplicateConfig topology = request.topology().withTokensOf(deps.state().config());
     deps.rules().check(deps.state().config(), topology);
@@ -427,18 +427,17 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
     PeerClient peer = new PeerClient(deps, target, isMember ? topology : ReplicateConfig.NONE);
     CompletableFuture<ResyncPlan> plan =
         checks
-            .describe(calls, peer, target, topology)
-            .thenCompose(remote -> plan(calls, peer, remote));
+            .describe(caller, peer, target, topology)
+            .thenCompose(remote -> plan(caller, peer, remote));
     return plan.thenAccept(found -> checkConfirmed(request, found))
-        .thenCompose(_ -> discards ? discard(calls, peer, target.id(), topology) : Calls.done())
+        .thenCompose(_ -> discards ? discard(caller, peer, target.id(), topology) : Futures.done())
         .thenCompose(_ -> plan)
         .whenComplete((_, _) -> peer.close());
   }
 
   /// The target of a resync may have the only intact copy of what is damaged here.
-  private CompletableFuture<Void> verifySource(Calls calls) {
-    return calls
-        .once(MAX_VERIFICATION, deps.scrubber()::verifyAll)
+  private CompletableFuture<Void> verifySource(CallContext caller) {
+    return deps.call(caller, MAX_VERIFICATION, deps.scrubber()::verifyAll)
         .thenAccept(status -> {
           for (DamagedFile file : status.damaged()) {
             if (!file.rebuilt()) {
@@ -460,20 +459,18 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
     }
   }
 
-  private CompletableFuture<ResyncPlan> plan(Calls calls, PeerClient peer, ClusterState remote) {
+  private CompletableFuture<ResyncPlan> plan(CallContext caller, PeerClient peer, ClusterState remote) {
     String warning =
         TargetChecks.resyncWarning(deps.clusterId(), deps.state(), deps.contents(), remote);
     if (!remote.id().equals(deps.state().promotedFrom())
         || deps.clusterId().equals(remote.state().source())) {
       return CompletableFuture.completedFuture(new ResyncPlan(remote.contents(), warning, null));
     }
-    return calls
-        .retrying(Calls.TIMEOUT, deps::logs)
+    return deps.retry(caller, deps::logs)
         .thenApply(logs ->
             logs.stream().map(each -> each.log().salvage()).filter(Objects::nonNull).toList())
         .thenCompose(salvage ->
-            calls.once(
-                SyncPoints.MAX_WAIT,
+            deps.call(caller, SyncPoints.MAX_WAIT,
                 context ->
                     peer.call(
                         context,
@@ -484,24 +481,19 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
 
   /// Empties the target. Its link then finds an incomplete copy and begins a new one.
   private CompletableFuture<Void> discard(
-      Calls calls, PeerClient peer, String target, ReplicateConfig topology) {
+      CallContext caller, PeerClient peer, String target, ReplicateConfig topology) {
     Link link = links.get(target);
     if (!resyncing.add(target)) {
       throw DbException.invalid("cluster " + target + " is being resynced already");
     }
     reconcile();
-    return calls
-        .retrying(
-            Calls.TIMEOUT,
-            _ ->
+    return deps.retry(caller, _ ->
                 link == null
                     ? CompletableFuture.completedFuture(true)
                     : shared.store().save(target, LinkProgress.uncopied(link.target().id())))
-        .thenCompose(_ -> calls.retrying(Calls.TIMEOUT, _ -> deps.timestamp(2)))
+        .thenCompose(_ -> deps.retry(caller, _ -> deps.timestamp(2)))
         .thenCompose(now ->
-            calls.retrying(
-                Calls.TIMEOUT,
-                context ->
+            deps.retry(caller, context ->
                     peer.send(context, new BeginCopy(topology, now.value(), /* discard= */ true))))
         .whenComplete((_, _) -> {
           resyncing.remove(target);

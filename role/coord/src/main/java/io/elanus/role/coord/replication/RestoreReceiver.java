@@ -3,11 +3,11 @@ package io.elanus.role.coord.replication;
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.PChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.secret.Bcrypt;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.role.coord.segment.ObjectPaths;
-import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageCodec;
 import io.elanus.wire.message.WalMessage;
@@ -39,7 +39,7 @@ import java.util.concurrent.CompletableFuture;
 /// restore across restarts.
 ///
 /// Confined to the replication loop.
-record RestoreReceiver(ReplicationDeps deps, DataLoop loop, CopyReceiver copies) {
+record RestoreReceiver(ReplicationDeps deps, CopyReceiver copies) {
   private static final int MAX_IDS = 1 << 26;
 
   CompletableFuture<RestoreTarget> begin(CallContext context, BeginRestore request) {
@@ -65,7 +65,7 @@ record RestoreReceiver(ReplicationDeps deps, DataLoop loop, CopyReceiver copies)
     return first
         .thenApply(id -> id + id % 2)
         .thenCompose(id ->
-            loop.submit(
+            deps.loop().submit(
                     () -> copies.begin(new BeginCopy(topology(source), id, /* discard= */ false)))
                 .thenApply(_ -> new RestoreTarget(id, deps.pchannels(), deps.queryNodeCount())));
   }
@@ -85,7 +85,7 @@ record RestoreReceiver(ReplicationDeps deps, DataLoop loop, CopyReceiver copies)
     return copies.enqueue(
         request.copyId(),
         () ->
-            loop.blocking(() ->
+            deps.loop().blocking(() ->
                 new Uploaded(
                     ObjectAssembler.verifyOrDelete(
                         deps.objects(),
@@ -103,8 +103,8 @@ record RestoreReceiver(ReplicationDeps deps, DataLoop loop, CopyReceiver copies)
             deps.segments()
                 .isRegistered(uploaded.location().collectionId(), request.id())
                 .thenCompose(
-                    isDone -> isDone ? Calls.done() : rewrite(context, request).thenAccept(_ -> {}))
-                .thenCompose(_ -> loop.blocking(() -> deps.objects().deleteAll(directory))));
+                    isDone -> isDone ? Futures.done() : rewrite(context, request).thenAccept(_ -> {}))
+                .thenCompose(_ -> deps.loop().blocking(() -> deps.objects().deleteAll(directory))));
   }
 
   private CompletableFuture<?> rewrite(CallContext context, RestoreSegmentAsOf request) {
@@ -124,10 +124,10 @@ record RestoreReceiver(ReplicationDeps deps, DataLoop loop, CopyReceiver copies)
 
   CompletableFuture<?> finish(FinishRestore request) {
     long id = request.copyId();
-    return loop.blocking(() -> request.users().stream().map(this::withOwnPasswords).toList())
-        .thenCompose(users -> loop.submit(() -> copies.restore(new RestoreCatalog(id, users))))
+    return deps.loop().blocking(() -> request.users().stream().map(this::withOwnPasswords).toList())
+        .thenCompose(users -> deps.loop().submit(() -> copies.restore(new RestoreCatalog(id, users))))
         .thenCompose(_ ->
-            loop.submit(() ->
+            deps.loop().submit(() ->
                 copies.enqueue(
                     id, () -> copies.complete(id, request.access(), ReplicateConfig.NONE))));
   }

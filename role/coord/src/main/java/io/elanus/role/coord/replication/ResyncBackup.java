@@ -2,6 +2,7 @@ package io.elanus.role.coord.replication;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.PChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectStat;
@@ -9,7 +10,6 @@ import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.storage.object.ObjectWriter;
 import io.elanus.role.coord.broadcast.BroadcastResult;
 import io.elanus.role.coord.segment.ImportHolds.Jobs;
-import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.MessageCodec;
 import io.elanus.wire.service.BackupManifest;
@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 /// complete (rule S-01).
 ///
 /// Thread-safe, provided that one step runs at a time.
-record ResyncBackup(ReplicationDeps deps, DataLoop loop) {
+record ResyncBackup(ReplicationDeps deps) {
   private static final Logger log = LoggerFactory.getLogger(ResyncBackup.class);
   private static final String ROOT = ObjectKeys.QUARANTINE + "/resync/";
 
@@ -37,20 +37,20 @@ record ResyncBackup(ReplicationDeps deps, DataLoop loop) {
 
   /// Makes a backup due.
   CompletableFuture<?> request() {
-    return loop.blocking(() -> deps.objects().putIfAbsent(PENDING, new byte[0]));
+    return deps.loop().blocking(() -> deps.objects().putIfAbsent(PENDING, new byte[0]));
   }
 
   /// Writes or resumes a backup that is due, after flushing the fenced cluster with `syncPoint`.
   CompletableFuture<?> write(Supplier<CompletableFuture<BroadcastResult>> syncPoint) {
-    return loop.blocking(this::isDue)
+    return deps.loop().blocking(this::isDue)
         .thenCompose(isDue ->
             isDue
                 ? syncPoint.get().thenCompose(point -> capture(point.largestTick()))
-                : Calls.done());
+                : Futures.done());
   }
 
   CompletableFuture<?> delete() {
-    return loop.blocking(() -> deps.objects().deleteAll(ROOT));
+    return deps.loop().blocking(() -> deps.objects().deleteAll(ROOT));
   }
 
   private CompletableFuture<Void> capture(HybridTs ts) {
@@ -62,17 +62,17 @@ record ResyncBackup(ReplicationDeps deps, DataLoop loop) {
     return deps.segments()
         .pin(image.collections(), ticks, Jobs.NONE)
         .thenCompose(files ->
-            loop.blocking(() -> BackupSource.manifestOf(deps, image, files.values(), ts))
+            deps.loop().blocking(() -> BackupSource.manifestOf(deps, image, files.values(), ts))
                 .thenCompose(this::store)
                 .whenComplete((_, _) -> deps.segments().unpin(files)));
   }
 
   private CompletableFuture<Void> store(BackupManifest manifest) {
     Set<BackupLayout.Entry> damaged = ConcurrentHashMap.newKeySet();
-    return Calls.forEach(
+    return Futures.forEach(
             BackupLayout.entriesOf(manifest),
-            entry -> loop.blocking(() -> !isDue() || copy(entry) || damaged.add(entry)))
-        .thenCompose(_ -> loop.blocking(() -> isDue() && commit(without(manifest, damaged))))
+            entry -> deps.loop().blocking(() -> !isDue() || copy(entry) || damaged.add(entry)))
+        .thenCompose(_ -> deps.loop().blocking(() -> isDue() && commit(without(manifest, damaged))))
         .thenAccept(_ -> {});
   }
 

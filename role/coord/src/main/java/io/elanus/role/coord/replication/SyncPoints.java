@@ -3,13 +3,13 @@ package io.elanus.role.coord.replication;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.PChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.broadcast.AckCallback.Effect;
 import io.elanus.role.coord.broadcast.AckedBroadcast;
 import io.elanus.role.coord.segment.ImportHolds.Jobs;
-import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.ResourceKey;
 import io.elanus.wire.meta.CollectionMeta;
@@ -89,12 +89,10 @@ final class SyncPoints {
   }
 
   private final ReplicationDeps deps;
-  private final DataLoop loop;
   private final Map<Long, Expectation> expected = new ConcurrentSkipListMap<>();
 
-  SyncPoints(ReplicationDeps deps, DataLoop loop) {
+  SyncPoints(ReplicationDeps deps) {
     this.deps = deps;
-    this.loop = loop;
   }
 
   /// Prepares for the sync point `id`, which must not be in the log yet.
@@ -104,7 +102,7 @@ final class SyncPoints {
     Expectation expectation = new Expectation(id, withRetained, jobs);
     deps.segments().pauseCompaction();
     expected.put(id, expectation);
-    Timers.Cancellable timeout = loop.schedule(MAX_WAIT, expectation::close);
+    Timers.Cancellable timeout = deps.loop().schedule(MAX_WAIT, expectation::close);
     expectation.captured.whenComplete((_, _) -> {
       timeout.cancel();
       expected.remove(id, expectation);
@@ -126,7 +124,7 @@ final class SyncPoints {
   /// Returns a future that completes once the sync point `id` is no longer expected.
   CompletableFuture<?> settled(long id) {
     Expectation expectation = expected.get(id);
-    return expectation == null ? Calls.done() : expectation.captured();
+    return expectation == null ? Futures.done() : expectation.captured();
   }
 
   /// The ack callback of the message.

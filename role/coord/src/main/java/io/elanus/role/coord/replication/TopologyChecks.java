@@ -4,8 +4,6 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.time.HybridTs;
-import io.elanus.role.coord.task.CallOutcome;
-import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.ReplicateConfig;
@@ -39,18 +37,16 @@ public final class TopologyChecks {
   private static final long MAX_SWITCHOVER_LAG_MS = 1_000;
 
   private final ReplicationDeps deps;
-  private final DataLoop loop;
   private final Function<String, @Nullable Link> links;
 
-  TopologyChecks(ReplicationDeps deps, DataLoop loop, Function<String, @Nullable Link> links) {
+  TopologyChecks(ReplicationDeps deps, Function<String, @Nullable Link> links) {
     this.deps = deps;
-    this.loop = loop;
     this.links = links;
   }
 
   /// Performs the checks that need other clusters, before a primary takes the cluster lock.
   public CompletableFuture<Void> prepare(CallContext context, ReplicateConfig after) {
-    return loop.submit(() -> {
+    return deps.loop().submit(() -> {
       ReplicateConfig before = deps.state().config();
       deps.rules().check(before, after);
       if (isSwitchover(after)) {
@@ -60,22 +56,18 @@ public final class TopologyChecks {
           after.clusters().stream()
               .filter(each -> deps.clusterId().equals(after.sourceOf(each.id())))
               .toList();
-      return Calls.during(
-          loop,
-          context,
-          calls ->
-              Calls.forEach(
-                  targets,
-                  target ->
-                      isTarget(target.id()) && target.equals(before.cluster(target.id()))
-                          ? Calls.done()
-                          : checkTarget(calls, target, after)));
+      return Futures.forEach(
+          targets,
+          target ->
+              isTarget(target.id()) && target.equals(before.cluster(target.id()))
+                  ? Futures.done()
+                  : checkTarget(context, target, after));
     });
   }
 
   /// Describes the secondaries that are not known to have [ClusterVersion#LATEST].
   public CompletableFuture<List<String>> outdatedSecondaries() {
-    return loop.submit(() ->
+    return deps.loop().submit(() ->
             Futures.allAsList(
                 deps.state().targets().stream()
                     .filter(target -> !target.draining())
@@ -86,8 +78,7 @@ public final class TopologyChecks {
 
   private CompletableFuture<Optional<String>> versionObstacle(Cluster target) {
     PeerClient peer = new PeerClient(deps, target, deps.state().config());
-    return new Calls(loop)
-        .once(DESCRIBE_TIMEOUT, context -> peer.call(context, new Describe(), ClusterState.class))
+    return deps.loop().rpc("a replication call", DESCRIBE_TIMEOUT, context -> peer.call(context, new Describe(), ClusterState.class))
         .handle((remote, failure) -> {
           peer.close();
           return Optional.ofNullable(
@@ -96,7 +87,7 @@ public final class TopologyChecks {
                   : "the version of the secondary "
                       + target.id()
                       + " is unknown: "
-                      + CallOutcome.errorOf(failure).getMessage());
+                      + Futures.errorOf(failure).getMessage());
         });
   }
 
@@ -109,9 +100,9 @@ public final class TopologyChecks {
     return source != null && isTarget(source);
   }
 
-  private CompletableFuture<?> checkTarget(Calls calls, Cluster target, ReplicateConfig after) {
+  private CompletableFuture<?> checkTarget(CallContext caller, Cluster target, ReplicateConfig after) {
     PeerClient peer = new PeerClient(deps, target, ReplicateConfig.NONE);
-    return describe(calls, peer, target, after)
+    return describe(caller, peer, target, after)
         .whenComplete((_, _) -> peer.close())
         .thenAccept(remote -> {
           String obstacle =
@@ -126,27 +117,25 @@ public final class TopologyChecks {
   /// Returns the state of `target` after checking that it is that cluster and would stay
   /// accessible.
   CompletableFuture<ClusterState> describe(
-      Calls calls, PeerClient peer, Cluster target, ReplicateConfig topology) {
-    return calls
-        .once(DESCRIBE_TIMEOUT, context -> peer.call(context, new Describe(), ClusterState.class))
+      CallContext caller, PeerClient peer, Cluster target, ReplicateConfig topology) {
+    return deps.call(caller, DESCRIBE_TIMEOUT, context -> peer.call(context, new Describe(), ClusterState.class))
         .exceptionallyCompose(failure ->
             CompletableFuture.failedFuture(
                 DbException.invalid(
                     "cannot replicate to cluster "
                         + target.id()
                         + ": "
-                        + CallOutcome.errorOf(failure).getMessage())))
+                        + Futures.errorOf(failure).getMessage())))
         .thenCompose(remote ->
-            calls.blocking(() -> {
+            deps.call(caller, _ -> deps.loop().blocking(() -> {
               TargetChecks.require(TargetChecks.mismatch(target, remote, deps.version()));
               TargetChecks.require(
                   TargetChecks.lockout(remote, topology, deps.catalog().rbac().current()));
-              return remote;
-            }));
+              return remote; })));
   }
 
   private CompletableFuture<Void> awaitCatchUp(CallContext context, String target) {
-    return loop.poll(
+    return deps.loop().poll(
             POLL_INTERVAL,
             patience(context, MAX_CATCH_UP_WAIT),
             () -> switchoverObstacle(target) == null)
@@ -237,10 +226,10 @@ public final class TopologyChecks {
 
   /// Waits until a secondary has received the topology `requested` from its primary.
   public CompletableFuture<Void> awaitArrival(CallContext context, ReplicateConfig requested) {
-    return loop.submit(
+    return deps.loop().submit(
             () -> {
               deps.rules().check(deps.state().config(), requested);
-              return loop.poll(
+              return deps.loop().poll(
                   POLL_INTERVAL,
                   patience(context, MAX_ARRIVAL_WAIT),
                   () -> isApplied(requested, false) || context.cancellation().isCancelled());
@@ -258,7 +247,7 @@ public final class TopologyChecks {
 
   /// Waits briefly for the links of a new topology, so that a small secondary is usable on return.
   public CompletableFuture<?> awaitLinks(CallContext context) {
-    return loop.poll(
+    return deps.loop().poll(
         POLL_INTERVAL,
         patience(context, MAX_COPY_WAIT),
         () ->

@@ -3,12 +3,13 @@ package io.elanus.role.coord.replication;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.MessageId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.HybridTs;
-import io.elanus.role.coord.task.CallOutcome;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.ReplicateCheckpoint;
+import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReplicationResponse.ChannelLog;
 import io.elanus.wire.service.ReplicationResponse.Unreplicated;
 import io.elanus.wire.service.StreamingService.ReadLog;
@@ -29,13 +30,13 @@ final class UnreplicatedWrites {
   private static final int MAX_REPORTED = 100;
 
   private final ReplicationDeps deps;
-  private final Calls calls;
+  private final CallContext caller;
   private final Map<String, Long> counts = new TreeMap<>();
   private boolean complete = true;
 
-  UnreplicatedWrites(ReplicationDeps deps, Calls calls) {
+  UnreplicatedWrites(ReplicationDeps deps, CallContext caller) {
     this.deps = deps;
-    this.calls = calls;
+    this.caller = caller;
   }
 
   /// Reads each log from `progress`, the link's, and counts what follows the secondary's
@@ -49,10 +50,9 @@ final class UnreplicatedWrites {
         || !salvage.stream().allMatch(each -> each.follows(deps.clusterId(), progress.epoch()))) {
       return CompletableFuture.completedFuture(new Unreplicated(List.of(), /* complete= */ false));
     }
-    return calls
-        .retrying(Calls.TIMEOUT, deps::logs)
+    return deps.retry(caller, deps::logs)
         .thenCompose(logs ->
-            Calls.forEach(
+            Futures.forEach(
                 IntStream.range(0, channels).boxed().toList(),
                 i -> scan(logs.get(i), progress.channels().get(i).next(), salvage.get(i).tick())))
         .thenApply(_ -> {
@@ -69,12 +69,9 @@ final class UnreplicatedWrites {
 
   private CompletableFuture<Void> scan(ChannelLog log, MessageId from, HybridTs replicated) {
     if (from.isAfter(log.log().end())) {
-      return Calls.done();
+      return Futures.done();
     }
-    return calls
-        .retrying(
-            Calls.TIMEOUT,
-            context -> deps.wal().readLog(context, new ReadLog(log.pchannel(), from, READ_BYTES)))
+    return deps.retry(caller, context -> deps.wal().readLog(context, new ReadLog(log.pchannel(), from, READ_BYTES)))
         .thenApply(batch -> {
           batch.entries().stream()
               .filter(entry -> entry.tick().isAfter(replicated))
@@ -83,7 +80,7 @@ final class UnreplicatedWrites {
         })
         .exceptionallyCompose(failure -> {
           complete = false;
-          return CallOutcome.errorOf(failure).code() == ErrorCode.IO_KEY_NOT_FOUND
+          return Futures.errorOf(failure).code() == ErrorCode.IO_KEY_NOT_FOUND
               ? CompletableFuture.completedFuture(log.log().end().next())
               : CompletableFuture.failedFuture(failure);
         })

@@ -1,10 +1,10 @@
 package io.elanus.role.coord.replication;
 
 import io.elanus.base.error.DbException;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.ImportHolds.Jobs;
-import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.meta.SnapshotMeta;
@@ -27,7 +27,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Compares a primary with a secondary at a sync point, while writes continue (rule X-07). Each
@@ -43,15 +43,13 @@ final class Verifier {
   private static final Duration MAX_UNCLAIMED = SyncPoints.MAX_WAIT.multipliedBy(2);
 
   private final ReplicationDeps deps;
-  private final DataLoop loop;
   private final SyncPoints syncPoints;
   private final Set<String> verifying = new TreeSet<>();
   private SyncPoints.@Nullable Expectation announced;
   private int nextNode;
 
-  Verifier(ReplicationDeps deps, DataLoop loop, SyncPoints syncPoints) {
+  Verifier(ReplicationDeps deps, SyncPoints syncPoints) {
     this.deps = deps;
-    this.loop = loop;
     this.syncPoints = syncPoints;
   }
 
@@ -59,25 +57,19 @@ final class Verifier {
 
   CompletableFuture<Verification> verify(CallContext context, Link link) {
     return withLink(
-        context,
         link,
-        calls ->
-            calls
-                .once(Calls.TIMEOUT, _ -> deps.timestamp(1))
-                .thenCompose(now -> compareAt(calls, link, now.value())));
+        () ->
+            deps.call(context, _ -> deps.timestamp(1))
+                .thenCompose(now -> compareAt(context, link, now.value())));
   }
 
   /// Broadcasts a sync point for the backup of a secondary.
-  CompletableFuture<?> broadcastFor(CallContext context, Link link, long id) {
+  CompletableFuture<?> broadcastFor(CallContext caller, Link link, long id) {
     return withLink(
-        context,
-        link,
-        calls -> {
+        link, () -> {
           BroadcastGate gate = link.gate();
           gate.holdAfter(id);
-          return calls
-              .once(
-                  SyncPoints.MAX_WAIT,
+          return deps.call(caller, SyncPoints.MAX_WAIT,
                   call ->
                       syncPoints
                           .broadcast(call, id, Jobs.ALL)
@@ -87,7 +79,7 @@ final class Verifier {
   }
 
   private <T> CompletableFuture<T> withLink(
-      CallContext context, Link link, Function<Calls, CompletableFuture<T>> work) {
+      Link link, Supplier<CompletableFuture<T>> work) {
     LinkStatus status = link.status();
     if (status.state() != LinkState.STREAMING) {
       throw DbException.invalid(
@@ -100,35 +92,31 @@ final class Verifier {
     if (!verifying.add(link.id())) {
       throw DbException.invalid("cluster " + link.id() + " is being verified already");
     }
-    return Calls.during(loop, context, work).whenComplete((_, _) -> verifying.remove(link.id()));
+    return Futures.call(work).whenComplete((_, _) -> verifying.remove(link.id()));
   }
 
-  private CompletableFuture<Verification> compareAt(Calls calls, Link link, long id) {
+  private CompletableFuture<Verification> compareAt(CallContext caller, Link link, long id) {
     PeerClient peer = link.peer();
     BroadcastGate gate = link.gate();
     SyncPoints.Expectation point = syncPoints.expect(id, /* withRetained= */ true, Jobs.NONE);
     gate.holdAfter(id);
     CompletableFuture<SyncPoints.Capture> capture =
-        calls
-            .once(
-                Calls.TIMEOUT, context -> peer.send(context, new ExpectSyncPoint(link.epoch(), id)))
-            .thenCompose(_ -> calls.once(SyncPoints.MAX_WAIT, point::broadcast));
+        deps.call(caller, context -> peer.send(context, new ExpectSyncPoint(link.epoch(), id)))
+            .thenCompose(_ -> deps.call(caller, SyncPoints.MAX_WAIT, point::broadcast));
     return capture
         .thenCompose(_ ->
-            calls.once(SyncPoints.MAX_WAIT, context -> peer.send(context, new AwaitSyncPoint(id))))
+            deps.call(caller, SyncPoints.MAX_WAIT, context -> peer.send(context, new AwaitSyncPoint(id))))
         .whenComplete((_, _) -> gate.release())
-        .thenCompose(_ -> compareChecksums(calls, link, peer, id, capture.join()))
+        .thenCompose(_ -> compareChecksums(caller, link, peer, id, capture.join()))
         .whenComplete((_, _) -> point.close());
   }
 
   private CompletableFuture<Verification> compareChecksums(
-      Calls calls, Link link, PeerClient peer, long id, SyncPoints.Capture capture) {
-    return calls
-        .once(
-            CHECKSUM_TIMEOUT,
+      CallContext caller, Link link, PeerClient peer, long id, SyncPoints.Capture capture) {
+    return deps.call(caller, CHECKSUM_TIMEOUT,
             context -> peer.call(context, new ComputeChecksums(id), Checksums.class))
         .thenCombine(
-            checksums(calls, capture, link.mapping()),
+            checksums(caller, capture, link.mapping()),
             (remote, local) -> compare(capture, local, remote, link.id()));
   }
 
@@ -192,7 +180,7 @@ final class Verifier {
     }
     SyncPoints.Expectation point = syncPoints.expect(id, /* withRetained= */ true, Jobs.NONE);
     announced = point;
-    loop.schedule(
+    deps.loop().schedule(
         MAX_UNCLAIMED,
         () -> {
           if (point.equals(announced)) {
@@ -216,38 +204,33 @@ final class Verifier {
     SyncPoints.Expectation point = announced(id);
     announced = null;
     ChannelMapping identity = new ChannelMapping(deps.pchannels(), deps.pchannels());
-    return Calls.during(
-            loop,
-            context,
-            calls ->
-                calls
-                    .once(Calls.TIMEOUT, _ -> point.captured())
-                    .thenCompose(capture -> checksums(calls, capture, identity)))
+    return deps.call(context, _ -> point.captured())
+        .thenCompose(capture -> checksums(context, capture, identity))
         .whenComplete((_, _) -> point.close());
   }
 
   // On both.
 
   private CompletableFuture<Checksums> checksums(
-      Calls calls, SyncPoints.Capture capture, ChannelMapping mapping) {
+      CallContext caller, SyncPoints.Capture capture, ChannelMapping mapping) {
     Map<String, RowChecksum> rows = new TreeMap<>();
-    return Calls.forEach(
+    return Futures.forEach(
             capture.image().collections(),
             collection -> {
               String name = capture.image().uniqueNameOf(collection);
               rows.put(name, RowChecksum.EMPTY);
-              return Calls.forEach(
+              return Futures.forEach(
                   capture.filesOf(collection).segments(),
                   segment ->
-                      checksum(calls, capture, collection, segment)
+                      checksum(caller, capture, collection, segment)
                           .thenAccept(sum -> rows.merge(name, sum, RowChecksum::plus)));
             })
         .thenCompose(
-            _ -> calls.blocking(() -> new Checksums(capture.image().digests(mapping), rows)));
+            _ -> deps.loop().blocking( () -> new Checksums(capture.image().digests(mapping), rows)));
   }
 
   private CompletableFuture<RowChecksum> checksum(
-      Calls calls, SyncPoints.Capture capture, CollectionMeta collection, SegmentMeta segment) {
+      CallContext caller, SyncPoints.Capture capture, CollectionMeta collection, SegmentMeta segment) {
     DataNodeService.RestoreSegment.Origin request =
         new DataNodeService.RestoreSegment.Origin(
             collection,
@@ -256,7 +239,6 @@ final class Verifier {
                 .filter(delta -> CollectionSegments.mayDeleteFrom(delta, segment))
                 .toList(),
             capture.copyOn(segment.location().vchannel().pchannel()).tick());
-    return calls.retrying(
-        CHECKSUM_TIMEOUT, context -> deps.dataNode(nextNode++).checksumSegment(context, request));
+    return deps.retry(caller, CHECKSUM_TIMEOUT, context -> deps.dataNode(nextNode++).checksumSegment(context, request));
   }
 }
