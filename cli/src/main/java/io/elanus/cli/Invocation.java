@@ -53,7 +53,7 @@ public final class Invocation implements AutoCloseable {
   }
 
   /// Throws [UsageException] if more than one of the options is given.
-  void checkExclusive(String... options) {
+  public void checkExclusive(String... options) {
     List<String> given = Stream.of(options).filter(this::has).toList();
     if (given.size() > 1) {
       throw new UsageException(

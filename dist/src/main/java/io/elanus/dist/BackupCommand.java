@@ -2,29 +2,19 @@ package io.elanus.dist;
 
 import io.elanus.cli.Command;
 import io.elanus.cli.Invocation;
-import io.elanus.cli.ServerModels;
 import io.elanus.cli.UsageException;
-import io.elanus.cli.client.CollectionBackup;
 import io.elanus.cli.client.CommandException;
-import io.elanus.cli.client.RemoteCollection;
 import io.elanus.cli.terminal.Terminal;
 import io.elanus.dist.backup.BackupLocation;
 import io.elanus.dist.backup.BackupRepository;
 import io.elanus.dist.backup.OnlineBackup;
 import io.elanus.dist.backup.OnlineRestore;
 import io.elanus.engine.storage.object.ObjectStore;
-import io.elanus.server.config.StartupException;
-import io.elanus.server.node.DataDirectory;
-import io.elanus.server.repair.Inspection;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.Stream;
 import tools.jackson.databind.node.JsonNodeFactory;
 
-/// `elanus backup` and `elanus restore`, for a whole running server or cluster, one of its
-/// collections, or the data directory of a stopped server. They need classes of the server, which
-/// `cli` does not see.
+/// `elanus backup` and `elanus restore`. They need classes of the server, which `cli` does not see.
 record BackupCommand(boolean isBackup) implements Command {
   @Override
   public String help() {
@@ -43,12 +33,6 @@ record BackupCommand(boolean isBackup) implements Command {
       --name NAME            The backup to restore (default: the latest).
       --list                 Only lists the backups.
       --verify               Only verifies the backup.
-
-    Other kinds of backup:
-      --data DIR             The data directory of a stopped standalone server.
-      --collection [DATABASE.]NAME
-                             One collection, which is restored as a new one. LOCATION is then a
-                             path in the server's object store.
     """;
   }
 
@@ -59,60 +43,42 @@ record BackupCommand(boolean isBackup) implements Command {
 
   @Override
   public List<String> options() {
-    return Stream.concat(
-            Stream.of(isBackup ? "to=" : "from=", "data=", "collection=", "db=", "login="),
-            onlineOptions().stream())
-        .toList();
-  }
-
-  private List<String> onlineOptions() {
-    return isBackup ? List.of("keep=", "json") : List.of("name=", "list", "verify");
+    return isBackup
+        ? List.of("to=", "keep=", "json", "data=", "collection=", "db=")
+        : List.of("from=", "name=", "list", "verify", "data=");
   }
 
   @Override
   public boolean run(Invocation invocation) {
-    String directory = invocation.required(isBackup ? "to" : "from");
-    checkOptions(invocation, directory);
-    if (!invocation.has("collection") && !invocation.has("data")) {
-      try (ObjectStore store =
-          BackupLocation.open(directory, invocation.environment(), /* create= */ isBackup)) {
-        return isBackup
-            ? backUp(invocation, new BackupRepository(store))
-            : restore(invocation, new BackupRepository(store));
-      } catch (IOException e) {
-        throw new CommandException("cannot open " + directory + ": " + e.getMessage(), e);
-      }
-    }
-    Main.printMessage(
-        invocation.has("collection")
-            ? copyCollection(invocation, directory)
-            : copyDataDirectory(invocation, directory));
-    return true;
-  }
-
-  private void checkOptions(Invocation invocation, String location) {
-    for (String kind : List.of("data", "collection")) {
-      for (String option : onlineOptions()) {
-        exclude(invocation, kind, option.replace("=", ""));
-      }
-    }
-    exclude(invocation, "data", "collection");
-    exclude(invocation, "data", "uri");
-    exclude(invocation, "list", "verify");
-    if (invocation.has("db") && !invocation.has("collection")) {
-      throw new UsageException("--db requires --collection");
-    }
-    if (location.isEmpty() || (invocation.has("data") && location.contains("://"))) {
-      throw new UsageException("expected a directory, got '" + location + "'");
+    rejectRemovedOptions(invocation);
+    String location = invocation.required(isBackup ? "to" : "from");
+    invocation.checkExclusive("list", "verify");
+    if (location.isEmpty()) {
+      throw new UsageException("expected a directory or s3://BUCKET/PREFIX, got ''");
     }
     if (!invocation.option("keep", "1").matches("[1-9][0-9]{0,8}")) {
       throw new UsageException("--keep must be a positive number");
     }
+    try (ObjectStore store =
+        BackupLocation.open(location, invocation.environment(), /* create= */ isBackup)) {
+      return isBackup
+          ? backUp(invocation, new BackupRepository(store))
+          : restore(invocation, new BackupRepository(store));
+    } catch (IOException e) {
+      throw new CommandException("cannot open " + location + ": " + e.getMessage(), e);
+    }
   }
 
-  private static void exclude(Invocation invocation, String first, String second) {
-    if (invocation.has(first) && invocation.has(second)) {
-      throw new UsageException("--" + first + " and --" + second + " exclude each other");
+  private void rejectRemovedOptions(Invocation invocation) {
+    if (invocation.has("data")) {
+      throw new UsageException(
+          isBackup
+              ? "--data was removed: back up the running server without it, or stop the server, run 'elanus verify --data DIR' and copy the directory"
+              : "--data was removed: restore into a running server without it, or copy the data directory back (an earlier 'backup --data' has it in files/) and run 'elanus verify --data DIR'");
+    }
+    if (isBackup && (invocation.has("collection") || invocation.has("db"))) {
+      throw new UsageException(
+          "--collection and --db were removed: back up the whole server, and use 'elanus restore --collection NAME' to get one collection back");
     }
   }
 
@@ -142,11 +108,9 @@ record BackupCommand(boolean isBackup) implements Command {
   private static boolean restore(Invocation invocation, BackupRepository repository) {
     List<String> names = repository.names();
     if (names.isEmpty()) {
-      String from = invocation.required("from");
       throw new CommandException(
-          !from.contains("://") && new DataDirectoryBackup(Path.of(from)).isComplete()
-              ? from + " is the backup of a data directory; to restore it, add --data DIR"
-              : from + " has no complete backup; if a backup to it has failed, run that again");
+          invocation.required("from")
+              + " has no complete backup; if a backup to it has failed, run that again");
     }
     String name = invocation.option("name", names.getLast());
     if (!names.contains(name)) {
@@ -168,49 +132,5 @@ record BackupCommand(boolean isBackup) implements Command {
                   + ". Its users are now in effect. Those that the server already had keep their passwords, unless root had the default one. Indexes are being rebuilt.");
     }
     return true;
-  }
-
-  private String copyCollection(Invocation invocation, String directory) {
-    String name = invocation.required("collection");
-    int dot = name.indexOf('.');
-    RemoteCollection collection =
-        new RemoteCollection(
-            invocation.client(),
-            dot < 0 ? invocation.database() : name.substring(0, dot),
-            name.substring(dot + 1));
-    CollectionBackup backup =
-        new CollectionBackup(collection.client(), collection.database(), collection.name());
-    if (isBackup) {
-      return backup.create(directory);
-    }
-    String summary = backup.restore(directory, Main::printMessage);
-    new ServerModels(collection.client(), invocation.terminal(), /* isDryRun= */ true)
-        .reportMissing(Stream.of(collection).map(each -> each.describe().schema()));
-    return summary;
-  }
-
-  private String copyDataDirectory(Invocation invocation, String directory) {
-    Path data = Path.of(invocation.required("data"));
-    DataDirectoryBackup backup = new DataDirectoryBackup(Path.of(directory));
-    try {
-      return isBackup
-          ? backup.create(data, locked -> requireIntact(locked, invocation))
-          : backup.restore(data);
-    } catch (IOException | StartupException e) {
-      throw new CommandException(String.valueOf(e.getMessage()), e);
-    }
-  }
-
-  private static void requireIntact(DataDirectory directory, Invocation invocation)
-      throws IOException {
-    Inspection found = VerifyCommand.inspect(directory, invocation.terminal());
-    if (found.needsRepair()) {
-      throw new IOException(
-          "the data is damaged, so no backup was made or changed. "
-              + VerifyCommand.repairAdvice(directory));
-    }
-    if (found.unfinishedJob().isPresent()) {
-      throw new IOException(found.unfinishedJob().get() + ". It continues when the server starts");
-    }
   }
 }

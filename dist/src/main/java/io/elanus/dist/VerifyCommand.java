@@ -75,7 +75,8 @@ final class VerifyCommand implements Command {
             .out()
             .println(
                 "Put intact copies of the files back, or restore a backup. "
-                    + repairAdvice(directory));
+                    + "'elanus repair --data %s' says what a repair would lose."
+                        .formatted(directory.root()));
       }
       return !found.needsRepair();
     } catch (IOException | StartupException e) {
@@ -91,10 +92,6 @@ final class VerifyCommand implements Command {
     }
     found.problems().forEach(problem -> terminal.out().println(Terminal.printable(problem)));
     return found;
-  }
-
-  static String repairAdvice(DataDirectory directory) {
-    return "'elanus repair --data " + directory.root() + "' says what a repair would lose.";
   }
 
   /// Verifies a server with a progress bar, prints its problems, and returns the files that it

@@ -235,8 +235,15 @@ class CommandLineTest {
   }
 
   @Test
-  void collectionBackupNamesServerInErrors() throws Exception {
-    String[] backup = {"backup", "--collection", "films", "--to", "b", "--uri", "127.0.0.1:1"};
+  void removedKindsOfBackupNameTheirReplacement() {
+    assertOneLine(run("backup", "--data", "a", "--to", "b"), "elanus verify --data DIR");
+    assertOneLine(run("restore", "--from", "b", "--data", "a"), "copy the data directory back");
+    assertOneLine(run("backup", "--collection", "a", "--to", "b"), "restore --collection NAME");
+  }
+
+  @Test
+  void backupNamesServerInErrors() throws Exception {
+    String[] backup = {"backup", "--to", directory.resolve("b").toString(), "--uri", "127.0.0.1:1"};
 
     assertOneLine(run(backup), "cannot reach http://127.0.0.1:1");
 
@@ -255,8 +262,8 @@ class CommandLineTest {
                     "common.security.authorizationEnabled=true"))
             .orElseThrow();
     try (StandaloneNode running = StandaloneCommand.start(options)) {
-      backup[6] = "127.0.0.1:" + running.port();
-      assertOneLine(run(backup), backup[6], "requires a token");
+      backup[4] = "127.0.0.1:" + running.port();
+      assertOneLine(run(backup), backup[4], "requires a token");
     }
   }
 

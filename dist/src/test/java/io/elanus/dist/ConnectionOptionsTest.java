@@ -49,15 +49,15 @@ class ConnectionOptionsTest {
     uri = "http://127.0.0.1:" + server.port();
     Path rows = directory.resolve("rows.jsonl");
     Files.writeString(rows, "{\"id\": 1, \"vector\": [1.5, 2.5]}\n");
-    commands =
-        List.of(
+    String backup = directory.resolve("backup").toString();
+    commands = List.of(
             List.of("import", rows.toString(), "--collection", "films"),
             List.of("search", "films", "[1, 2]"),
             List.of("collections"),
             List.of("export", "films", "--output", directory.resolve("films.parquet").toString()),
             List.of("migrate", "--from", uri, "--from-token", ROOT, "--db", "default"),
-            List.of("backup", "--collection", "films", "--to", "backup"),
-            List.of("restore", "--collection", "copy", "--from", "backup"),
+            List.of("backup", "--to", backup),
+            
             List.of("verify"),
             List.of("repair"),
             List.of("undrop"),
@@ -187,14 +187,7 @@ class ConnectionOptionsTest {
         assertThat(outcome.code()).as("%s: %s", command, outcome).isZero();
       }
     }
-    assertThat(run(environment, List.of("collections")).out()).contains("films", "copy");
-  }
-
-  @Test
-  void backupAcceptsTheFormerNameOfTheTokenOption() {
-    List<String> backup = List.of("backup", "--collection", "absent", "--to", "b", "--uri", uri);
-
-    assertThat(run(Map.of(), backup, "--login", ROOT).err()).contains("absent");
+    assertThat(run(environment, List.of("collections")).out()).contains("films");
   }
 
   @Test

@@ -147,6 +147,7 @@ public final class ReplicationAdmin {
   /// Force promotes a secondary if `confirmed`, and otherwise only says what that means.
   public boolean promote(boolean confirmed) {
     ReplicationStatus status = status(client);
+    status.state().requireNoRestore();
     String source = status.state().source();
     if (source == null) {
       out.accept(status.id() + " is a primary already");
@@ -240,6 +241,7 @@ public final class ReplicationAdmin {
 
   private ReplicationStatus requirePrimary() {
     ReplicationStatus status = status(client);
+    status.state().requireNoRestore();
     String source = status.state().source();
     if (source != null) {
       Cluster primary = Objects.requireNonNull(status.state().config().cluster(source));

@@ -42,6 +42,9 @@ final class ReplicationReport {
 
   private static String role(ReplicationStatus status) {
     ReplicationState state = status.state();
+    if (state.restore() != null) {
+      return "read-only until 'elanus restore' has completed";
+    }
     if (state.isPrimary()) {
       return (status.links().isEmpty() ? "primary without secondaries" : "primary")
           + (state.promotedFrom() == null

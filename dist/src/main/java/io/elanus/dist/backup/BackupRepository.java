@@ -10,7 +10,7 @@ import io.elanus.engine.segment.format.ChecksumVerifier;
 import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.coord.replication.BackupLayout;
-import io.elanus.role.coord.replication.BackupLayout.Entry;
+import io.elanus.role.coord.replication.FileCopy;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.BackupManifest;
@@ -72,17 +72,18 @@ public final class BackupRepository {
 
   /// Throws unless all files of a backup are intact.
   public void verify(String name, Terminal terminal) {
-    List<Entry> entries = BackupLayout.entriesOf(read(name)).stream().distinct().toList();
+    verify(name, BackupLayout.filesOf(read(name)).stream().distinct().toList(), terminal);
+  }
+
+  void verify(String name, List<FileCopy> files, Terminal terminal) {
     try (Progress progress = new Progress(terminal, "verifying", "files")) {
-      for (int i = 0; i < entries.size(); i++) {
-        Entry entry = entries.get(i);
-        try {
-          new ChecksumVerifier(store).verify(entry.format(), entry.path(), entry.summary());
-        } catch (DbException e) {
-          throw e.inContext("the backup " + name + " failed verification");
-        }
-        progress.update(i, entries.size());
+      for (int i = 0; i < files.size(); i++) {
+        FileCopy file = files.get(i);
+        new ChecksumVerifier(store).verify(file.format(), BackupLayout.pathOf(file), file.summary());
+        progress.update(i, files.size());
       }
+    } catch (DbException e) {
+      throw e.inContext("the backup " + name + " failed verification");
     }
   }
 
@@ -93,7 +94,7 @@ public final class BackupRepository {
     int firstKept = Math.max(0, names.indexOf(own) + 1 - count);
     Set<String> needed = new HashSet<>();
     for (String name : names.subList(firstKept, names.size())) {
-      BackupLayout.entriesOf(read(name)).forEach(entry -> needed.add(digestOf(entry.path())));
+      BackupLayout.filesOf(read(name)).forEach(file -> needed.add(digestOf(BackupLayout.pathOf(file))));
     }
     names.subList(0, firstKept).forEach(name -> store.delete(BackupLayout.MANIFESTS + name));
     for (ObjectStat object : store.list(BackupLayout.FILES)) {

@@ -1,6 +1,7 @@
 package io.elanus.dist.backup;
 
 import io.elanus.base.error.DbException;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.HybridTs;
 import io.elanus.cli.client.ApiClient;
 import io.elanus.cli.client.CommandException;
@@ -9,10 +10,9 @@ import io.elanus.cli.terminal.Progress;
 import io.elanus.cli.terminal.Terminal;
 import io.elanus.engine.segment.format.ChecksumVerifier;
 import io.elanus.engine.storage.object.ObjectStat;
-import io.elanus.engine.storage.object.ObjectVerifier;
 import io.elanus.engine.storage.object.ObjectWriter;
 import io.elanus.role.coord.replication.BackupLayout;
-import io.elanus.role.coord.replication.BackupLayout.Entry;
+import io.elanus.role.coord.replication.FileCopy;
 import io.elanus.wire.service.BackupManifest;
 import io.elanus.wire.service.ReplicationRequest;
 import io.elanus.wire.service.ReplicationRequest.BeginBackup;
@@ -29,18 +29,22 @@ import java.nio.channels.Channels;
 import java.nio.channels.WritableByteChannel;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
 
 /// Copies a running server or cluster to a [BackupRepository]. Files of which it has an intact copy
 /// are skipped, which makes a backup both incremental and resumable.
 ///
 /// Not thread-safe. Methods block, and throw [CommandException] or [DbException].
-public final class OnlineBackup {
+public final class OnlineBackup implements FileCopy.Transport {
   private static final Duration TIMEOUT = Duration.ofMinutes(12);
 
   private final ApiClient client;
   private final BackupRepository repository;
   private final long id;
+  private final Progress progress;
+  private long totalBytes;
+  private long doneBytes;
   private long copiedBytes;
 
   /// A complete backup.
@@ -49,7 +53,8 @@ public final class OnlineBackup {
   /// @param copiedBytes the size of those that the repository did not have
   public record Result(String name, HybridTs ts, long sizeBytes, long copiedBytes) {}
 
-  private OnlineBackup(ApiClient client, BackupRepository repository) {
+  private OnlineBackup(ApiClient client, BackupRepository repository, Progress progress) {
+    this.progress = progress;
     this.client = client;
     this.repository = repository;
     this.id = call(new BeginBackup(), AllocatedIds.class).first();
@@ -57,9 +62,10 @@ public final class OnlineBackup {
 
   /// Takes a backup that has every write that was acknowledged before this call.
   public static Result run(ApiClient client, BackupRepository repository, Terminal terminal) {
-    OnlineBackup backup = new OnlineBackup(client, repository);
-    try (Progress progress = new Progress(terminal, "backing up", "MB")) {
-      return backup.copyAll(progress);
+    Progress progress = new Progress(terminal, "backing up", "MB");
+    OnlineBackup backup = new OnlineBackup(client, repository, progress);
+    try (progress) {
+      return backup.copyAll();
     } catch (CommandException | DbException | IOException e) {
       throw new CommandException(
           e.getMessage() + ". The backup is incomplete; run the command again to resume it", e);
@@ -76,25 +82,24 @@ public final class OnlineBackup {
     }
   }
 
-  private Result copyAll(Progress progress) throws IOException {
+  private Result copyAll() throws IOException {
     ByteArrayOutputStream json = new ByteArrayOutputStream();
     download(BackupManifest.KEY, Channels.newChannel(json), _ -> {});
     BackupManifest manifest = BackupRepository.parse(json.toByteArray());
-    List<Entry> entries = BackupLayout.entriesOf(manifest).stream().distinct().toList();
-    long totalMb = entries.stream().mapToLong(Entry::sizeBytes).sum() >> 20;
-    long doneBytes = 0;
-    for (Entry entry : entries) {
-      long skippedBytes = doneBytes - copiedBytes;
-      copy(
-          entry,
-          bytes -> {
-            copiedBytes += bytes;
-            progress.update((skippedBytes + copiedBytes) >> 20, totalMb);
-          });
-      doneBytes += sizeOf(entry);
-      progress.update(doneBytes >> 20, totalMb);
+    List<FileCopy> files =
+        BackupLayout.filesOf(manifest).stream()
+            .distinct()
+            .map(file -> file.between(file.from(), BackupLayout.pathOf(file)))
+            .toList();
+    totalBytes = files.stream().mapToLong(FileCopy::sizeBytes).sum();
+    for (FileCopy file : files) {
+      long before = doneBytes;
+      listOriginal(file); // Keeps the backup from expiring while files are skipped.
+      file.runBlocking(this);
+      doneBytes = before + sizeOf(file);
+      progress.update(doneBytes >> 20, totalBytes >> 20);
     }
-    if (entries.stream().mapToLong(this::sizeOf).sum() != doneBytes) {
+    if (files.stream().mapToLong(this::sizeOf).sum() != doneBytes) {
       throw new CommandException(
           "files were deleted meanwhile, probably by another backup with --keep");
     }
@@ -105,30 +110,34 @@ public final class OnlineBackup {
         copiedBytes);
   }
 
-  private long sizeOf(Entry entry) {
-    return entry.format().list(repository.store(), entry.path()).stream()
+  private long sizeOf(FileCopy file) {
+    return file.format().list(repository.store(), file.to()).stream()
         .mapToLong(ObjectStat::sizeBytes)
         .sum();
   }
 
-  private void copy(Entry entry, LongConsumer onCopied) {
-    // Also for a file that is skipped, because the call keeps the backup from expiring.
-    List<String> keys = call(new ListBackup(id, entry.source()), BackupObjects.class).keys();
-    ObjectVerifier verifier = new ChecksumVerifier(repository.store());
-    if (verifier.isIntact(entry.format(), entry.path(), entry.summary())) {
-      return;
-    }
-    for (String key : keys) {
-      repository
-          .store()
-          .put(
-              entry.path() + key.substring(entry.source().length()),
-              out -> download(key, out, onCopied));
-    }
-    if (!verifier.isIntact(entry.format(), entry.path(), entry.summary())) {
-      throw new CommandException(
-          "the server's " + entry.source() + " is corrupt or missing; run 'elanus verify'");
-    }
+  @Override
+  public CompletableFuture<Boolean> isIntact(FileCopy file) {
+    return CompletableFuture.completedFuture(
+        new ChecksumVerifier(repository.store()).isIntact(file.format(), file.to(), file.summary()));
+  }
+
+  @Override
+  public CompletableFuture<List<String>> listOriginal(FileCopy file) {
+    return CompletableFuture.completedFuture(
+        call(new ListBackup(id, file.from()), BackupObjects.class).keys());
+  }
+
+  @Override
+  public CompletableFuture<?> transfer(String from, String to) {
+    repository.store().put(to, out -> download(from, out, this::advance));
+    return Futures.done();
+  }
+
+  private void advance(long bytes) {
+    copiedBytes += bytes;
+    doneBytes += bytes;
+    progress.update(doneBytes >> 20, totalBytes >> 20);
   }
 
   private void download(String key, WritableByteChannel out, LongConsumer onCopied)

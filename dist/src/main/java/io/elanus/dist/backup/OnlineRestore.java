@@ -11,11 +11,10 @@ import io.elanus.cli.terminal.Progress;
 import io.elanus.cli.terminal.Terminal;
 import io.elanus.engine.segment.format.DeltaLog;
 import io.elanus.engine.storage.object.MemoryObjectStore;
-import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.coord.replication.BackupLayout;
-import io.elanus.role.coord.replication.BackupLayout.Entry;
 import io.elanus.role.coord.replication.ChannelMapping;
+import io.elanus.role.coord.replication.FileCopy;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageCodec;
 import io.elanus.wire.message.WalMessage;
@@ -28,15 +27,11 @@ import io.elanus.wire.service.ReplicationRequest.BeginRestore;
 import io.elanus.wire.service.ReplicationRequest.FindStatus;
 import io.elanus.wire.service.ReplicationRequest.FinishRestore;
 import io.elanus.wire.service.ReplicationRequest.Heartbeat;
-import io.elanus.wire.service.ReplicationRequest.PutObject;
 import io.elanus.wire.service.ReplicationRequest.RestoreCatalog;
 import io.elanus.wire.service.ReplicationRequest.RestoreSegmentAsOf;
 import io.elanus.wire.service.ReplicationRequest.RestoreSegments;
-import io.elanus.wire.service.ReplicationRequest.VerifyUpload;
 import io.elanus.wire.service.ReplicationResponse;
 import io.elanus.wire.service.ReplicationResponse.RestoreTarget;
-import io.elanus.wire.service.ReplicationResponse.Uploaded;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -48,16 +43,15 @@ import java.util.stream.Stream;
 ///
 /// Not thread-safe. Methods block, and throw [CommandException] or [DbException].
 public final class OnlineRestore {
-  private static final Duration TIMEOUT = Duration.ofHours(1);
+  
 
   private final ApiClient client;
   private final ObjectStore store;
   private final BackupManifest manifest;
-  private final Progress progress;
+  
   private final RestoreTarget target;
   private final ChannelMapping mapping;
-  private final long totalBytes;
-  private long doneBytes;
+  private final Uploader uploader;
   private long nextId;
 
   private OnlineRestore(
@@ -65,7 +59,7 @@ public final class OnlineRestore {
     this.client = client;
     this.store = store;
     this.manifest = manifest;
-    this.progress = progress;
+    
     int idCount = 2 * manifest.segments().size() + manifest.deltas().size();
     this.target =
         call(new BeginRestore(manifest.ts(), manifest.version(), idCount), RestoreTarget.class);
@@ -76,7 +70,7 @@ public final class OnlineRestore {
             IntStream.range(0, manifest.pchannels().size())
                 .mapToObj(i -> channels.get(i % channels.size()))
                 .toList());
-    this.totalBytes = BackupLayout.entriesOf(manifest).stream().mapToLong(Entry::sizeBytes).sum();
+    this.uploader = new Uploader(client, target.copyId(), BackupLayout.filesOf(manifest), progress);
     this.nextId = target.copyId() + 1;
   }
 
@@ -84,7 +78,7 @@ public final class OnlineRestore {
   public static void run(
       ApiClient client, BackupRepository repository, String name, Terminal terminal) {
     // Reports a wrong address or token before the verification, which can take long.
-    ReplicationAdmin.call(client, TIMEOUT, new FindStatus(), ReplicationResponse.class);
+    ReplicationAdmin.call(client, Uploader.TIMEOUT, new FindStatus(), ReplicationResponse.class);
     repository.verify(name, terminal);
     BackupManifest manifest = repository.read(name);
     // Only reported: a backup must not cause downloads, and must be restorable without a network.
@@ -120,9 +114,9 @@ public final class OnlineRestore {
           "elanus: the server has fewer QueryNodes than the source, so resource groups are omitted and collections are loaded with one replica");
     }
     for (Message definition : BackupLayout.decode(manifest.definitions())) {
-      List<Entry> from = BackupLayout.entriesOf(definition);
-      List<Entry> to = BackupLayout.entriesOf(mapping.map(definition));
-      IntStream.range(0, from.size()).forEach(i -> upload(store, from.get(i), to.get(i).source()));
+      List<FileCopy> from = BackupLayout.filesOf(definition);
+      List<FileCopy> to = BackupLayout.filesOf(mapping.map(definition));
+      IntStream.range(0, from.size()).forEach(i -> uploader.upload(store, from.get(i), to.get(i).to()));
       if (keepsPlacement || !(definition instanceof Message.AlterResourceGroups)) {
         restore(definition);
       }
@@ -157,12 +151,14 @@ public final class OnlineRestore {
   }
 
   private void restore(DeltaLogMeta delta) {
-    Entry entry = Entry.of(delta);
+    FileCopy file = FileCopy.of(delta);
     DeltaLogMeta copy = mapping.map(delta, nextId++);
+    ObjectStore from = store;
     if (delta.maxTs().isAfter(manifest.ts())) {
-      ObjectStore trimmed = new MemoryObjectStore();
+      String path = BackupLayout.pathOf(file);
+      from = new MemoryObjectStore();
       DeltaLog.WriteResult written =
-          DeltaLog.read(store, entry.path()).upTo(manifest.ts()).write(trimmed, entry.path());
+          DeltaLog.read(store, path).upTo(manifest.ts()).write(from, path);
       copy =
           new DeltaLogMeta(
               copy.id(),
@@ -172,16 +168,14 @@ public final class OnlineRestore {
               written.entries(),
               written.minTs(),
               written.maxTs());
-      upload(trimmed, entry, copy.path());
-    } else {
-      upload(store, entry, copy.path());
     }
+    uploader.upload(from, file, copy.path());
     send(new RestoreSegments(target.copyId(), copy.collectionId(), List.of(), List.of(copy)));
   }
 
   private void restore(SegmentMeta segment) {
     SegmentMeta copy = mapping.map(segment, new SegmentId(nextId++));
-    upload(store, Entry.of(segment), copy.path());
+    uploader.upload(store, FileCopy.of(segment), copy.path());
     send(
         segment.stats().maxTs().isAfter(manifest.ts())
             ? new RestoreSegmentAsOf(target.copyId(), copy, new SegmentId(nextId++), manifest.ts())
@@ -189,45 +183,11 @@ public final class OnlineRestore {
                 target.copyId(), copy.location().collectionId(), List.of(copy), List.of()));
   }
 
-  private void upload(ObjectStore from, Entry entry, String path) {
-    if (isUploaded(path)) {
-      advance(entry.sizeBytes());
-      return;
-    }
-    for (ObjectStat object : entry.format().list(from, entry.path())) {
-      String key = path + object.key().substring(entry.path().length());
-      for (int part = 0; part < PutObject.partCount(object.sizeBytes()); part++) {
-        long offset = (long) part * PutObject.PART_BYTES;
-        int length = (int) Math.min(PutObject.PART_BYTES, object.sizeBytes() - offset);
-        send(
-            new PutObject(
-                target.copyId(),
-                key,
-                object.sizeBytes(),
-                part,
-                from.getRange(object.key(), offset, length)));
-        advance(length);
-      }
-    }
-    if (!isUploaded(path)) {
-      throw new CommandException("the upload of " + entry.path() + " failed verification");
-    }
-  }
-
-  private void advance(long bytes) {
-    doneBytes += bytes;
-    progress.update(doneBytes >> 20, totalBytes >> 20);
-  }
-
-  private boolean isUploaded(String path) {
-    return call(new VerifyUpload(target.copyId(), path), Uploaded.class).intact();
-  }
-
   private void send(ReplicationRequest request) {
     call(request, ReplicationResponse.class);
   }
 
   private <R> R call(ReplicationRequest request, Class<R> type) {
-    return ReplicationAdmin.call(client, TIMEOUT, request, type);
+    return ReplicationAdmin.call(client, Uploader.TIMEOUT, request, type);
   }
 }

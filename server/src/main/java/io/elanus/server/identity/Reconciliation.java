@@ -253,10 +253,9 @@ public final class Reconciliation {
   /// Takes the replication role from the catalog, because the channel's state may predate a change.
   /// A secondary leaves its epoch, so that its link asks for a resync instead of skipping the gap.
   private @Nullable ReplicateCheckpoint sourceAfterLoss() {
-    String source =
-        get(CatalogKeys.REPLICATION_STATE, ReplicationState.class)
-            .orElse(ReplicationState.NONE)
-            .source();
+    ReplicationState state =
+        get(CatalogKeys.REPLICATION_STATE, ReplicationState.class).orElse(ReplicationState.NONE);
+    String source = state.restore() == null ? state.source() : ReplicationState.RESTORE_SOURCE;
     return source == null
         ? null
         : new ReplicateCheckpoint(

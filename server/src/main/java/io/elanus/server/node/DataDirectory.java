@@ -116,7 +116,7 @@ public final class DataDirectory implements AutoCloseable {
       throw new StartupException(
           "data directory "
               + root
-              + " is in use by another server; stop that server or choose another directory with --data. Without --data, backup, verify and repair act on the running server",
+              + " is in use by another server; stop that server or choose another directory with --data. Without --data, verify and repair act on the running server",
           null);
     }
     return lock;

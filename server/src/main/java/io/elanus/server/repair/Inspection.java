@@ -21,7 +21,6 @@ import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.storage.object.ObjectVerifier;
 import io.elanus.engine.storage.object.ObjectVerifier.Format;
-import io.elanus.role.coord.imports.ImportJobStore;
 import io.elanus.role.coord.scrub.DataFile;
 import io.elanus.role.streaming.recovery.RecoveryStore;
 import io.elanus.server.identity.StoreCheck;
@@ -37,7 +36,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /// The result of verifying a data directory: its metadata, its identity, every WAL record, and
@@ -58,7 +56,6 @@ public final class Inspection {
   final List<DataFile> damagedFiles = new ArrayList<>();
   final Map<PChannel, LogSalvage> damagedLogs = new TreeMap<>();
   private final List<String> problems = new ArrayList<>();
-  private @Nullable DbException unfinishedJob;
   private long fileCount;
   private long readBytes;
 
@@ -97,7 +94,6 @@ public final class Inspection {
           new StoreCheck(
               meta, () -> wal.identity(""), () -> objects, Runnable::run, /* standalone= */ true);
       Inspection inspection = new Inspection(directory, StoredCatalog.read(meta), check);
-      inspection.unfinishedJob = ImportJobStore.copyObstacle(meta);
       inspection.verifyLogs(meta);
       inspection.verifyObjects(new ChecksumVerifier(objects), listener);
       return inspection;
@@ -175,11 +171,6 @@ public final class Inspection {
     return lostWitness.isPresent()
         || !damagedLogs.isEmpty()
         || damagedFiles.stream().anyMatch(file -> file.format() != Format.INDEX);
-  }
-
-  /// Describes an import or restore job that has yet to add its rows, if there is one.
-  public Optional<String> unfinishedJob() {
-    return Optional.ofNullable(unfinishedJob).map(DbException::getMessage);
   }
 
   /// Returns the number of segments and other objects that were verified.

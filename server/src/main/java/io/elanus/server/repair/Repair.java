@@ -187,7 +187,7 @@ public final class Repair {
     if (found.catalog.replication().hasSecondaries()) {
       consequences.add(
           "A secondary may have the intact data: consider promoting it instead. Otherwise, resync all secondaries afterwards.");
-    } else if (!found.catalog.replication().isPrimary()) {
+    } else if (found.catalog.replication().source() != null) {
       consequences.add("This is a secondary: resync it from its primary afterwards.");
     }
     if (isUnfinished(directory)) {

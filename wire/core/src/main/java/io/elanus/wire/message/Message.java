@@ -17,6 +17,7 @@ import io.elanus.wire.meta.LoadMeta;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.meta.PrivilegeGroupMeta;
 import io.elanus.wire.meta.ReplicateConfig;
+import io.elanus.wire.meta.ReplicationState;
 import io.elanus.wire.meta.ResourceGroupMeta;
 import io.elanus.wire.meta.RoleMeta;
 import io.elanus.wire.meta.SnapshotMeta;
@@ -325,10 +326,21 @@ public sealed interface Message {
   /// @param forcePromote whether this cluster becomes primary without the cooperation of its source
   ///   (rule B-32)
   /// @param epoch the epoch of the links that this change starts; 0 on a secondary that has no
-  ///   complete copy yet. See [io.elanus.wire.meta.ReplicationState].
+  ///   complete copy yet. See [ReplicationState].
   /// @param copyId the initial copy that a secondary begins or finishes with this message, or 0
-  record AlterReplicateConfig(ReplicateConfig after, boolean forcePromote, long epoch, long copyId)
+  /// @param restore the restore that this message begins or advances, or null
+  record AlterReplicateConfig(
+      ReplicateConfig after,
+      boolean forcePromote,
+      long epoch,
+      long copyId,
+      ReplicationState.@Nullable Restore restore)
       implements Broadcast {
+    public AlterReplicateConfig(
+        ReplicateConfig after, boolean forcePromote, long epoch, long copyId) {
+      this(after, forcePromote, epoch, copyId, /* restore= */ null);
+    }
+
     public AlterReplicateConfig(ReplicateConfig after, boolean forcePromote) {
       this(after, forcePromote, /* epoch= */ 0, /* copyId= */ 0);
     }

@@ -1,6 +1,8 @@
 package io.elanus.wire.meta;
 
+import io.elanus.base.error.DbException;
 import io.elanus.base.id.MessageId;
+import io.elanus.base.time.HybridTs;
 import io.elanus.wire.meta.ReplicateConfig.Cluster;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,22 +21,53 @@ import org.jspecify.annotations.Nullable;
 /// @param promotedFrom the source that it abandoned by a force promotion and that has not rejoined
 ///   since, or null
 /// @param targets the links on which it sends its log
+/// @param restore the incomplete restore of a backup, or null. Such a cluster has no topology, and
+///   `copyId` identifies the restore.
 public record ReplicationState(
     ReplicateConfig config,
     @Nullable String source,
     long epoch,
     long copyId,
     @Nullable String promotedFrom,
-    List<Target> targets) {
+    List<Target> targets,
+    @Nullable Restore restore) {
   /// The state of a cluster without replication.
   public static final ReplicationState NONE =
       new ReplicationState(ReplicateConfig.NONE, null, 0, 0, null, List.of());
 
-  /// The prefix of the `source` of a cluster that is being restored from a backup.
-  public static final String BACKUP_SOURCE = "backup@";
+  /// The source that makes the channels reject the writes of clients during a restore.
+  public static final String RESTORE_SOURCE = "backup@";
 
   public ReplicationState {
     targets = List.copyOf(targets);
+    // Earlier builds name the backup as the source, and record no phase. Such a restore starts over.
+    if (source != null && source.startsWith(RESTORE_SOURCE)) {
+      config = ReplicateConfig.NONE;
+      source = null;
+      restore = new Restore(HybridTs.ZERO, Restore.Phase.CLEARING);
+    }
+  }
+
+  /// Creates the state of a cluster that is not being restored.
+  public ReplicationState(
+      ReplicateConfig config,
+      @Nullable String source,
+      long epoch,
+      long copyId,
+      @Nullable String promotedFrom,
+      List<Target> targets) {
+    this(config, source, epoch, copyId, promotedFrom, targets, /* restore= */ null);
+  }
+
+  /// The restore of the backup with the timestamp `backupTs`.
+  public record Restore(HybridTs backupTs, Phase phase) {
+    /// The progress of a restore.
+    public enum Phase {
+      /// The remains of an earlier restore are being dropped.
+      CLEARING,
+      /// The cluster holds only parts of this backup, so the restore can be resumed.
+      RECEIVING
+    }
   }
 
   /// An outgoing link.
@@ -50,8 +83,17 @@ public record ReplicationState(
     }
   }
 
+  /// Returns whether the cluster accepts the writes of clients.
   public boolean isPrimary() {
-    return source == null;
+    return source == null && restore == null;
+  }
+
+  /// Throws PARAMETER_INVALID if a restore is incomplete.
+  public void requireNoRestore() {
+    if (restore != null) {
+      throw DbException.invalid(
+          "the restore of a backup is incomplete; run 'elanus restore' again to complete it");
+    }
   }
 
   /// Returns whether new messages of this cluster are replicated to another.
@@ -68,6 +110,10 @@ public record ReplicationState(
     String newSource = after.sourceOf(self);
     if (change.forcePromote()) {
       return new ReplicationState(after, null, 0, 0, source, List.of());
+    }
+    if (change.restore() != null) {
+      return new ReplicationState(
+          ReplicateConfig.NONE, null, 0, change.copyId(), null, List.of(), change.restore());
     }
     if (change.copyId() != 0) {
       long copying = change.epoch() == 0 ? change.copyId() : 0;
@@ -88,7 +134,8 @@ public record ReplicationState(
   /// @param forcePromote whether the cluster abandons its source and becomes primary
   /// @param epoch the epoch of the links that the change starts
   /// @param copyId the initial copy that it begins or finishes, or 0
-  public record Change(boolean forcePromote, long epoch, long copyId) {}
+  /// @param restore the restore that it begins or advances, or null
+  public record Change(boolean forcePromote, long epoch, long copyId, @Nullable Restore restore) {}
 
   private List<Target> targetsAfter(
       String self, ReplicateConfig after, long newEpoch, List<MessageId> next) {

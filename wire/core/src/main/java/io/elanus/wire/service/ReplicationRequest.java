@@ -70,8 +70,8 @@ public sealed interface ReplicationRequest {
   /// @param version the cluster version of the backup
   record BeginRestore(HybridTs ts, int version, int idCount) implements ReplicationRequest {}
 
-  /// Verifies the segment or other file at `path` during the copy `copyId`, and deletes it unless
-  /// it is intact. Returns [ReplicationResponse.Uploaded].
+  /// Verifies the segment or other file at `path` that was uploaded in the epoch `copyId`, and
+  /// deletes it unless it is intact. Returns [ReplicationResponse.Uploaded].
   record VerifyUpload(long copyId, String path) implements ReplicationRequest {}
 
   /// Registers the rows up to `ts` of the `uploaded` segment as the segment `id`, during the copy

@@ -1,13 +1,17 @@
 package io.elanus.wire.meta;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
+import io.elanus.base.time.HybridTs;
+import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.ReplicateConfig.Cluster;
 import io.elanus.wire.meta.ReplicateConfig.Connection;
 import io.elanus.wire.meta.ReplicateConfig.Link;
 import io.elanus.wire.meta.ReplicationState.Change;
+import io.elanus.wire.meta.ReplicationState.Restore;
 import io.elanus.wire.meta.ReplicationState.Target;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -33,7 +37,7 @@ class ReplicationStateTest {
   private static ReplicationState change(
       ReplicationState state, String self, String letters, long epoch) {
     return state.after(
-        self, star(letters), new Change(/* forcePromote= */ false, epoch, /* copyId= */ 0), NEXT);
+        self, star(letters), new Change(/* forcePromote= */ false, epoch, /* copyId= */ 0, /* restore= */ null), NEXT);
   }
 
   /// Returns the state of `b` once it has finished the initial copy 5 from `a`.
@@ -41,7 +45,7 @@ class ReplicationStateTest {
     return ReplicationState.NONE.after(
         "b",
         star(letters),
-        new Change(/* forcePromote= */ false, /* epoch= */ 5, /* copyId= */ 5),
+        new Change(/* forcePromote= */ false, /* epoch= */ 5, /* copyId= */ 5, /* restore= */ null),
         NEXT);
   }
 
@@ -69,7 +73,7 @@ class ReplicationStateTest {
             .after(
                 "b",
                 star("ab"),
-                new Change(/* forcePromote= */ false, /* epoch= */ 0, /* copyId= */ 6),
+                new Change(/* forcePromote= */ false, /* epoch= */ 0, /* copyId= */ 6, /* restore= */ null),
                 NEXT);
 
     assertThat(copying)
@@ -120,7 +124,7 @@ class ReplicationStateTest {
             .after(
                 "b",
                 star("b"),
-                new Change(/* forcePromote= */ true, /* epoch= */ 0, /* copyId= */ 0),
+                new Change(/* forcePromote= */ true, /* epoch= */ 0, /* copyId= */ 0, /* restore= */ null),
                 NEXT);
     ReplicationState relinked = change(promoted, "b", "ba", 8);
 
@@ -131,6 +135,38 @@ class ReplicationStateTest {
     assertThat(relinked.promotedFrom()).isNull();
     assertThat(relinked.targets()).containsExactly(target("a", 8, List.of()));
     assertThat(change(promoted, "b", "ab", 9).promotedFrom()).isNull();
+  }
+
+  @Test
+  void restoreHasNoTopologyAndEndsAsAPrimary() {
+    Restore restore = new Restore(new HybridTs(7), Restore.Phase.RECEIVING);
+    ReplicateConfig readOnly =
+        new ReplicateConfig(
+            List.of(cluster("a")), List.of(new Link(ReplicationState.RESTORE_SOURCE, "a")));
+
+    ReplicationState restoring =
+        ReplicationState.NONE.after("a", readOnly, new Change(false, 0, 5, restore), NEXT);
+
+    assertThat(restoring)
+        .isEqualTo(new ReplicationState(ReplicateConfig.NONE, null, 0, 5, null, List.of(), restore));
+    assertThat(restoring.isPrimary()).isFalse();
+    assertThat(restoring.after("a", ReplicateConfig.NONE, new Change(false, 5, 5, null), NEXT))
+        .isEqualTo(ReplicationState.NONE);
+  }
+
+  @Test
+  void interruptedRestoreOfAnEarlierBuildStaysReadOnlyAndStartsOver() {
+    String json =
+        """
+        {"config": {"clusters": [], "links": [{"source": "backup@7", "target": "a"}]},
+         "source": "backup@7", "epoch": 0, "copyId": 6, "targets": []}\
+        """;
+
+    ReplicationState state = WireJson.read(json.getBytes(UTF_8), ReplicationState.class);
+
+    assertThat(state.isPrimary()).isFalse();
+    assertThat(state.copyId()).isEqualTo(6);
+    assertThat(state.restore()).isEqualTo(new Restore(HybridTs.ZERO, Restore.Phase.CLEARING));
   }
 
   @Test

@@ -153,7 +153,7 @@ public final class Catalog implements CatalogView {
       ReplicateConfig config = WireJson.read(value, ReplicateConfig.class);
       putReplication(
           ReplicationState.NONE.after(
-              clusterId, config, new ReplicationState.Change(false, 0, 0), List.of()));
+              clusterId, config, new ReplicationState.Change(false, 0, 0, null), List.of()));
     } else if (key.equals(CatalogKeys.REPLICATION_STATE)) {
       putReplication(WireJson.read(value, ReplicationState.class));
     } else if (key.startsWith(CatalogKeys.RESOURCE_GROUPS)) {

@@ -89,7 +89,7 @@ final class ClusterCallbacks {
                 clusterId,
                 message.after(),
                 new ReplicationState.Change(
-                    message.forcePromote(), message.epoch(), message.copyId()),
+                    message.forcePromote(), message.epoch(), message.copyId(), message.restore()),
                 local == null
                     ? List.of()
                     : local.pchannels().stream()

@@ -1,22 +1,17 @@
 package io.elanus.role.coord.ddl;
 
-import io.elanus.base.column.ContentSummary;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.storage.object.ObjectKeys;
-import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.storage.object.ObjectVerifier;
-import io.elanus.engine.storage.object.ObjectVerifier.Format;
-import io.elanus.engine.storage.object.ObjectWriter;
+import io.elanus.role.coord.replication.FileCopy;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.CollectionMeta;
-import io.elanus.wire.meta.DeltaLogMeta;
-import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.meta.SnapshotMeta;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalLong;
-import org.jspecify.annotations.Nullable;
 
 /// A self-contained export of a snapshot in an object store directory. It can be restored without
 /// the source collection or server. See docs/internals/format/snapshot-directory.md.
@@ -96,41 +91,17 @@ final class SnapshotDirectory {
                 + ": use a new directory");
       }
     }
-    for (SegmentMeta segment : snapshot.contents().segments()) {
-      copy(verifier, Format.SEGMENT, segment.path(), segment.stats().summary());
+    List<FileCopy> files =
+        new ArrayList<>(
+            FileCopy.allOf(snapshot.contents().segments(), snapshot.contents().deltas()));
+    for (FieldSchema field : snapshot.collection().schema().fields()) {
+      field.files().values().forEach(key -> files.add(FileCopy.ofResource(key)));
     }
-    for (DeltaLogMeta delta : snapshot.contents().deltas()) {
-      copy(verifier, Format.DELTA_LOG, delta.path(), delta.summary());
+    for (FileCopy file : files) {
+      file.between(file.from(), root + "/" + file.from())
+          .runBlocking(new FileCopy.Within(objects, verifier));
     }
-    snapshot
-        .collection()
-        .schema()
-        .fields()
-        .forEach(field ->
-            field
-                .files()
-                .values()
-                .forEach(key -> copy(verifier, Format.FILE_RESOURCE, key, /* expected= */ null)));
     objects.put(uri(), WireJson.write(new Manifest(VERSION, snapshot)));
-  }
-
-  private void copy(
-      ObjectVerifier verifier, Format format, String path, @Nullable ContentSummary expected) {
-    List<ObjectStat> files = format.list(objects, path);
-    if (files.isEmpty()) {
-      throw ObjectKeys.notFound(path);
-    }
-    String target = root + "/" + path;
-    if (files.stream().allMatch(this::hasCopy) && verifier.isIntact(format, target, expected)) {
-      return;
-    }
-    verifier.verify(format, path, expected);
-    files.forEach(file -> objects.put(root + "/" + file.key(), ObjectWriter.copyOf(objects, file)));
-    verifier.verify(format, target, expected);
-  }
-
-  private boolean hasCopy(ObjectStat file) {
-    return objects.size(root + "/" + file.key()).equals(OptionalLong.of(file.sizeBytes()));
   }
 
   SnapshotMeta read() {

@@ -1,9 +1,7 @@
 package io.elanus.role.coord.imports;
 
-import io.elanus.base.error.DbException;
 import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.meta.KeyValue;
-import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.broadcast.AckedBroadcast;
 import io.elanus.role.coord.context.FencedStore;
@@ -11,13 +9,11 @@ import io.elanus.role.coord.context.MetadataBudget;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.Message;
-import io.elanus.wire.meta.ImportStatus;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
-import org.jspecify.annotations.Nullable;
 
 /// Reads and writes the records of import jobs in the metadata store, as JSON.
 ///
@@ -58,21 +54,6 @@ public final class ImportJobStore {
 
   ImportJobStore(FencedStore store) {
     this.store = store;
-  }
-
-  /// Returns the error for a copy of a stopped server with an unfinished job, or null if there is
-  /// no such job. Blocks.
-  public static @Nullable DbException copyObstacle(MetaStore meta) {
-    for (KeyValue entry : meta.range(KeyRange.prefix(JOBS)).join().entries()) {
-      ImportJob job = WireJson.read(entry.value(), ImportJob.class);
-      String name = job.request().target().name();
-      if (job.phase().lacksRows()) {
-        return job.source() == null
-            ? ImportStatus.importIsRunning(name, job.id())
-            : ImportStatus.restoreIsRunning(name);
-      }
-    }
-    return null;
   }
 
   /// Returns whether another coordinator has taken over, so that no write can succeed.

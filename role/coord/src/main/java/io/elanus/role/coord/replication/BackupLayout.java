@@ -2,27 +2,23 @@ package io.elanus.role.coord.replication;
 
 import io.elanus.base.bytes.Sha256;
 import io.elanus.base.column.ContentSummary;
-import io.elanus.base.column.SegmentStats;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.object.ObjectStore;
-import io.elanus.engine.storage.object.ObjectVerifier.Format;
-import io.elanus.engine.storage.object.ObjectWriter;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageCodec;
-import io.elanus.wire.meta.DeltaLogMeta;
-import io.elanus.wire.meta.FileResourceMeta;
-import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.BackupManifest;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /// The keys of a backup repository. See docs/internals/format/backup-repository.md.
 public final class BackupLayout {
@@ -35,54 +31,32 @@ public final class BackupLayout {
   private static final DateTimeFormatter NAME =
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss.SSS'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
-  /// A segment, delta log or file resource.
-  ///
-  /// @param source its path in the server's object store
-  /// @param path its path in the repository
-  /// @param sizeBytes an estimate, for progress reports
-  /// @param summary null for a file resource
-  public record Entry(
-      Format format, String source, String path, long sizeBytes, @Nullable ContentSummary summary) {
-    /// Locates a segment.
-    public static Entry of(SegmentMeta segment) {
-      SegmentStats stats = segment.stats();
-      return of(Format.SEGMENT, segment.path(), stats.sizeBytes(), stats.summary());
-    }
-
-    /// Locates a delta log.
-    public static Entry of(DeltaLogMeta delta) {
-      return of(Format.DELTA_LOG, delta.path(), 24L * delta.entries(), delta.summary());
-    }
-
-    static Entry of(FileResourceMeta file) {
-      return of(Format.FILE_RESOURCE, file.contentPath(), 0, /* summary= */ null);
-    }
-
-    /// The path alone is ambiguous, because two copies of a data directory allocate the same ids.
-    private static Entry of(
-        Format format, String source, long sizeBytes, @Nullable ContentSummary summary) {
-      String range =
-          summary == null ? "0 0" : summary.minTs().value() + " " + summary.maxTs().value();
-      String identity = source + " " + sizeBytes + " " + range;
-      String digest = Sha256.hex(identity.getBytes(StandardCharsets.UTF_8));
-      String path = FILES + digest + source.substring(source.lastIndexOf('/'));
-      return new Entry(format, source, path, sizeBytes, summary);
-    }
-  }
-
   private BackupLayout() {}
+
+  /// Returns the path in a repository of the server's file `file.from()`. That path alone is
+  /// ambiguous, because two copies of a data directory allocate the same ids.
+  public static String pathOf(FileCopy file) {
+    ContentSummary summary = file.summary();
+    String range =
+        summary == null ? "0 0" : summary.minTs().value() + " " + summary.maxTs().value();
+    String identity = file.from() + " " + file.sizeBytes() + " " + range;
+    String digest = Sha256.hex(identity.getBytes(StandardCharsets.UTF_8));
+    return FILES + digest + "/" + file.from().substring(file.from().lastIndexOf('/') + 1);
+  }
 
   /// Completes a backup whose files are stored below the key prefix `root`, and returns its name.
   /// Blocks.
   public static String commit(ObjectStore store, String root, HybridTs ts, byte[] manifest) {
     String name = NAME.format(Instant.ofEpochMilli(ts.physicalMs())) + "-" + ts.value();
-    store.put(
-        root + MANIFESTS + name,
-        out -> {
-          ObjectWriter.writeFully(
-              out, (Sha256.hex(manifest) + "\n").getBytes(StandardCharsets.US_ASCII));
-          ObjectWriter.writeFully(out, manifest);
-        });
+    byte[] checksum = (Sha256.hex(manifest) + "\n").getBytes(StandardCharsets.US_ASCII);
+    byte[] content =
+        ByteBuffer.allocate(checksum.length + manifest.length).put(checksum).put(manifest).array();
+    String key = root + MANIFESTS + name;
+    store.put(key, content);
+    if (!Arrays.equals(store.get(key), content)) {
+      store.delete(key);
+      throw DbException.withExactMessage(ErrorCode.IO_FAILED, key + " was not stored intact");
+    }
     return name;
   }
 
@@ -92,23 +66,18 @@ public final class BackupLayout {
   }
 
   /// Lists the files of a backup. One that snapshots share is listed for each of them.
-  public static List<Entry> entriesOf(BackupManifest manifest) {
-    List<Entry> entries = new ArrayList<>();
-    manifest.segments().forEach(each -> entries.add(Entry.of(each)));
-    manifest.deltas().forEach(each -> entries.add(Entry.of(each)));
-    decode(manifest.definitions()).forEach(each -> entries.addAll(entriesOf(each)));
-    return entries;
+  public static List<FileCopy> filesOf(BackupManifest manifest) {
+    List<FileCopy> files = new ArrayList<>(FileCopy.allOf(manifest.segments(), manifest.deltas()));
+    decode(manifest.definitions()).forEach(each -> files.addAll(filesOf(each)));
+    return files;
   }
 
   /// Lists the files that a definition refers to.
-  public static List<Entry> entriesOf(Message definition) {
+  public static List<FileCopy> filesOf(Message definition) {
     return switch (definition) {
-      case Message.AddFileResource(var file) -> List.of(Entry.of(file));
+      case Message.AddFileResource(var file) -> List.of(FileCopy.ofResource(file.contentPath()));
       case Message.CreateSnapshot(var snapshot) ->
-          Stream.concat(
-                  snapshot.contents().segments().stream().map(Entry::of),
-                  snapshot.contents().deltas().stream().map(Entry::of))
-              .toList();
+          FileCopy.allOf(snapshot.contents().segments(), snapshot.contents().deltas());
       default -> List.of();
     };
   }

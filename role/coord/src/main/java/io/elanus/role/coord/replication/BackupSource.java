@@ -6,7 +6,6 @@ import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
-import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.role.coord.broadcast.AckedBroadcast;
 import io.elanus.role.coord.segment.ImportHolds.Jobs;
 import io.elanus.role.coord.segment.ObjectPaths;
@@ -162,11 +161,7 @@ final class BackupSource {
     renew(request.id());
     String path = ObjectAssembler.validate(request.path());
     return deps.loop().blocking(() ->
-        new BackupObjects(
-            ObjectPaths.formatOf(path).list(deps.objects(), path).stream()
-                .map(ObjectStat::key)
-                .filter(key -> !ObjectAssembler.isPart(key))
-                .toList()));
+        new BackupObjects(ObjectAssembler.list(deps.objects(), ObjectPaths.formatOf(path), path)));
   }
 
   CompletableFuture<BackupPart> read(ReadBackup request) {

@@ -17,8 +17,10 @@ import io.elanus.wire.meta.ReplicationState;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReplicationRequest.BeginCopy;
 import io.elanus.wire.service.ReplicationRequest.FinishCopy;
+import io.elanus.wire.service.ReplicationRequest.PutObject;
 import io.elanus.wire.service.ReplicationRequest.RestoreCatalog;
 import io.elanus.wire.service.ReplicationRequest.RestoreSegments;
+import io.elanus.wire.service.ReplicationResponse.Uploaded;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -52,7 +54,7 @@ final class CopyReceiver {
     this.backup = backup;
   }
 
-  private CompletableFuture<?> enqueue(Supplier<CompletableFuture<?>> request) {
+  CompletableFuture<?> enqueue(Supplier<CompletableFuture<?>> request) {
     if (queued.get() >= MAX_QUEUED) {
       throw DbException.withMessageSuffix(
           ErrorCode.TOO_MANY_REQUESTS, "an earlier step of the initial copy is still running");
@@ -71,6 +73,21 @@ final class CopyReceiver {
       requireCopy(id);
       return step.get();
     });
+  }
+
+  CompletableFuture<?> put(PutObject part) {
+    return deps.loop()
+        .blocking(() -> {
+          ObjectAssembler.put(deps.objects(), part);
+          return true;
+        });
+  }
+
+  /// Queued, so that a delayed request cannot delete a file after a later one found it intact.
+  CompletableFuture<?> verify(String path) {
+    Supplier<Uploaded> verification =
+        () -> new Uploaded(ObjectAssembler.verifyOrDelete(deps.objects(), deps.verifier(), path));
+    return enqueue(() -> deps.loop().blocking(verification));
   }
 
   /// Fences the cluster, backs up and drops its data, and only then records the copy's id. A
@@ -96,37 +113,44 @@ final class CopyReceiver {
       boolean replacesData = request.discard() && state.copyId() == 0 && !deps.contents().isEmpty();
       return (replacesData ? backup.request() : Futures.done())
           .thenCompose(_ -> deps.tso().advanceIdsToNow())
-          .thenCompose(_ -> fence(request, source))
-          .thenCompose(_ -> backup.write(() -> broadcast(new Message.SyncPoint(id))))
           .thenCompose(_ ->
-              dropAll(
-                  CatalogImage.of(deps.catalog(), /* withRetained= */ true).definitions().values()))
-          .thenCompose(_ -> deps.imports().forgetAll())
-          // The flushers acknowledge this message, after which they have processed the drops.
-          .thenCompose(_ ->
-              broadcast(new Message.AlterReplicateConfig(topology, false, /* epoch= */ 0, id)));
+              clear(
+                  new Message.AlterReplicateConfig(topology, false, /* epoch= */ 0, id - 1),
+                  new Message.AlterReplicateConfig(topology, false, /* epoch= */ 0, id),
+                  request.discard()));
     });
   }
 
-  private CompletableFuture<?> fence(BeginCopy request, String source) {
+  /// Makes the cluster read-only with `fence`, drops its data, and then broadcasts `ready`.
+  ///
+  /// @param discard whether the cluster may have data other than an incomplete copy
+  CompletableFuture<?> clear(
+      Message.AlterReplicateConfig fence, Message.AlterReplicateConfig ready, boolean discard) {
+    return fence(fence, discard)
+        .thenCompose(_ -> backup.write(() -> broadcast(new Message.SyncPoint(ready.copyId()))))
+        .thenCompose(_ ->
+            dropAll(CatalogImage.of(deps.catalog(), /* withRetained= */ true).definitions().values()))
+        .thenCompose(_ -> deps.imports().forgetAll())
+        // The flushers acknowledge this message, after which they have processed the drops.
+        .thenCompose(_ -> broadcast(ready));
+  }
+
+  private CompletableFuture<?> fence(Message.AlterReplicateConfig fence, boolean discard) {
     List<ResourceKey> keys = List.of(ResourceKey.exclusiveCluster());
     return (deps.state().isPrimary()
             ? deps.broadcaster().withResourceKeys(CONTEXT, keys)
             : deps.broadcaster().withSecondaryResourceKeys(CONTEXT, keys))
         .thenCompose(handle -> {
           try (handle) {
-            if (!request.discard()) {
+            if (!discard) {
               TargetChecks.require(
                   TargetChecks.copyObstacle(
-                      request.topology(), deps.clusterId(), deps.state(), deps.contents()));
+                      fence.after(), deps.clusterId(), deps.state(), deps.contents()));
             }
             log.atInfo()
-                .addKeyValue("source", source)
+                .addKeyValue("source", fence.after().primary())
                 .addKeyValue("discarded", deps.contents())
-                .log("beginning an initial copy");
-            Message.Broadcast fence =
-                new Message.AlterReplicateConfig(
-                    request.topology(), false, /* epoch= */ 0, request.copyId() - 1);
+                .log(fence.restore() == null ? "beginning an initial copy" : "beginning a restore");
             return handle.broadcast(deps.router().route(fence, List.of()));
           }
         });

@@ -4,14 +4,9 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.loop.Futures;
-import io.elanus.engine.storage.object.ObjectKeys;
-import io.elanus.engine.storage.object.ObjectStat;
-import io.elanus.engine.storage.object.ObjectVerifier.Format;
-import io.elanus.role.coord.segment.ObjectPaths;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.SegmentMeta;
-import io.elanus.wire.meta.SnapshotMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReplicationRequest;
 import io.elanus.wire.service.ReplicationRequest.AllocateIds;
@@ -19,26 +14,27 @@ import io.elanus.wire.service.ReplicationRequest.Heartbeat;
 import io.elanus.wire.service.ReplicationRequest.PutObject;
 import io.elanus.wire.service.ReplicationRequest.StageImport;
 import io.elanus.wire.service.ReplicationRequest.StagedFile;
-import io.elanus.wire.service.ReplicationResponse.Accepted;
+import io.elanus.wire.service.ReplicationResponse;
 import io.elanus.wire.service.ReplicationResponse.AllocatedIds;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// Verifies and uploads immutable files to a secondary: those of the initial copy, and those that a
+/// Uploads immutable files to a secondary: those of the initial copy, and those that a
 /// message in the log refers to.
 ///
 /// Confined to the replication loop.
-final class FileShipper {
-  private static final int PARALLEL_PARTS = 4;
+final class FileShipper implements Upload.Sender {
+  
   private static final Duration IO_TIMEOUT = Duration.ofMinutes(10);
 
   private final ReplicationDeps deps;
@@ -81,11 +77,11 @@ final class FileShipper {
       case Message.CommitImport commit -> stageImport(commit.jobId());
       case Message.AddFileResource(var file) ->
           unlessRemoved(
-              copyObject(Format.FILE_RESOURCE, file.contentPath(), file.contentPath()),
+              copyFilesOf(message),
               () -> !deps.catalog().fileResources().contains(file));
       case Message.CreateSnapshot(var snapshot) ->
           unlessRemoved(
-              copySnapshot(snapshot),
+              copyFilesOf(message),
               () ->
                   deps.catalog().snapshots(snapshot.collection().id()).stream()
                       .noneMatch(each -> each.id() == snapshot.id()));
@@ -130,108 +126,64 @@ final class FileShipper {
                 job.length()));
   }
 
-  private CompletableFuture<Void> copySnapshot(SnapshotMeta snapshot) {
-    SnapshotMeta.Contents from = snapshot.contents();
-    SnapshotMeta.Contents to = mapping.map(snapshot).contents();
-    return copyDirectories(from.segments(), to.segments())
-        .thenCompose(_ -> copyObjects(from.deltas(), to.deltas()));
+  private CompletableFuture<Void> copyFilesOf(Message definition) {
+    return copy(BackupLayout.filesOf(definition), BackupLayout.filesOf(mapping.map(definition)));
   }
 
   /// Uploads segments under new ids of the secondary, and returns their metadata there.
   CompletableFuture<List<SegmentMeta>> copySegments(List<SegmentMeta> segments) {
-    CompletableFuture<List<SegmentMeta>> copies =
-        allocateIds(segments.size())
-            .thenApply(first ->
-                indexesOf(segments).stream()
-                    .map(i -> mapping.map(segments.get(i), new SegmentId(first + i)))
-                    .toList());
-    return copies.thenCompose(to -> copyDirectories(segments, to)).thenCompose(_ -> copies);
+    return copyWithNewIds(
+        segments, (segment, id) -> mapping.map(segment, new SegmentId(id)), FileCopy::of);
   }
 
-  /// Uploads delta logs under new ids of the secondary, and returns their metadata there.
+  /// Like [#copySegments].
   CompletableFuture<List<DeltaLogMeta>> copyDeltas(List<DeltaLogMeta> deltas) {
-    CompletableFuture<List<DeltaLogMeta>> copies =
-        allocateIds(deltas.size())
-            .thenApply(first ->
-                indexesOf(deltas).stream()
-                    .map(i -> mapping.map(deltas.get(i), first + i))
-                    .toList());
-    return copies.thenCompose(to -> copyObjects(deltas, to)).thenCompose(_ -> copies);
+    return copyWithNewIds(deltas, mapping::map, FileCopy::of);
   }
 
-  private static List<Integer> indexesOf(List<?> items) {
-    return IntStream.range(0, items.size()).boxed().toList();
-  }
-
-  private CompletableFuture<Long> allocateIds(int count) {
-    return retry(ReplicationDeps.TIMEOUT, context ->
-                peer.call(context, new AllocateIds(epoch, Math.max(1, count)), AllocatedIds.class))
-        .thenApply(AllocatedIds::first);
-  }
-
-  private CompletableFuture<Void> copyObjects(List<DeltaLogMeta> from, List<DeltaLogMeta> to) {
-    return Futures.forEach(
-        indexesOf(from), i -> copyObject(Format.DELTA_LOG, from.get(i).path(), to.get(i).path()));
-  }
-
-  private CompletableFuture<Void> copyDirectories(List<SegmentMeta> from, List<SegmentMeta> to) {
-    return Futures.forEach(
-        indexesOf(from),
-        i ->
-            copyDirectory(
-                ObjectPaths.asDirectory(from.get(i).path()),
-                ObjectPaths.asDirectory(to.get(i).path())));
-  }
-
-  private CompletableFuture<Void> copyDirectory(String from, String to) {
-    return blocking(() -> {
-          deps.verifier().verify(Format.SEGMENT, from, /* expected= */ null);
-          return deps.objects().list(from);
-        })
-        .thenCompose(listed -> {
-          if (listed.isEmpty()) {
-            throw ObjectKeys.notFound(from);
-          }
-          return Futures.forEach(
-              listed.stream().filter(file -> !ObjectAssembler.isPart(file.key())).toList(),
-              file -> upload(file, to + file.key().substring(from.length())));
+  private <T> CompletableFuture<List<T>> copyWithNewIds(
+      List<T> originals, BiFunction<T, Long, T> withId, Function<T, FileCopy> fileOf) {
+    return send(new AllocateIds(epoch, Math.max(1, originals.size())), /* bytes= */ 0)
+        .thenCompose(ids -> {
+          long first = ((AllocatedIds) ids).first();
+          List<T> copies = new ArrayList<>();
+          originals.forEach(each -> copies.add(withId.apply(each, first + copies.size())));
+          return copy(originals.stream().map(fileOf).toList(), copies.stream().map(fileOf).toList())
+              .thenApply(_ -> copies);
         });
   }
 
-  private CompletableFuture<Void> copyObject(Format format, String from, String to) {
-    return blocking(() -> {
-          deps.verifier().verify(format, from, /* expected= */ null);
-          return deps.objects().sizeOrFail(from);
-        })
-        .thenCompose(size -> upload(new ObjectStat(from, size), to));
-  }
-
-  private CompletableFuture<Void> upload(ObjectStat file, String to) {
-    int last = PutObject.partCount(file.sizeBytes()) - 1;
+  private CompletableFuture<Void> copy(List<FileCopy> from, List<FileCopy> to) {
     return Futures.forEach(
-            IntStream.range(0, last).boxed().gather(Gatherers.windowFixed(PARALLEL_PARTS)).toList(),
-            parts -> Futures.allOf(parts, part -> uploadPart(file, to, part)))
-        .thenCompose(_ -> uploadPart(file, to, last));
+        IntStream.range(0, from.size()).boxed().toList(),
+        i -> copy(from.get(i).between(from.get(i).from(), to.get(i).to())));
   }
 
-  private CompletableFuture<Void> uploadPart(ObjectStat file, String to, int part) {
-    long offset = (long) part * PutObject.PART_BYTES;
-    int length = (int) Math.min(PutObject.PART_BYTES, file.sizeBytes() - offset);
-    // Parts share the connection, and the last one waits while the secondary joins them.
-    long work =
-        (long) PARALLEL_PARTS * length + (offset + length == file.sizeBytes() ? offset / 100 : 0);
-    return blocking(
-            () -> length == 0 ? new byte[0] : deps.objects().getRange(file.key(), offset, length))
-        .thenCompose(data -> send(new PutObject(epoch, to, file.sizeBytes(), part, data), work))
-        .thenRun(() -> sentBytes += length);
+  /// During a rolling upgrade, an older secondary rejects verifications after its initial copy. Any
+  /// other reason for that error also fails the second attempt, or the message that follows it.
+  private CompletableFuture<Void> copy(FileCopy file) {
+    Upload upload = new Upload(deps.objects(), deps.verifier(), epoch, this);
+    return file.run(upload)
+        .exceptionallyCompose(failure ->
+            Futures.errorOf(failure).code() == ErrorCode.PARAMETER_INVALID
+                ? file.transfer(upload)
+                : CompletableFuture.failedFuture(failure));
   }
 
-  /// Sends a request of about `bytes` until the secondary accepts it.
-  CompletableFuture<Accepted> send(ReplicationRequest request, long bytes) {
-    return retry(ReplicationDeps.timeoutFor(bytes), context -> peer.send(context, request));
+  /// Sends a request until the secondary accepts it.
+  @Override
+  public CompletableFuture<ReplicationResponse> send(ReplicationRequest request, long bytes) {
+    return retry(
+            ReplicationDeps.timeoutFor(bytes),
+            context -> peer.call(context, request, ReplicationResponse.class))
+        .thenApply(response -> {
+          sentBytes += request instanceof PutObject put ? put.data().length : 0;
+          return response;
+        });
   }
 
-  private <T> CompletableFuture<T> blocking(Supplier<T> task) {
+  @Override
+  public <T> CompletableFuture<T> read(Supplier<T> task) {
     return retry(IO_TIMEOUT, _ -> deps.loop().blocking(task));
   }
 

@@ -2,6 +2,7 @@ package io.elanus.role.coord.replication;
 
 import io.elanus.base.error.DbException;
 import io.elanus.engine.storage.object.ObjectKeys;
+import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.storage.object.ObjectVerifier;
 import io.elanus.engine.storage.object.ObjectVerifier.Format;
@@ -30,14 +31,23 @@ final class ObjectAssembler {
     return key.contains(PART);
   }
 
+  /// Returns the keys of the complete objects of the file at `path`.
+  static List<String> list(ObjectStore store, Format format, String path) {
+    return format.list(store, path).stream()
+        .map(ObjectStat::key)
+        .filter(key -> !isPart(key))
+        .toList();
+  }
+
   /// Returns whether uploaded data is complete and intact. If not, deletes it so that it can be
   /// uploaded again.
   static boolean verifyOrDelete(
-      ObjectStore store, ObjectVerifier verifier, Format format, String path) {
+      ObjectStore store, ObjectVerifier verifier, String path) {
+    Format format = ObjectPaths.formatOf(path);
     if (verifier.isIntact(format, validate(path), /* expected= */ null)) {
       return true;
     }
-    format.list(store, path).forEach(object -> store.delete(object.key()));
+    list(store, format, path).forEach(store::delete);
     return false;
   }
 

@@ -6,6 +6,7 @@ import io.elanus.base.id.PChannel;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.meta.ReplicateConfig.Cluster;
 import io.elanus.wire.meta.ReplicateConfig.Link;
+import io.elanus.wire.meta.ReplicationState;
 import java.net.URI;
 import java.util.HashSet;
 import java.util.List;
@@ -56,6 +57,7 @@ record ReplicationRules(String localClusterId, List<PChannel> pchannels) {
   private static void checkCluster(Cluster cluster) {
     String id = cluster.id();
     require(!id.isEmpty(), "cluster id is empty");
+    require(!id.startsWith(ReplicationState.RESTORE_SOURCE), "cluster id is reserved: " + id);
     require(id.chars().noneMatch(Character::isWhitespace), "cluster id contains whitespace: " + id);
     require(
         isUri(cluster.connection().uri()),

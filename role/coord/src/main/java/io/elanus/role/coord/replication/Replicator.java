@@ -270,7 +270,7 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
       case ReadBackup r -> backups.read(r);
       case EndBackup r -> backups.end(r.id());
       case BeginRestore r -> restores.begin(context, r);
-      case VerifyUpload r -> restores.verify(r);
+      case VerifyUpload r -> onLink(r.copyId(), () -> receiver.verify(r.path()));
       case RestoreSegmentAsOf r -> restores.restore(context, r);
       case FinishRestore r -> restores.finish(r);
       case Describe _ -> deps.logs(context).thenApply(this::describe);
@@ -280,14 +280,7 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
       case RestoreSegments r -> onLink(r.copyId(), () -> receiver.restore(r));
       case FinishCopy r -> receiver.finish(r);
       case AllocateIds r -> onLink(r.epoch(), () -> allocateIds(context, r.count()));
-      case PutObject r ->
-          onLink(
-              r.epoch(),
-              () ->
-                  loop.blocking(() -> {
-                    ObjectAssembler.put(deps.objects(), r);
-                    return true;
-                  }));
+      case PutObject r -> onLink(r.epoch(), () -> receiver.put(r));
       case StageImport r -> onLink(r.epoch(), () -> deps.imports().stage(r.job(), r.file()));
       case ExpectSyncPoint r ->
           onLink(
@@ -353,7 +346,7 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
   }
 
   private long silenceMs() {
-    return deps.state().isPrimary() ? 0 : (loop.nanoTime() - lastContactNanos) / 1_000_000;
+    return deps.state().source() == null ? 0 : (loop.nanoTime() - lastContactNanos) / 1_000_000;
   }
 
   private ReplicationState publicState() {
@@ -364,7 +357,8 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
         state.epoch(),
         state.copyId(),
         state.promotedFrom(),
-        List.of());
+ List.of(),
+ state.restore());
   }
 
   private ReplicationStatus status() {
@@ -386,6 +380,7 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
   }
 
   private void requirePrimary() {
+    deps.state().requireNoRestore();
     if (!deps.state().isPrimary()) {
       throw DbException.invalid(
           "cluster "

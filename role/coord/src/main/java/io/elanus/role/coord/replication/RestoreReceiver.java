@@ -2,7 +2,6 @@ package io.elanus.role.coord.replication;
 
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.error.DbException;
-import io.elanus.base.id.PChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.secret.Bcrypt;
 import io.elanus.base.time.HybridTs;
@@ -17,81 +16,64 @@ import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.meta.ReplicateConfig.Cluster;
 import io.elanus.wire.meta.ReplicateConfig.Connection;
 import io.elanus.wire.meta.ReplicationState;
+import io.elanus.wire.meta.ReplicationState.Restore;
+import io.elanus.wire.meta.ReplicationState.Restore.Phase;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.meta.UserMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataNodeService.RestoreSegment;
-import io.elanus.wire.service.ReplicationRequest.BeginCopy;
 import io.elanus.wire.service.ReplicationRequest.BeginRestore;
 import io.elanus.wire.service.ReplicationRequest.FinishRestore;
 import io.elanus.wire.service.ReplicationRequest.RestoreCatalog;
 import io.elanus.wire.service.ReplicationRequest.RestoreSegmentAsOf;
-import io.elanus.wire.service.ReplicationRequest.VerifyUpload;
 import io.elanus.wire.service.ReplicationResponse.RestoreTarget;
-import io.elanus.wire.service.ReplicationResponse.Uploaded;
-import io.elanus.wire.service.TsoService;
 import io.elanus.wire.service.TsoService.AllocId;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Restores a backup as an initial copy (rule S-07). Until it is complete, the cluster is the
-/// secondary of a primary that is named after the backup, so it rejects writes and remembers the
-/// restore across restarts.
+/// Restores a backup with the steps of an initial copy (rule S-07). Until it is complete, the
+/// cluster's [ReplicationState#restore] makes it reject writes, also after a restart.
 ///
 /// Confined to the replication loop.
 record RestoreReceiver(ReplicationDeps deps, CopyReceiver copies) {
   private static final int MAX_IDS = 1 << 26;
 
-  CompletableFuture<RestoreTarget> begin(CallContext context, BeginRestore request) {
+  CompletableFuture<?> begin(CallContext context, BeginRestore request) {
     ClusterVersion.require(
         Math.max(ClusterVersion.RECOVERY, request.version()), deps.version(), "this restore");
     if (request.idCount() < 0 || request.idCount() > MAX_IDS) {
       throw DbException.outOfRange("id count", request.idCount(), 0, MAX_IDS);
     }
-    String source = ReplicationState.BACKUP_SOURCE + request.ts().value();
-    ReplicationState state = deps.state();
     if (!deps.catalog().retentions().isEmpty() && deps.contents().isEmpty()) {
       throw DbException.invalid(
           "the server is not empty: it retains dropped collections; 'elanus undrop' lists and restores them, and --purge erases them");
     }
-    CompletableFuture<Long> first =
-        source.equals(state.source())
-            ? CompletableFuture.completedFuture(state.copyId())
-            : deps.tso()
-                .advanceIdsToNow()
-                .thenCompose(_ -> deps.tso().allocId(context, new AllocId(request.idCount() + 2)))
-                .thenApply(TsoService.IdRange::first);
-    // The id is even, because the state holds its predecessor while the cluster is being emptied.
-    return first
-        .thenApply(id -> id + id % 2)
-        .thenCompose(id ->
-            deps.loop().submit(
-                    () -> copies.begin(new BeginCopy(topology(source), id, /* discard= */ false)))
-                .thenApply(_ -> new RestoreTarget(id, deps.pchannels(), deps.queryNodeCount())));
+    return copies.enqueue(() ->
+        (new Restore(request.ts(), Phase.RECEIVING).equals(deps.state().restore())
+                ? Futures.done()
+                : start(context, request))
+            .thenApply(_ ->
+                new RestoreTarget(deps.state().copyId(), deps.pchannels(), deps.queryNodeCount())));
   }
 
-  private ReplicateConfig topology(String source) {
-    List<PChannel> channels =
-        deps.pchannels().stream().map(each -> new PChannel("backup-" + each.name())).toList();
-    return new ReplicateConfig(
-        List.of(
-            new Cluster(source, new Connection("http://backup.invalid", ""), channels),
-            new Cluster(
-                deps.clusterId(), new Connection("http://localhost", ""), deps.pchannels())),
-        List.of(new ReplicateConfig.Link(source, deps.clusterId())));
+  private CompletableFuture<?> start(CallContext context, BeginRestore request) {
+    return deps.tso()
+        .advanceIdsToNow()
+        .thenCompose(_ -> deps.tso().allocId(context, new AllocId(request.idCount() + 1)))
+        .thenCompose(ids ->
+            copies.clear(
+                enter(ids.first(), new Restore(request.ts(), Phase.CLEARING)),
+                enter(ids.first(), new Restore(request.ts(), Phase.RECEIVING)),
+                /* discard= */ false));
   }
 
-  CompletableFuture<?> verify(VerifyUpload request) {
-    return copies.enqueue(
-        request.copyId(),
-        () ->
-            deps.loop().blocking(() ->
-                new Uploaded(
-                    ObjectAssembler.verifyOrDelete(
-                        deps.objects(),
-                        deps.verifier(),
-                        ObjectPaths.formatOf(request.path()),
-                        request.path()))));
+  /// The message's topology is only for the channels, which are read-only while they have a source.
+  private Message.AlterReplicateConfig enter(long id, Restore restore) {
+    ReplicateConfig readOnly =
+        new ReplicateConfig(
+            List.of(new Cluster(deps.clusterId(), new Connection("", ""), deps.pchannels())),
+            List.of(new ReplicateConfig.Link(ReplicationState.RESTORE_SOURCE, deps.clusterId())));
+    return new Message.AlterReplicateConfig(readOnly, false, /* epoch= */ 0, id, restore);
   }
 
   CompletableFuture<?> restore(CallContext context, RestoreSegmentAsOf request) {

@@ -5,9 +5,7 @@ import io.elanus.base.id.PChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.object.ObjectKeys;
-import io.elanus.engine.storage.object.ObjectStat;
-import io.elanus.engine.storage.object.ObjectStore;
-import io.elanus.engine.storage.object.ObjectWriter;
+import io.elanus.engine.storage.object.ObjectVerifier;
 import io.elanus.role.coord.broadcast.BroadcastResult;
 import io.elanus.role.coord.segment.ImportHolds.Jobs;
 import io.elanus.wire.codec.WireJson;
@@ -68,10 +66,10 @@ record ResyncBackup(ReplicationDeps deps) {
   }
 
   private CompletableFuture<Void> store(BackupManifest manifest) {
-    Set<BackupLayout.Entry> damaged = ConcurrentHashMap.newKeySet();
+    Set<FileCopy> damaged = ConcurrentHashMap.newKeySet();
     return Futures.forEach(
-            BackupLayout.entriesOf(manifest),
-            entry -> deps.loop().blocking(() -> !isDue() || copy(entry) || damaged.add(entry)))
+            BackupLayout.filesOf(manifest),
+            file -> deps.loop().blocking(() -> !isDue() || copy(file) || damaged.add(file)))
         .thenCompose(_ -> deps.loop().blocking(() -> isDue() && commit(without(manifest, damaged))))
         .thenAccept(_ -> {});
   }
@@ -87,7 +85,7 @@ record ResyncBackup(ReplicationDeps deps) {
   }
 
   /// Damage is a common reason for a resync, and must not make the other data unrestorable.
-  private static BackupManifest without(BackupManifest all, Set<BackupLayout.Entry> damaged) {
+  private static BackupManifest without(BackupManifest all, Set<FileCopy> damaged) {
     return new BackupManifest(
         all.ts(),
         all.version(),
@@ -96,36 +94,31 @@ record ResyncBackup(ReplicationDeps deps) {
         all.definitions().stream()
             .filter(each ->
                 Collections.disjoint(
-                    damaged, BackupLayout.entriesOf(MessageCodec.decode(each).body())))
+                    damaged, BackupLayout.filesOf(MessageCodec.decode(each).body())))
             .toList(),
         all.access(),
         all.loads(),
         all.segments().stream()
-            .filter(each -> !damaged.contains(BackupLayout.Entry.of(each)))
+            .filter(each -> !damaged.contains(FileCopy.of(each)))
             .toList(),
         all.deltas().stream()
-            .filter(each -> !damaged.contains(BackupLayout.Entry.of(each)))
+            .filter(each -> !damaged.contains(FileCopy.of(each)))
             .toList());
   }
 
-  /// Returns false if the file is damaged.
-  private boolean copy(BackupLayout.Entry entry) {
-    ObjectStore objects = deps.objects();
+  /// Returns false if the original is damaged.
+  private boolean copy(FileCopy file) {
     try {
-      if (!deps.verifier().isIntact(entry.format(), entry.source(), entry.summary())) {
+      file.between(file.from(), ROOT + BackupLayout.pathOf(file))
+          .runBlocking(new FileCopy.Within(deps.objects(), deps.verifier()));
+      return true;
+    } catch (DbException e) {
+      if (ObjectVerifier.isDamage(e)) {
         log.atError()
-            .addKeyValue("path", entry.source())
+            .addKeyValue("path", file.from())
             .log("the backup before a resync omits a damaged file");
         return false;
       }
-      for (ObjectStat object : entry.format().list(objects, entry.source())) {
-        String key = ROOT + entry.path() + object.key().substring(entry.source().length());
-        if (!objects.exists(key)) {
-          objects.put(key, ObjectWriter.copyOf(objects, object));
-        }
-      }
-      return true;
-    } catch (DbException e) {
       // Not retriable, so that the operator learns of it.
       throw DbException.invalid(
           "cluster %s cannot back up its old data: %s; correct that, or delete %s from its object store to do without, and resync again"

@@ -45,10 +45,11 @@ final class TargetChecks {
   static @Nullable String copyObstacle(
       ReplicateConfig topology, String id, ReplicationState state, Contents contents) {
     String source = Objects.requireNonNullElse(topology.sourceOf(id), "");
-    if (source.startsWith(ReplicationState.BACKUP_SOURCE)
-        && Objects.requireNonNullElse(state.source(), "")
-            .startsWith(ReplicationState.BACKUP_SOURCE)) {
-      return null; // A restore replaces an incomplete one.
+    if (state.restore() != null) {
+      // A restore replaces an incomplete one.
+      return source.equals(ReplicationState.RESTORE_SOURCE)
+          ? null
+          : "cluster %s is being restored from a backup".formatted(id);
     }
     if (source.equals(state.promotedFrom())) {
       return "cluster %s was force promoted in place of %s; keep clients away from %2$s and resync it from %1$s"

@@ -205,6 +205,7 @@ public final class TopologyChecks {
   /// Validates a force promotion while the secondary holds the cluster lock, and returns its
   /// message.
   public Message.AlterReplicateConfig promotion(ReplicateConfig requested) {
+    deps.state().requireNoRestore();
     ReplicateConfig promoted = deps.rules().promote(deps.state().config(), requested);
     if (deps.state().copyId() != 0
         && !(deps.contents().isEmpty() && deps.catalog().retentions().isEmpty())) {
@@ -228,7 +229,8 @@ public final class TopologyChecks {
   public CompletableFuture<Void> awaitArrival(CallContext context, ReplicateConfig requested) {
     return deps.loop().submit(
             () -> {
-              deps.rules().check(deps.state().config(), requested);
+              deps.state().requireNoRestore();
+ deps.rules().check(deps.state().config(), requested);
               return deps.loop().poll(
                   POLL_INTERVAL,
                   patience(context, MAX_ARRIVAL_WAIT),

@@ -85,7 +85,8 @@ final class ReplicationRouter {
                   alter.after().withoutTokens(),
                   alter.forcePromote(),
                   alter.epoch(),
-                  alter.copyId());
+                  alter.copyId(),
+ alter.restore());
           case Message.AlterAccess access ->
               new Message.AlterAccess(
                   access.users().stream()

@@ -129,7 +129,7 @@ final class AppendValidator {
       if (source != null && !isLocalToSecondary(message.body(), source)) {
         throw DbException.withExactMessage(
             ErrorCode.UNEXPECTED,
-            source.clusterId().startsWith(ReplicationState.BACKUP_SOURCE)
+            source.clusterId().startsWith(ReplicationState.RESTORE_SOURCE)
                 ? "cannot write until 'elanus restore' has completed"
                 : "cluster is not primary, cannot write: it is a secondary of "
                     + source.clusterId());

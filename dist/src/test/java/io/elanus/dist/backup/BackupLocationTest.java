@@ -1,0 +1,32 @@
+package io.elanus.dist.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class BackupLocationTest {
+  @Test
+  void rejectsSymbolicLinks(@TempDir Path location, @TempDir Path outside) throws IOException {
+    Files.createSymbolicLink(location.resolve("backup-files"), outside);
+
+    assertThatThrownBy(() -> BackupLocation.open(location.toString(), Map.of(), true))
+        .hasMessageContaining("backup-files is a symbolic link");
+  }
+
+  @Test
+  void createsAPrivateDirectory(@TempDir Path parent) throws IOException {
+    Path location = parent.resolve("backups");
+
+    BackupLocation.open(location.toString(), Map.of(), /* create= */ true).close();
+
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(location)))
+        .isEqualTo("rwx------");
+  }
+}
