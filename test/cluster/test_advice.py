@@ -57,9 +57,8 @@ def damage(file):
 def test_advice_on_a_running_server(tmp_path):
     with standalone(tmp_path) as server:
         create(server, "notes", [1, 2])
-        assert "Without --data" in offline("backup", "--data", server.data, "--to", tmp_path / "backup", status=1)
+        assert "Without --data" in offline("verify", "--data", server.data, status=1)
         server.run("backup", "--to", tmp_path / "backup")
-        assert "without --data" in offline("restore", "--from", tmp_path / "backup", "--data", tmp_path / "new", status=1)
         server.rest("jobs/snapshot/create", collectionName="notes", snapshotName="kept")
         damage(flushed_segment(server, "notes"))
         assert "run 'elanus verify'" in server.run("backup", "--to", tmp_path / "other", status=1).stderr
@@ -121,7 +120,7 @@ def test_advice_on_a_segment_that_is_put_back_or_migrated_from_a_backup(tmp_path
         assert len(keys_of(server, "notes")) == 500
 
 
-def test_advice_on_versions_undrop_and_collection_backups(tmp_path):
+def test_advice_on_versions_and_undrop(tmp_path):
     old = "elanus.cluster.maxVersion=1"
     with standalone(tmp_path, old) as server:
         server.command.remove(f"--set={old}")
@@ -143,16 +142,6 @@ def test_advice_on_versions_undrop_and_collection_backups(tmp_path):
         assert "name the target database" in server.run("undrop", "shop.notes", status=1).stderr
         server.run("undrop", "shop.notes", "--as", "shop.notes")
 
-        server.run("backup", "--collection", "notes", "--to", "exported")
-        file = next((server.data / "objects/exported").rglob("compound"))
-        intact = damage(file)
-        assert "drop the empty collection" in server.run("restore", "--collection", "copy", "--from", "exported", status=1).stderr
-        file.write_bytes(intact)
-        server.rest("collections/drop", collectionName="copy")
-        server.run("restore", "--collection", "copy", "--from", "exported")
-        server.rest("collections/load", collectionName="copy")
-        assert keys_of(server, "copy") == [1, 2]
-
 
 def test_advice_of_a_server_that_refuses_to_start(tmp_path):
     def largest(pattern):
@@ -168,8 +157,8 @@ def test_advice_of_a_server_that_refuses_to_start(tmp_path):
         data = server.data
         create(server, "notes", range(500))
         server.stop()
-        offline("backup", "--data", data, "--to", backup)
-        assert "add --data DIR" in server.run("restore", "--from", backup, status=1).stderr
+        offline("verify", "--data", data)
+        shutil.copytree(data, backup)
         check_rows()
         for pattern in "meta/rocks/CURRENT", "objects", "wal":
             file = max(data.glob(pattern))
@@ -182,12 +171,12 @@ def test_advice_of_a_server_that_refuses_to_start(tmp_path):
             damage(largest(pattern))
             assert re.search("restore .* a backup", refusal(server)), pattern
             shutil.rmtree(data)
-            offline("restore", "--from", backup, "--data", data)
+            shutil.copytree(backup, data)
             check_rows()
 
         damage(largest("wal/**/*"))
         assert "'elanus repair --data DIR'" in refusal(server)
-        advised = re.search("'elanus (repair .*)' says", offline("backup", "--data", data, "--to", backup, status=1))[1].split()
+        advised = re.search("'elanus (repair .*)' says", offline("verify", "--data", data, status=1))[1].split()
         assert "add --yes" in offline(*advised, status=1)
         offline(*advised, "--yes")
         restart(server)
@@ -386,12 +375,12 @@ def test_advice_on_a_log_that_ends_before_its_checkpoint(tmp_path):
         server.rest("entities/insert", collectionName="notes", data=[{"id": 2, "vector": [1, 2]}])
         flushed_segment(server, "notes")
         server.stop()
-        offline("backup", "--data", server.data, "--to", tmp_path / "backup")
+        shutil.copytree(server.data, tmp_path / "backup")
         shutil.rmtree(log)
         (tmp_path / "outdated").rename(log)
         assert re.search("ends before record .* restore the directory from a backup", refusal(server))
         shutil.rmtree(server.data)
-        offline("restore", "--from", tmp_path / "backup", "--data", server.data)
+        shutil.copytree(tmp_path / "backup", server.data)
         restart(server)
         assert keys_of(server, "notes") == [1, 2]
 

@@ -40,6 +40,7 @@ def test_a_backup_under_load_equals_the_model_after_kills_of_either_end(tmp_path
             interrupt(second, ["restore", "--from", there], second.data, victim)
         with pytest.raises(CallFailed, match="elanus restore"):
             client_of(second).insert("bulk", [-1], 1)
+        assert "until 'elanus restore' has completed" in second.run("replication", "status").stdout
         second.run("restore", "--from", there)
         earlier.check(second, outbound)
         later = Workload(second, "later")
@@ -121,6 +122,11 @@ def test_a_backup_of_a_secondary_in_s3_has_the_databases_and_the_users(tmp_path)
         assert target.rest("collections/list") == []
         target.token = "reader:Secret12"
         assert len(wait_for("the row", lambda: target.rest("entities/query", **notes, filter="id == 1"), tolerate=CallFailed)) == 1
+
+        single = ["restore", "--from", "s3://backups/daily", "--collection", "shop.notes", "--as", "default.notes"]
+        primary.run(*single, status=1, ELANUS_TOKEN="reader:Secret12", **aws)
+        primary.run(*single, **aws)
+        assert int(primary.rest("collections/get_stats", collectionName="notes")["rowCount"]) == 1
 
 
 def test_a_resync_keeps_the_old_data_until_the_new_is_complete(tmp_path):

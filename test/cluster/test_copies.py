@@ -168,10 +168,40 @@ def test_an_export_and_a_migration_keep_the_newest_row_of_a_key(source, tmp_path
         assert contents(target, name) == contents(source, name)
 
 
+def test_one_collection_is_restored_into_a_primary_that_is_in_use(source, tmp_path):
+    def assert_no_uploads():
+        assert not [file for file in (east.data / "objects/.staging").rglob("*") if file.is_file()]
+
+    name = with_versions(source)
+    insert(source, name, 10, [6], flush=False)
+    source.rest("entities/delete", collectionName=name, filter="id in [0]")
+    source.rest("users/create", userName="stranger", password="FromBackup1")
+    source.run("backup", "--to", tmp_path / "backup")
+    command = ["restore", "--from", tmp_path / "backup", "--collection", name]
+    with standalone(tmp_path / "east") as east, standalone(tmp_path / "west", WEST) as west:
+        other = create(east)
+        east.run("replication", "add", "--target", west.uri)
+        assert "send the request to its primary" in west.run(*command, status=1).stderr
+        assert "choose another name with --as" in east.run(*command, "--as", other, status=1).stderr
+        assert "collection name" in east.run(*command, "--as", "1st", status=1).stderr
+        assert_no_uploads()
+
+        east.run(*command)
+        assert_no_uploads()
+        assert east.rest("users/list") == ["root"]
+        east.rest("collections/load", collectionName=name)
+        assert contents(east, name) == contents(source, name)
+        wait_for("the copy", lambda: contents(west, name) == contents(source, name))
+
+        for file in (tmp_path / "backup").rglob("compound"):
+            file.write_bytes(file.read_bytes()[:-1])
+        assert "failed verification" in east.run(*command, "--as", "damaged", status=1).stderr
+        assert sorted(east.rest("collections/list")) == sorted([name, other])
+
+
 def refusals(server, name, tmp_path):
     """Returns the errors of all kinds of copy of a running server, which wait at the same time."""
-    commands = [["backup", "--to", tmp_path / "backup"], ["backup", "--collection", name, "--to", "refused"],
-                ["export", name, "--output", tmp_path / "rows.parquet"]]
+    commands = [["backup", "--to", tmp_path / "backup"], ["export", name, "--output", tmp_path / "rows.parquet"]]
     with concurrent.futures.ThreadPoolExecutor() as pool:
         return list(pool.map(lambda command: server.run(*command, status=1).stderr, commands))
 
@@ -214,15 +244,13 @@ def test_no_copy_omits_an_unfinished_restore_even_after_a_crash(tmp_path):
             east.rest("entities/delete", collectionName=each, filter="id in [1]")
             east.rest("collections/flush", collectionName=each)
         east.kill()
-        offline = subprocess.run([east.launcher, "backup", "--data", east.data, "--to", tmp_path / "files"], capture_output=True, text=True)
-        assert offline.returncode == 1 and f"{held.name} is still being restored" in offline.stderr
         east.start()
         east.await_ready()
 
         with subprocess.Popen(east.client_command("replication", "add", "--target", west.uri), env=east.environment) as joining:
             try:
-                *backups, export = refusals(east, held.name, tmp_path)
-                assert all(f"default.{held.name} is still being restored" in error for error in backups), backups
+                backup, export = refusals(east, held.name, tmp_path)
+                assert f"default.{held.name} is still being restored" in backup
                 assert f"{held.name} is not loaded" in export
                 assert joining.poll() is None
             finally:
@@ -264,8 +292,8 @@ def test_a_restore_keeps_the_passwords_of_the_target_and_names_missing_models(tm
         client.create_collection("embedded", schema=schema, properties={"disable_func_runtime_check": "true"})
         unprotected.run("backup", "--to", tmp_path / "first")
 
-        unprotected.run("backup", "--collection", "embedded", "--to", "single")
-        assert "lacks the local model some/model" in unprotected.run("restore", "--collection", "copy", "--from", "single").stderr
+        single = unprotected.run("restore", "--from", tmp_path / "first", "--collection", "embedded", "--as", "copy")
+        assert "lacks the local model some/model" in single.stderr
         with standalone(tmp_path / "west", WEST) as west:
             assert f"{west.uri} lacks the local model some/model" in unprotected.run("replication", "add", "--target", west.uri).stderr
 

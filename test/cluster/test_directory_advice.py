@@ -1,4 +1,4 @@
-"""Provokes the errors about data directories, their backups and their versions, and follows the advice. Runs only if $LONG is set."""
+"""Provokes the errors about data directories and their versions, and follows the advice. Runs only if $LONG is set."""
 import os
 import shutil
 
@@ -25,43 +25,13 @@ def server(tmp_path):
         yield started
 
 
-def test_a_directory_in_use_is_accepted_once_its_server_is_stopped(server, tmp_path):
-    commands = ["verify"], ["repair", "--yes"], ["backup", "--to", tmp_path / "backup"]
+def test_a_directory_in_use_is_accepted_once_its_server_is_stopped(server):
+    commands = ["verify"], ["repair", "--yes"]
     for command in commands:
         assert "stop that server" in offline(*command, "--data", server.data, status=1)
     server.stop()
     for command in commands:
         assert "of 0 MB" not in offline(*command, "--data", server.data)
-    assert_intact(server)
-
-
-def test_another_directory_is_chosen_instead_of_an_occupied_one(server, tmp_path):
-    backup, occupied = tmp_path / "backup", tmp_path / "occupied"
-    (occupied / "files").mkdir(parents=True)
-    (occupied / "files/letter").write_text("unrelated")
-    server.stop()
-    assert "is not a backup; choose another directory" in offline("backup", "--data", server.data, "--to", occupied, status=1)
-    offline("backup", "--data", server.data, "--to", backup)
-    for target, problem in (server.data, "already contains data"), (occupied, "files/letter"):
-        assert f"{problem}; choose another directory" in offline("restore", "--from", backup, "--data", target, status=1)
-    other = standalone(tmp_path / "other")
-    offline("restore", "--from", backup, "--data", other.data)
-    with other:
-        assert keys_of(other, "notes") == KEYS
-    assert (occupied / "files/letter").read_text() == "unrelated"
-
-
-def test_an_incomplete_backup_is_run_again(server, tmp_path):
-    backup = tmp_path / "backup"
-    obstacle = backup / "files/FORMAT.part"
-    obstacle.mkdir(parents=True)
-    server.stop()
-    offline("backup", "--data", server.data, "--to", backup, status=1)
-    obstacle.rmdir()
-    assert "run the backup again" in offline("restore", "--from", backup, "--data", tmp_path / "new", status=1)
-    offline("backup", "--data", server.data, "--to", backup)
-    shutil.rmtree(server.data)
-    offline("restore", "--from", backup, "--data", server.data)
     assert_intact(server)
 
 
@@ -77,10 +47,10 @@ def test_a_store_that_verify_misses_is_put_back(server, tmp_path):
 
 def test_a_corrupt_format_file_is_restored_from_a_backup(server, tmp_path):
     server.stop()
-    offline("backup", "--data", server.data, "--to", tmp_path / "backup")
+    shutil.copytree(server.data, tmp_path / "backup")
     (server.data / "FORMAT").write_bytes(b"\xb3\n")
     assert "restore it from a backup" in refusal(server)
-    shutil.copy(tmp_path / "backup/files/FORMAT", server.data)
+    shutil.copy(tmp_path / "backup/FORMAT", server.data)
     assert_intact(server)
 
 

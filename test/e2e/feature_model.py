@@ -104,7 +104,7 @@ class ModeledCollection:
     def steps(self, count):
         weights = {self.insert: 8, self.upsert: 2, self.update: 5, self.update_by_key: 2, self.delete: 2, self.flush: 3, self.compact: 2,
                    self.add_or_drop_field: 3, self.add_or_drop_function: 1.5, self.import_rows: 1, self.snapshot: 0.7,
-                   self.snapshot_during_job: 0.5, self.undrop: 0.3, self.export: 0.04, self.collection_backup: 0.02}
+                   self.snapshot_during_job: 0.5, self.undrop: 0.3, self.export: 0.04}
         for step in self.random.choices(list(weights), list(weights.values()), k=count):
             self.trace.append(step.__name__)
             step()
@@ -341,12 +341,12 @@ class ModeledCollection:
         self.verify_copy(self.server, copy, has_older_versions=False)
         self.call("collections/drop", collectionName=copy)
 
-    def collection_backup(self):
+    def restore_from(self, backup):
+        """Restores this collection from a backup of its server, and continues with the copy."""
         copy = self.new_name()
-        self.server.run("backup", "--collection", self.name, "--to", f"backups/{copy}")
-        self.server.run("restore", "--collection", copy, "--from", f"backups/{copy}")
-        self.verify_copy(self.server, copy)
-        self.call("collections/drop", collectionName=copy)
+        self.server.run("restore", "--from", backup, "--collection", self.name, "--as", copy)
+        self.call("collections/drop")
+        self.name = copy
 
     # Comparison
 

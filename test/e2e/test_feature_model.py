@@ -108,19 +108,9 @@ class Group:
         target.run("restore", "--from", self.directory / "online")
         self.move_to(target)
 
-    def directory_backup(self):
-        backup = [self.server.launcher, "backup", "--data", self.server.data, "--to", self.directory / "offline"]
-        self.hold_jobs()
-        self.server.kill()
-        if not self.succeeds(backup):
-            self.restart()
-            self.finish_jobs()
-            self.server.kill()
-            subprocess.run(backup, check=True)
-        shutil.rmtree(self.server.data)
-        subprocess.run([self.server.launcher, "restore", "--from", self.directory / "offline", "--data", self.server.data], check=True)
-        self.restart()
-        self.finish_jobs()
+    def collection_restore(self):
+        self.copy_during_jobs(self.server, "backup", "--to", self.directory / "collections")
+        self.each(lambda collection: collection.restore_from(self.directory / "collections"))
 
     def migration(self):
         target = self.start("migrated")
@@ -153,7 +143,7 @@ def test_collections_and_their_copies_equal_the_model(seeds, tmp_path, monkeypat
     with contextlib.ExitStack() as stack:
         group = Group(seeds, tmp_path, stack)
         try:
-            for event in (group.kill, group.online_backup, group.directory_backup, group.migration, group.initial_copy, group.resync):
+            for event in (group.kill, group.online_backup, group.collection_restore, group.migration, group.initial_copy, group.resync):
                 if group.collections:
                     group.round(event)
             group.each(lambda collection: collection.steps(STEPS_PER_ROUND))

@@ -142,7 +142,7 @@ public final class Invocation implements AutoCloseable {
   }
 
   /// Sets what undoes the command's work if it fails or is interrupted; null once it has succeeded.
-  void onAbort(@Nullable Runnable undo) {
+  public void onAbort(@Nullable Runnable undo) {
     cleanup.set(undo);
   }
 

@@ -4,13 +4,19 @@ import io.elanus.cli.Command;
 import io.elanus.cli.Invocation;
 import io.elanus.cli.UsageException;
 import io.elanus.cli.client.CommandException;
+import io.elanus.cli.client.RemoteCollection;
+import io.elanus.cli.replication.ReplicationAdmin;
 import io.elanus.cli.terminal.Terminal;
 import io.elanus.dist.backup.BackupLocation;
 import io.elanus.dist.backup.BackupRepository;
+import io.elanus.dist.backup.CollectionRestore;
 import io.elanus.dist.backup.OnlineBackup;
 import io.elanus.dist.backup.OnlineRestore;
 import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.wire.service.ReplicationRequest.FindStatus;
+import io.elanus.wire.service.ReplicationResponse;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import tools.jackson.databind.node.JsonNodeFactory;
 
@@ -21,6 +27,7 @@ record BackupCommand(boolean isBackup) implements Command {
     return """
     Usage: elanus backup --to LOCATION [--keep N] [OPTIONS]
            elanus restore --from LOCATION [--name NAME] [--list | --verify] [OPTIONS]
+           elanus restore --from LOCATION [--name NAME] --collection NAME [--as NAME] [OPTIONS]
 
     Backs up a running server or cluster at one timestamp, with its databases, users, roles
     and aliases, or restores such a backup into an empty one. This requires an administrator.
@@ -33,6 +40,9 @@ record BackupCommand(boolean isBackup) implements Command {
       --name NAME            The backup to restore (default: the latest).
       --list                 Only lists the backups.
       --verify               Only verifies the backup.
+      --collection [DATABASE.]NAME
+                             Restores only this collection, into a server that may be in use.
+      --as [DATABASE.]NAME   The name of the restored collection, which must not exist.
     """;
   }
 
@@ -45,19 +55,27 @@ record BackupCommand(boolean isBackup) implements Command {
   public List<String> options() {
     return isBackup
         ? List.of("to=", "keep=", "json", "data=", "collection=", "db=")
-        : List.of("from=", "name=", "list", "verify", "data=");
+        : List.of("from=", "name=", "list", "verify", "collection=", "db=", "as=", "data=");
   }
 
   @Override
   public boolean run(Invocation invocation) {
     rejectRemovedOptions(invocation);
     String location = invocation.required(isBackup ? "to" : "from");
-    invocation.checkExclusive("list", "verify");
+    invocation.checkExclusive("list", "verify", "collection");
+    if ((invocation.has("db") || invocation.has("as")) && !invocation.has("collection")) {
+      throw new UsageException("--db and --as require --collection");
+    }
     if (location.isEmpty()) {
       throw new UsageException("expected a directory or s3://BUCKET/PREFIX, got ''");
     }
     if (!invocation.option("keep", "1").matches("[1-9][0-9]{0,8}")) {
       throw new UsageException("--keep must be a positive number");
+    }
+    if (!isBackup && !invocation.has("list") && !invocation.has("verify")) {
+      // Reports a wrong address or token before the verification, which can take long.
+      ReplicationAdmin.call(
+          invocation.client(), Duration.ofMinutes(1), new FindStatus(), ReplicationResponse.class);
     }
     try (ObjectStore store =
         BackupLocation.open(location, invocation.environment(), /* create= */ isBackup)) {
@@ -122,6 +140,8 @@ record BackupCommand(boolean isBackup) implements Command {
     } else if (invocation.has("verify")) {
       repository.verify(name, terminal);
       terminal.out().println("The backup " + name + " is intact.");
+    } else if (invocation.has("collection")) {
+      restoreCollection(invocation, repository, name);
     } else {
       OnlineRestore.run(invocation.client(), repository, name, terminal);
       terminal
@@ -132,5 +152,22 @@ record BackupCommand(boolean isBackup) implements Command {
                   + ". Its users are now in effect. Those that the server already had keep their passwords, unless root had the default one. Indexes are being rebuilt.");
     }
     return true;
+  }
+
+  private static void restoreCollection(
+      Invocation invocation, BackupRepository repository, String backup) {
+    String[] source = qualify(invocation.required("collection"), invocation.database());
+    String[] name = qualify(invocation.option("as", source[1]), source[0]);
+    RemoteCollection target = new RemoteCollection(invocation.client(), name[0], name[1]);
+    new CollectionRestore(invocation, repository, backup).run(String.join(".", source), target);
+    invocation
+        .terminal()
+        .out()
+        .println("Restored %s from the backup %s. Load it to search it.".formatted(target, backup));
+  }
+
+  /// Splits `[DATABASE.]NAME`.
+  private static String[] qualify(String name, String database) {
+    return name.contains(".") ? name.split("\\.", 2) : new String[] {database, name};
   }
 }

@@ -57,6 +57,7 @@ class ConnectionOptionsTest {
             List.of("export", "films", "--output", directory.resolve("films.parquet").toString()),
             List.of("migrate", "--from", uri, "--from-token", ROOT, "--db", "default"),
             List.of("backup", "--to", backup),
+ List.of("restore", "--from", backup, "--collection", "films", "--as", "copy"),
             
             List.of("verify"),
             List.of("repair"),
@@ -187,7 +188,7 @@ class ConnectionOptionsTest {
         assertThat(outcome.code()).as("%s: %s", command, outcome).isZero();
       }
     }
-    assertThat(run(environment, List.of("collections")).out()).contains("films");
+    assertThat(run(environment, List.of("collections")).out()).contains("films", "copy");
   }
 
   @Test

@@ -24,7 +24,6 @@ import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.BackupManifest;
 import io.elanus.wire.service.ReplicationRequest;
 import io.elanus.wire.service.ReplicationRequest.BeginRestore;
-import io.elanus.wire.service.ReplicationRequest.FindStatus;
 import io.elanus.wire.service.ReplicationRequest.FinishRestore;
 import io.elanus.wire.service.ReplicationRequest.Heartbeat;
 import io.elanus.wire.service.ReplicationRequest.RestoreCatalog;
@@ -77,8 +76,6 @@ public final class OnlineRestore {
   /// Restores the backup `name`. The server is not changed unless the backup is intact.
   public static void run(
       ApiClient client, BackupRepository repository, String name, Terminal terminal) {
-    // Reports a wrong address or token before the verification, which can take long.
-    ReplicationAdmin.call(client, Uploader.TIMEOUT, new FindStatus(), ReplicationResponse.class);
     repository.verify(name, terminal);
     BackupManifest manifest = repository.read(name);
     // Only reported: a backup must not cause downloads, and must be restorable without a network.

@@ -24,6 +24,10 @@ public record SnapshotMeta(
     Contents contents,
     List<Pin> pins) {
 
+  /// Maximum encoded size. One transaction may hold a snapshot twice, as a message and as a catalog
+  /// value, and etcd allows 1.5 MiB.
+  public static final int MAX_BYTES = 600_000;
+
   /// A lease that prevents a snapshot from being dropped while its files are read.
   ///
   /// @param id the handle with which the client unpins

@@ -87,6 +87,15 @@ public sealed interface ReplicationRequest {
   record FinishRestore(long copyId, List<byte[]> users, List<String> access)
       implements ReplicationRequest {}
 
+  /// Reserves a directory for the upload of one collection as an exported snapshot. Returns the id
+  /// of the upload, which serves as its epoch, as [ReplicationResponse.AllocatedIds].
+  ///
+  /// @param version the cluster version of the backup
+  record BeginStaging(int version) implements ReplicationRequest {}
+
+  /// Ends the upload `id`. Its directory is deleted once no restore job reads it.
+  record EndStaging(long id) implements ReplicationRequest {}
+
   // From a secondary.
 
   /// Broadcasts the sync point `id`, and returns when the secondary `target`, which expects it, has

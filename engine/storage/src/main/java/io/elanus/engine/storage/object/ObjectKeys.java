@@ -22,9 +22,12 @@ public final class ObjectKeys {
   /// The directory to which a repair moves damaged files.
   public static final String QUARANTINE = ".quarantine";
 
+  /// The directory for the uploads of `elanus restore --collection`.
+  public static final String STAGING = ".staging";
+
   /// The top-level names that the server manages.
   public static final List<String> SERVER_DIRECTORIES =
-      List.of("segments", "indexes", "deltas", "file-resources", IDENTITY, QUARANTINE);
+      List.of("segments", "indexes", "deltas", "file-resources", IDENTITY, QUARANTINE, STAGING);
 
   /// The name of the manifest in the directory of an exported snapshot.
   public static final String SNAPSHOT_MANIFEST = "snapshot.json";

@@ -51,11 +51,7 @@ import java.util.function.Supplier;
 ///
 /// Thread-safe: validation runs on the broadcaster's event loop.
 final class SnapshotDdl {
-  /// Maximum encoded size. One transaction may hold a snapshot twice, as a message and as a catalog
-  /// value, and etcd allows 1.5 MiB.
-  private static final int MAX_BYTES = 600_000;
-
-  /// Larger than [#MAX_BYTES] because an exported snapshot has longer paths.
+  /// Larger than [SnapshotMeta#MAX_BYTES] because an exported snapshot has longer paths.
   private static final int MAX_RESTORED_BYTES = 700_000;
 
   private final Catalog catalog;
@@ -160,7 +156,7 @@ final class SnapshotDdl {
             catalog.indexes(collection.id()),
             contents,
             List.of());
-    checkSize(snapshot, MAX_BYTES);
+    checkSize(snapshot, SnapshotMeta.MAX_BYTES);
     return DdlPlan.change(
         /* idCount= */ 1, id -> runner.route(new Message.CreateSnapshot(snapshot.withId(id))));
   }

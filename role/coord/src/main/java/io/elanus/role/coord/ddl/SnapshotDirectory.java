@@ -17,7 +17,7 @@ import java.util.List;
 /// the source collection or server. See docs/internals/format/snapshot-directory.md.
 ///
 /// Not thread-safe. Reading and writing block on I/O.
-final class SnapshotDirectory {
+public final class SnapshotDirectory {
   private static final String MANIFEST = "/" + ObjectKeys.SNAPSHOT_MANIFEST;
   private static final int VERSION = 1;
 
@@ -65,8 +65,15 @@ final class SnapshotDirectory {
 
   /// Returns the directory for a result of [#uri] or a plain path.
   static SnapshotDirectory ofUri(ObjectStore objects, String uri) {
-    return of(
-        objects, uri.endsWith(MANIFEST) ? uri.substring(0, uri.length() - MANIFEST.length()) : uri);
+    String path = uri.endsWith(MANIFEST) ? uri.substring(0, uri.length() - MANIFEST.length()) : uri;
+    return path.startsWith(ObjectKeys.STAGING + "/")
+        ? new SnapshotDirectory(objects, path)
+        : of(objects, path);
+  }
+
+  /// Returns the manifest of a directory that has the files of `snapshot` under their own paths.
+  public static byte[] manifestOf(SnapshotMeta snapshot) {
+    return WireJson.write(new Manifest(VERSION, snapshot));
   }
 
   String uri() {
@@ -101,7 +108,7 @@ final class SnapshotDirectory {
       file.between(file.from(), root + "/" + file.from())
           .runBlocking(new FileCopy.Within(objects, verifier));
     }
-    objects.put(uri(), WireJson.write(new Manifest(VERSION, snapshot)));
+    objects.put(uri(), manifestOf(snapshot));
   }
 
   SnapshotMeta read() {

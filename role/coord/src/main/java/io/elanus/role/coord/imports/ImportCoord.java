@@ -305,6 +305,15 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     return published.values().stream().anyMatch(job -> Objects.equals(job.restoring(), snapshotId));
   }
 
+  /// Returns whether an unfinished job has an input below the key prefix `directory`.
+  public CompletableFuture<Boolean> isReading(String directory) {
+    return deps.loop()
+        .supply(() ->
+            runs.values().stream()
+                .flatMap(run -> run.job().request().files().stream().flatMap(List::stream))
+                .anyMatch(path -> path.startsWith(directory)));
+  }
+
   /// Persists a commit or abort in the broadcast's final transaction, so that the next coordinator
   /// applies it if this one crashes.
   Effect onEndImportAcked(Message.EndImport message) {

@@ -40,7 +40,7 @@ import java.util.function.Function;
 ///
 /// Confined to the replication loop.
 final class BackupSource {
-  private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(10);
+  static final Duration IDLE_TIMEOUT = Duration.ofMinutes(10);
   private static final int MAX_BACKUPS = 4;
   private static final int PART_BYTES = 2 << 20;
 

@@ -20,7 +20,7 @@ import java.util.List;
 final class ObjectAssembler {
   private static final String PART = ".upload-";
   private static final List<String> DIRECTORIES =
-      List.of(ObjectPaths.SEGMENTS, ObjectPaths.DELTAS, FileResourceMeta.DIRECTORY);
+      List.of(ObjectPaths.SEGMENTS, ObjectPaths.DELTAS, FileResourceMeta.DIRECTORY, RestoreStaging.ROOT);
 
   /// Far above the size of any segment file.
   private static final long MAX_OBJECT_BYTES = 1L << 37;
@@ -43,7 +43,7 @@ final class ObjectAssembler {
   /// uploaded again.
   static boolean verifyOrDelete(
       ObjectStore store, ObjectVerifier verifier, String path) {
-    Format format = ObjectPaths.formatOf(path);
+    Format format = ObjectPaths.formatOf(path.substring(RestoreStaging.directoryOf(path).length()));
     if (verifier.isIntact(format, validate(path), /* expected= */ null)) {
       return true;
     }

@@ -23,12 +23,14 @@ import io.elanus.wire.service.ReplicationRequest.AwaitSyncPoint;
 import io.elanus.wire.service.ReplicationRequest.BeginBackup;
 import io.elanus.wire.service.ReplicationRequest.BeginCopy;
 import io.elanus.wire.service.ReplicationRequest.BeginRestore;
+import io.elanus.wire.service.ReplicationRequest.BeginStaging;
 import io.elanus.wire.service.ReplicationRequest.BroadcastSyncPoint;
 import io.elanus.wire.service.ReplicationRequest.ChangeTopology;
 import io.elanus.wire.service.ReplicationRequest.ComputeChecksums;
 import io.elanus.wire.service.ReplicationRequest.Describe;
 import io.elanus.wire.service.ReplicationRequest.Dump;
 import io.elanus.wire.service.ReplicationRequest.EndBackup;
+import io.elanus.wire.service.ReplicationRequest.EndStaging;
 import io.elanus.wire.service.ReplicationRequest.ExpectSyncPoint;
 import io.elanus.wire.service.ReplicationRequest.FindStatus;
 import io.elanus.wire.service.ReplicationRequest.FindUnreplicated;
@@ -89,6 +91,7 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
   private final Verifier verifier;
   private final BackupSource backups;
   private final RestoreReceiver restores;
+  private final RestoreStaging staging;
   private final TopologyChecks checks;
   private final Map<String, Link> links = new ConcurrentSkipListMap<>();
 
@@ -121,6 +124,7 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
     this.receiver = new CopyReceiver(deps, new ResyncBackup(deps));
     this.backups = new BackupSource(deps, syncPoints);
     this.restores = new RestoreReceiver(deps, receiver);
+    this.staging = new RestoreStaging(deps);
     this.verifier = new Verifier(deps, syncPoints);
     this.checks = new TopologyChecks(deps, links::get);
   }
@@ -169,6 +173,7 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
                       .description(
                           "Seconds since a secondary last heard from its primary; 0 on a primary.")
                       .register(deps.metrics());
+ staging.sweepLater();
               reconcile();
               return Futures.done();
             }));
@@ -270,9 +275,14 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
       case ReadBackup r -> backups.read(r);
       case EndBackup r -> backups.end(r.id());
       case BeginRestore r -> restores.begin(context, r);
-      case VerifyUpload r -> onLink(r.copyId(), () -> receiver.verify(r.path()));
+      case VerifyUpload r -> onUpload(r.copyId(), r.path(), () -> receiver.verify(r.path()));
       case RestoreSegmentAsOf r -> restores.restore(context, r);
       case FinishRestore r -> restores.finish(r);
+      case BeginStaging r -> {
+        requirePrimary();
+        yield staging.begin(context, r);
+      }
+      case EndStaging r -> staging.end(r.id());
       case Describe _ -> deps.logs(context).thenApply(this::describe);
       case Heartbeat r -> onLink(r.epoch(), () -> onHeartbeat(r));
       case BeginCopy r -> receiver.begin(r);
@@ -280,7 +290,7 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
       case RestoreSegments r -> onLink(r.copyId(), () -> receiver.restore(r));
       case FinishCopy r -> receiver.finish(r);
       case AllocateIds r -> onLink(r.epoch(), () -> allocateIds(context, r.count()));
-      case PutObject r -> onLink(r.epoch(), () -> receiver.put(r));
+      case PutObject r -> onUpload(r.epoch(), r.key(), () -> receiver.put(r));
       case StageImport r -> onLink(r.epoch(), () -> deps.imports().stage(r.job(), r.file()));
       case ExpectSyncPoint r ->
           onLink(
@@ -317,6 +327,15 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
           "cluster " + deps.clusterId() + " does not follow the sender in epoch " + epoch);
     }
     lastContactNanos = loop.nanoTime();
+    return request.get();
+  }
+
+  private CompletableFuture<?> onUpload(
+      long epoch, String key, Supplier<CompletableFuture<?>> request) {
+    if (!key.startsWith(RestoreStaging.ROOT)) {
+      return onLink(epoch, request);
+    }
+    staging.renew(epoch, key);
     return request.get();
   }
 
