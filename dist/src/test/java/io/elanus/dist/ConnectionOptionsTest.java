@@ -50,15 +50,15 @@ class ConnectionOptionsTest {
     Path rows = directory.resolve("rows.jsonl");
     Files.writeString(rows, "{\"id\": 1, \"vector\": [1.5, 2.5]}\n");
     String backup = directory.resolve("backup").toString();
-    commands = List.of(
+    commands =
+        List.of(
             List.of("import", rows.toString(), "--collection", "films"),
             List.of("search", "films", "[1, 2]"),
             List.of("collections"),
             List.of("export", "films", "--output", directory.resolve("films.parquet").toString()),
             List.of("migrate", "--from", uri, "--from-token", ROOT, "--db", "default"),
             List.of("backup", "--to", backup),
- List.of("restore", "--from", backup, "--collection", "films", "--as", "copy"),
-            
+            List.of("restore", "--from", backup, "--collection", "films", "--as", "copy"),
             List.of("verify"),
             List.of("repair"),
             List.of("undrop"),

@@ -79,7 +79,8 @@ public final class BackupRepository {
     try (Progress progress = new Progress(terminal, "verifying", "files")) {
       for (int i = 0; i < files.size(); i++) {
         FileCopy file = files.get(i);
-        new ChecksumVerifier(store).verify(file.format(), BackupLayout.pathOf(file), file.summary());
+        new ChecksumVerifier(store)
+            .verify(file.format(), BackupLayout.pathOf(file), file.summary());
         progress.update(i, files.size());
       }
     } catch (DbException e) {
@@ -94,7 +95,8 @@ public final class BackupRepository {
     int firstKept = Math.max(0, names.indexOf(own) + 1 - count);
     Set<String> needed = new HashSet<>();
     for (String name : names.subList(firstKept, names.size())) {
-      BackupLayout.filesOf(read(name)).forEach(file -> needed.add(digestOf(BackupLayout.pathOf(file))));
+      BackupLayout.filesOf(read(name))
+          .forEach(file -> needed.add(digestOf(BackupLayout.pathOf(file))));
     }
     names.subList(0, firstKept).forEach(name -> store.delete(BackupLayout.MANIFESTS + name));
     for (ObjectStat object : store.list(BackupLayout.FILES)) {

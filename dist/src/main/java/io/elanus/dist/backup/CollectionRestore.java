@@ -49,11 +49,14 @@ public record CollectionRestore(Invocation invocation, BackupRepository reposito
     byte[] json = SnapshotDirectory.manifestOf(snapshot);
     if (json.length > SnapshotMeta.MAX_BYTES) {
       throw new CommandException(
-          source + " has too many segments; restore the whole backup into another server, and migrate it from there");
+          source
+              + " has too many segments; restore the whole backup into another server, and migrate it from there");
     }
     if (target.exists()) {
       throw new CommandException(
-          "the collection " + target + " exists; rename or drop it, or choose another name with --as");
+          "the collection "
+              + target
+              + " exists; rename or drop it, or choose another name with --as");
     }
     List<FileCopy> files =
         FileCopy.allOf(snapshot.contents().segments(), snapshot.contents().deltas());

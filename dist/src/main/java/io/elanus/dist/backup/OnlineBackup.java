@@ -119,7 +119,8 @@ public final class OnlineBackup implements FileCopy.Transport {
   @Override
   public CompletableFuture<Boolean> isIntact(FileCopy file) {
     return CompletableFuture.completedFuture(
-        new ChecksumVerifier(repository.store()).isIntact(file.format(), file.to(), file.summary()));
+        new ChecksumVerifier(repository.store())
+            .isIntact(file.format(), file.to(), file.summary()));
   }
 
   @Override

@@ -42,12 +42,11 @@ import java.util.stream.Stream;
 ///
 /// Not thread-safe. Methods block, and throw [CommandException] or [DbException].
 public final class OnlineRestore {
-  
 
   private final ApiClient client;
   private final ObjectStore store;
   private final BackupManifest manifest;
-  
+
   private final RestoreTarget target;
   private final ChannelMapping mapping;
   private final Uploader uploader;
@@ -58,7 +57,7 @@ public final class OnlineRestore {
     this.client = client;
     this.store = store;
     this.manifest = manifest;
-    
+
     int idCount = 2 * manifest.segments().size() + manifest.deltas().size();
     this.target =
         call(new BeginRestore(manifest.ts(), manifest.version(), idCount), RestoreTarget.class);
@@ -113,7 +112,8 @@ public final class OnlineRestore {
     for (Message definition : BackupLayout.decode(manifest.definitions())) {
       List<FileCopy> from = BackupLayout.filesOf(definition);
       List<FileCopy> to = BackupLayout.filesOf(mapping.map(definition));
-      IntStream.range(0, from.size()).forEach(i -> uploader.upload(store, from.get(i), to.get(i).to()));
+      IntStream.range(0, from.size())
+          .forEach(i -> uploader.upload(store, from.get(i), to.get(i).to()));
       if (keepsPlacement || !(definition instanceof Message.AlterResourceGroups)) {
         restore(definition);
       }

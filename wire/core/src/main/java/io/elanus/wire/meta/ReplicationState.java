@@ -40,7 +40,8 @@ public record ReplicationState(
 
   public ReplicationState {
     targets = List.copyOf(targets);
-    // Earlier builds name the backup as the source, and record no phase. Such a restore starts over.
+    // Earlier builds name the backup as the source, and record no phase. Such a restore starts
+    // over.
     if (source != null && source.startsWith(RESTORE_SOURCE)) {
       config = ReplicateConfig.NONE;
       source = null;

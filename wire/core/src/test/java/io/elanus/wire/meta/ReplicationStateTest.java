@@ -37,7 +37,10 @@ class ReplicationStateTest {
   private static ReplicationState change(
       ReplicationState state, String self, String letters, long epoch) {
     return state.after(
-        self, star(letters), new Change(/* forcePromote= */ false, epoch, /* copyId= */ 0, /* restore= */ null), NEXT);
+        self,
+        star(letters),
+        new Change(/* forcePromote= */ false, epoch, /* copyId= */ 0, /* restore= */ null),
+        NEXT);
   }
 
   /// Returns the state of `b` once it has finished the initial copy 5 from `a`.
@@ -73,7 +76,11 @@ class ReplicationStateTest {
             .after(
                 "b",
                 star("ab"),
-                new Change(/* forcePromote= */ false, /* epoch= */ 0, /* copyId= */ 6, /* restore= */ null),
+                new Change(
+                    /* forcePromote= */ false,
+                    /* epoch= */ 0,
+                    /* copyId= */ 6,
+                    /* restore= */ null),
                 NEXT);
 
     assertThat(copying)
@@ -124,7 +131,8 @@ class ReplicationStateTest {
             .after(
                 "b",
                 star("b"),
-                new Change(/* forcePromote= */ true, /* epoch= */ 0, /* copyId= */ 0, /* restore= */ null),
+                new Change(
+                    /* forcePromote= */ true, /* epoch= */ 0, /* copyId= */ 0, /* restore= */ null),
                 NEXT);
     ReplicationState relinked = change(promoted, "b", "ba", 8);
 
@@ -148,7 +156,8 @@ class ReplicationStateTest {
         ReplicationState.NONE.after("a", readOnly, new Change(false, 0, 5, restore), NEXT);
 
     assertThat(restoring)
-        .isEqualTo(new ReplicationState(ReplicateConfig.NONE, null, 0, 5, null, List.of(), restore));
+        .isEqualTo(
+            new ReplicationState(ReplicateConfig.NONE, null, 0, 5, null, List.of(), restore));
     assertThat(restoring.isPrimary()).isFalse();
     assertThat(restoring.after("a", ReplicateConfig.NONE, new Change(false, 5, 5, null), NEXT))
         .isEqualTo(ReplicationState.NONE);

@@ -83,7 +83,9 @@ final class BackupSource {
     backups.put(id, backup);
     return deps.call(caller, SyncPoints.MAX_WAIT, context -> capture(context, backup.point))
         .thenCompose(capture ->
-            deps.call(caller, SyncPoints.MAX_WAIT,
+            deps.call(
+                caller,
+                SyncPoints.MAX_WAIT,
                 _ -> deps.loop().blocking(() -> WireJson.write(manifestOf(capture, start)))))
         .thenApply(manifest -> {
           renew(id).manifest = manifest;
@@ -160,29 +162,32 @@ final class BackupSource {
   CompletableFuture<BackupObjects> list(ListBackup request) {
     renew(request.id());
     String path = ObjectAssembler.validate(request.path());
-    return deps.loop().blocking(() ->
-        new BackupObjects(ObjectAssembler.list(deps.objects(), ObjectPaths.formatOf(path), path)));
+    return deps.loop()
+        .blocking(() ->
+            new BackupObjects(
+                ObjectAssembler.list(deps.objects(), ObjectPaths.formatOf(path), path)));
   }
 
   CompletableFuture<BackupPart> read(ReadBackup request) {
     byte[] manifest = renew(request.id()).manifest;
     boolean isManifest = request.key().equals(BackupManifest.KEY);
     long offset = request.offset();
-    return deps.loop().blocking(() -> {
-      long size =
-          isManifest
-              ? manifest.length
-              : deps.objects().sizeOrFail(ObjectAssembler.validate(request.key()));
-      if (offset < 0 || offset > size) {
-        throw DbException.outOfRange("offset", offset, 0, size);
-      }
-      int length = (int) Math.min(PART_BYTES, size - offset);
-      return new BackupPart(
-          isManifest
-              ? Arrays.copyOfRange(manifest, (int) offset, (int) offset + length)
-              : deps.objects().getRange(request.key(), offset, length),
-          offset + length == size);
-    });
+    return deps.loop()
+        .blocking(() -> {
+          long size =
+              isManifest
+                  ? manifest.length
+                  : deps.objects().sizeOrFail(ObjectAssembler.validate(request.key()));
+          if (offset < 0 || offset > size) {
+            throw DbException.outOfRange("offset", offset, 0, size);
+          }
+          int length = (int) Math.min(PART_BYTES, size - offset);
+          return new BackupPart(
+              isManifest
+                  ? Arrays.copyOfRange(manifest, (int) offset, (int) offset + length)
+                  : deps.objects().getRange(request.key(), offset, length),
+              offset + length == size);
+        });
   }
 
   private Backup renew(long id) {

@@ -129,7 +129,8 @@ final class CopyReceiver {
     return fence(fence, discard)
         .thenCompose(_ -> backup.write(() -> broadcast(new Message.SyncPoint(ready.copyId()))))
         .thenCompose(_ ->
-            dropAll(CatalogImage.of(deps.catalog(), /* withRetained= */ true).definitions().values()))
+            dropAll(
+                CatalogImage.of(deps.catalog(), /* withRetained= */ true).definitions().values()))
         .thenCompose(_ -> deps.imports().forgetAll())
         // The flushers acknowledge this message, after which they have processed the drops.
         .thenCompose(_ -> broadcast(ready));

@@ -29,12 +29,12 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// Uploads immutable files to a secondary: those of the initial copy, and those that a
-/// message in the log refers to.
+/// Uploads immutable files to a secondary: those of the initial copy, and those that a message in
+/// the log refers to.
 ///
 /// Confined to the replication loop.
 final class FileShipper implements Upload.Sender {
-  
+
   private static final Duration IO_TIMEOUT = Duration.ofMinutes(10);
 
   private final ReplicationDeps deps;
@@ -49,9 +49,14 @@ final class FileShipper implements Upload.Sender {
   ///
   /// @param onRetried receives each error that is retried, and null when a retry succeeds
   FileShipper(
-      ReplicationDeps deps, CallContext caller, PeerClient peer, ChannelMapping mapping, long epoch, Consumer<@Nullable DbException> onRetried) {
- this.onRetried = onRetried;
- this.deps = deps;
+      ReplicationDeps deps,
+      CallContext caller,
+      PeerClient peer,
+      ChannelMapping mapping,
+      long epoch,
+      Consumer<@Nullable DbException> onRetried) {
+    this.onRetried = onRetried;
+    this.deps = deps;
     this.caller = caller;
     this.peer = peer;
     this.mapping = mapping;
@@ -76,9 +81,7 @@ final class FileShipper implements Upload.Sender {
     return switch (message) {
       case Message.CommitImport commit -> stageImport(commit.jobId());
       case Message.AddFileResource(var file) ->
-          unlessRemoved(
-              copyFilesOf(message),
-              () -> !deps.catalog().fileResources().contains(file));
+          unlessRemoved(copyFilesOf(message), () -> !deps.catalog().fileResources().contains(file));
       case Message.CreateSnapshot(var snapshot) ->
           unlessRemoved(
               copyFilesOf(message),
@@ -94,7 +97,9 @@ final class FileShipper implements Upload.Sender {
 
   /// Advances the secondary's timestamps and ids beyond all that this cluster has allocated.
   CompletableFuture<?> advanceClock() {
-    return retry(ReplicationDeps.TIMEOUT, context ->
+    return retry(
+        ReplicationDeps.TIMEOUT,
+        context ->
             deps.timestamp(1)
                 .thenCompose(
                     now -> peer.send(context, new Heartbeat(epoch, now, /* advanceIds= */ true))));
@@ -104,14 +109,15 @@ final class FileShipper implements Upload.Sender {
   private static CompletableFuture<Void> unlessRemoved(
       CompletableFuture<Void> upload, BooleanSupplier isRemoved) {
     return upload.exceptionallyCompose(failure ->
-        Futures.errorOf(failure).code() == ErrorCode.IO_KEY_NOT_FOUND
-                && isRemoved.getAsBoolean()
+        Futures.errorOf(failure).code() == ErrorCode.IO_KEY_NOT_FOUND && isRemoved.getAsBoolean()
             ? Futures.done()
             : CompletableFuture.failedFuture(failure));
   }
 
   private CompletableFuture<Void> stageImport(long jobId) {
-    return retry(ReplicationDeps.TIMEOUT, _ -> deps.imports().export(jobId, ReplicationDeps.TIMEOUT.dividedBy(2)))
+    return retry(
+            ReplicationDeps.TIMEOUT,
+            _ -> deps.imports().export(jobId, ReplicationDeps.TIMEOUT.dividedBy(2)))
         .thenCompose(export -> Futures.forEach(export.files(), file -> stage(export.job(), file)));
   }
 

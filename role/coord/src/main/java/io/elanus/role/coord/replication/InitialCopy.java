@@ -80,7 +80,8 @@ final class InitialCopy {
         // incarnation.
         .thenCompose(_ -> Futures.forEach(image.definitions().values(), shipper::prepare))
         .thenCompose(_ ->
-            Futures.forEach(image.collections(), each -> copyRows(each.id(), capture.filesOf(each))))
+            Futures.forEach(
+                image.collections(), each -> copyRows(each.id(), capture.filesOf(each))))
         .thenCompose(_ -> restore(image.access()))
         .thenCompose(_ -> restore(image.loads()));
   }
@@ -110,7 +111,8 @@ final class InitialCopy {
   /// deletes.
   private CompletableFuture<Void> copyRows(CollectionId collection, SnapshotMeta.Contents files) {
     return Futures.forEach(
-            files.deltas().stream().gather(Gatherers.windowFixed(FILES_PER_CALL)).toList(), chunk -> copyDeltas(collection, chunk))
+            files.deltas().stream().gather(Gatherers.windowFixed(FILES_PER_CALL)).toList(),
+            chunk -> copyDeltas(collection, chunk))
         .thenCompose(_ ->
             Futures.forEach(
                 files.segments().stream().gather(Gatherers.windowFixed(FILES_PER_CALL)).toList(),

@@ -121,9 +121,9 @@ final class Link implements LogSession.Owner {
     this.target = target;
     this.peer = new PeerClient(deps, target.cluster(), deps.state().config());
     this.health = new LinkHealth(deps, id());
-    
+
     this.diskDeadline = Deadline.after(deps.clock(), MAX_DISK_EXHAUSTION);
-    }
+  }
 
   /// Returns the context of calls that continue until [#cancel].
   static CallContext newActivity() {
@@ -262,7 +262,8 @@ final class Link implements LogSession.Owner {
     epoch = next;
     transferError = null;
     follow(List.of());
-    FileShipper shipper = new FileShipper(deps, epochWork, peer, mapping(), epoch, this::onTransferRetried);
+    FileShipper shipper =
+        new FileShipper(deps, epochWork, peer, mapping(), epoch, this::onTransferRetried);
     gate = new BroadcastGate(shipper, this::step, this::onPreparationFailed);
     return shipper;
   }
@@ -392,8 +393,7 @@ final class Link implements LogSession.Owner {
     LinkProgress fenced =
         new LinkProgress(stored.linkId(), stored.epoch(), stored.channels(), ended, superseded);
     deps.retry(lifetime, _ -> shared.store().save(id(), fenced))
-        .thenCompose(_ ->
-            deps.retry(lifetime, _ -> shared.announceFence().get()))
+        .thenCompose(_ -> deps.retry(lifetime, _ -> shared.announceFence().get()))
         .thenRun(() -> {
           isFenceAnnounced = true;
           connect();
@@ -402,10 +402,7 @@ final class Link implements LogSession.Owner {
 
   private void resume(ClusterState remote) {
     LogSession started =
-        new LogSession(
-            deps,
-            new LogSession.Destination(id(), peer, mapping(), epoch),
-            this);
+        new LogSession(deps, new LogSession.Destination(id(), peer, mapping(), epoch), this);
     session = started;
     started.start(logs, remote.channels());
     // Ends a link that has drained already, whose heartbeat the secondary would reject.
@@ -515,7 +512,8 @@ final class Link implements LogSession.Owner {
         .thenRun(() -> failedCopies = 0);
   }
 
-  private CompletableFuture<?> copyFromSyncPoint(InitialCopy running, CallContext caller, long copyId) {
+  private CompletableFuture<?> copyFromSyncPoint(
+      InitialCopy running, CallContext caller, long copyId) {
     retain(Collections.nCopies(deps.pchannels().size(), WalRetention.Retained.EVERYTHING.from()));
     // The rows of an import follow in the log. So would those of a restore, but without the deletes
     // that apply to them.
@@ -581,7 +579,6 @@ final class Link implements LogSession.Owner {
     }
     heartbeat();
     health.remind();
-    
   }
 
   /// A draining or superseded link is spared, because its log has writes that the new primary
@@ -607,7 +604,8 @@ final class Link implements LogSession.Owner {
       return;
     }
     beating = true;
-    current.call(
+    current
+        .call(
             HEARTBEAT_TIMEOUT,
             context ->
                 deps.timestamp(1)
@@ -640,8 +638,7 @@ final class Link implements LogSession.Owner {
     LinkProgress last = progress();
     stop();
     reportEnd(reason);
-    deps.retry(lifetime, _ -> shared.store().save(id(), last))
-        .thenRun(shared.onRetentionChanged());
+    deps.retry(lifetime, _ -> shared.store().save(id(), last)).thenRun(shared.onRetentionChanged());
   }
 
   private void reportEnd(String reason) {

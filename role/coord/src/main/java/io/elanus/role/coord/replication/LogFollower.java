@@ -22,7 +22,7 @@ final class LogFollower {
   private final ReplicationDeps deps;
   private final CallContext caller;
   private final PChannel pchannel;
-  
+
   private final Runnable onChange;
   private MessageId next;
   private HybridTs tick;
@@ -46,7 +46,7 @@ final class LogFollower {
     this.deps = deps;
     this.caller = caller;
     this.pchannel = pchannel;
-    
+
     this.onChange = onChange;
     this.next = start.next();
     this.tick = start.tick();
@@ -70,7 +70,9 @@ final class LogFollower {
 
   private CompletableFuture<Void> poll(long waitMs) {
     PollLog request = new PollLog(pchannel, end.next(), waitMs);
-    return deps.call(caller, Duration.ofMillis(waitMs).plusSeconds(2),
+    return deps.call(
+            caller,
+            Duration.ofMillis(waitMs).plusSeconds(2),
             context -> deps.wal().pollLog(context, request))
         .thenAccept(this::onPolled);
   }

@@ -63,7 +63,7 @@ final class LogSession {
 
   LogSession(ReplicationDeps deps, Destination destination, Owner owner) {
     this.deps = deps;
-    
+
     this.destination = destination;
     this.owner = owner;
   }
@@ -190,7 +190,9 @@ final class LogSession {
     long bytes = entries.stream().mapToLong(LogEntry::sizeBytes).sum();
     Replicate request =
         new Replicate(new ReplicateEntries(destination.mapping().map(pchannel), mapped));
-    return deps.call(caller, ReplicationDeps.timeoutFor(LARGE_READS * bytes),
+    return deps.call(
+            caller,
+            ReplicationDeps.timeoutFor(LARGE_READS * bytes),
             context -> destination.peer().send(context, request))
         .thenRun(() -> owner.onSent(bytes));
   }

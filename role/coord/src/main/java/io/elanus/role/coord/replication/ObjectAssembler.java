@@ -20,7 +20,11 @@ import java.util.List;
 final class ObjectAssembler {
   private static final String PART = ".upload-";
   private static final List<String> DIRECTORIES =
-      List.of(ObjectPaths.SEGMENTS, ObjectPaths.DELTAS, FileResourceMeta.DIRECTORY, RestoreStaging.ROOT);
+      List.of(
+          ObjectPaths.SEGMENTS,
+          ObjectPaths.DELTAS,
+          FileResourceMeta.DIRECTORY,
+          RestoreStaging.ROOT);
 
   /// Far above the size of any segment file.
   private static final long MAX_OBJECT_BYTES = 1L << 37;
@@ -41,8 +45,7 @@ final class ObjectAssembler {
 
   /// Returns whether uploaded data is complete and intact. If not, deletes it so that it can be
   /// uploaded again.
-  static boolean verifyOrDelete(
-      ObjectStore store, ObjectVerifier verifier, String path) {
+  static boolean verifyOrDelete(ObjectStore store, ObjectVerifier verifier, String path) {
     Format format = ObjectPaths.formatOf(path.substring(RestoreStaging.directoryOf(path).length()));
     if (verifier.isIntact(format, validate(path), /* expected= */ null)) {
       return true;

@@ -84,8 +84,7 @@ final class PeerClient implements AutoCloseable {
     ReplicationConnector.Peer used = connect();
     return used.call(context, request)
         .exceptionallyCompose(failure ->
-            Futures.errorOf(failure).code() == ErrorCode.NOT_AUTHENTICATED
-                    && rotate(used, attempts)
+            Futures.errorOf(failure).code() == ErrorCode.NOT_AUTHENTICATED && rotate(used, attempts)
                 ? attempt(context, request, attempts + 1)
                 : CompletableFuture.failedFuture(failure));
   }

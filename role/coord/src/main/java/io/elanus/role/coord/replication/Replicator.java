@@ -173,7 +173,7 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
                       .description(
                           "Seconds since a secondary last heard from its primary; 0 on a primary.")
                       .register(deps.metrics());
- staging.sweepLater();
+              staging.sweepLater();
               reconcile();
               return Futures.done();
             }));
@@ -376,8 +376,8 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
         state.epoch(),
         state.copyId(),
         state.promotedFrom(),
- List.of(),
- state.restore());
+        List.of(),
+        state.restore());
   }
 
   private ReplicationStatus status() {
@@ -425,7 +425,8 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
         : plan;
   }
 
-  private CompletableFuture<ResyncPlan> resync(CallContext caller, Resync request, boolean discards) {
+  private CompletableFuture<ResyncPlan> resync(
+      CallContext caller, Resync request, boolean discards) {
     requirePrimary();
     ReplicateConfig topology = request.topology().withTokensOf(deps.state().config());
     deps.rules().check(deps.state().config(), topology);
@@ -473,7 +474,8 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
     }
   }
 
-  private CompletableFuture<ResyncPlan> plan(CallContext caller, PeerClient peer, ClusterState remote) {
+  private CompletableFuture<ResyncPlan> plan(
+      CallContext caller, PeerClient peer, ClusterState remote) {
     String warning =
         TargetChecks.resyncWarning(deps.clusterId(), deps.state(), deps.contents(), remote);
     if (!remote.id().equals(deps.state().promotedFrom())
@@ -484,7 +486,9 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
         .thenApply(logs ->
             logs.stream().map(each -> each.log().salvage()).filter(Objects::nonNull).toList())
         .thenCompose(salvage ->
-            deps.call(caller, SyncPoints.MAX_WAIT,
+            deps.call(
+                caller,
+                SyncPoints.MAX_WAIT,
                 context ->
                     peer.call(
                         context,
@@ -501,13 +505,17 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
       throw DbException.invalid("cluster " + target + " is being resynced already");
     }
     reconcile();
-    return deps.retry(caller, _ ->
+    return deps.retry(
+            caller,
+            _ ->
                 link == null
                     ? CompletableFuture.completedFuture(true)
                     : shared.store().save(target, LinkProgress.uncopied(link.target().id())))
         .thenCompose(_ -> deps.retry(caller, _ -> deps.timestamp(2)))
         .thenCompose(now ->
-            deps.retry(caller, context ->
+            deps.retry(
+                caller,
+                context ->
                     peer.send(context, new BeginCopy(topology, now.value(), /* discard= */ true))))
         .whenComplete((_, _) -> {
           resyncing.remove(target);

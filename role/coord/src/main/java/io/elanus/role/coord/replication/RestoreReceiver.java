@@ -84,8 +84,8 @@ record RestoreReceiver(ReplicationDeps deps, CopyReceiver copies) {
         () ->
             deps.segments()
                 .isRegistered(uploaded.location().collectionId(), request.id())
-                .thenCompose(
-                    isDone -> isDone ? Futures.done() : rewrite(context, request).thenAccept(_ -> {}))
+                .thenCompose(isDone ->
+                    isDone ? Futures.done() : rewrite(context, request).thenAccept(_ -> {}))
                 .thenCompose(_ -> deps.loop().blocking(() -> deps.objects().deleteAll(directory))));
   }
 
@@ -106,12 +106,15 @@ record RestoreReceiver(ReplicationDeps deps, CopyReceiver copies) {
 
   CompletableFuture<?> finish(FinishRestore request) {
     long id = request.copyId();
-    return deps.loop().blocking(() -> request.users().stream().map(this::withOwnPasswords).toList())
-        .thenCompose(users -> deps.loop().submit(() -> copies.restore(new RestoreCatalog(id, users))))
+    return deps.loop()
+        .blocking(() -> request.users().stream().map(this::withOwnPasswords).toList())
+        .thenCompose(
+            users -> deps.loop().submit(() -> copies.restore(new RestoreCatalog(id, users))))
         .thenCompose(_ ->
-            deps.loop().submit(() ->
-                copies.enqueue(
-                    id, () -> copies.complete(id, request.access(), ReplicateConfig.NONE))));
+            deps.loop()
+                .submit(() ->
+                    copies.enqueue(
+                        id, () -> copies.complete(id, request.access(), ReplicateConfig.NONE))));
   }
 
   private byte[] withOwnPasswords(byte[] encoded) {

@@ -106,7 +106,7 @@ public final class RestoreStaging {
   private CompletableFuture<?> deleteUnlessRead(String directory) {
     return deps.imports()
         .isReading(directory)
-        .thenCompose(isRead ->
-            deps.loop().blocking(() -> isRead ? 0 : deps.objects().deleteAll(directory)));
+        .thenCompose(
+            isRead -> deps.loop().blocking(() -> isRead ? 0 : deps.objects().deleteAll(directory)));
   }
 }

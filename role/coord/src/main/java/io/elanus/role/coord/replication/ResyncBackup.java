@@ -40,7 +40,8 @@ record ResyncBackup(ReplicationDeps deps) {
 
   /// Writes or resumes a backup that is due, after flushing the fenced cluster with `syncPoint`.
   CompletableFuture<?> write(Supplier<CompletableFuture<BroadcastResult>> syncPoint) {
-    return deps.loop().blocking(this::isDue)
+    return deps.loop()
+        .blocking(this::isDue)
         .thenCompose(isDue ->
             isDue
                 ? syncPoint.get().thenCompose(point -> capture(point.largestTick()))
@@ -60,7 +61,8 @@ record ResyncBackup(ReplicationDeps deps) {
     return deps.segments()
         .pin(image.collections(), ticks, Jobs.NONE)
         .thenCompose(files ->
-            deps.loop().blocking(() -> BackupSource.manifestOf(deps, image, files.values(), ts))
+            deps.loop()
+                .blocking(() -> BackupSource.manifestOf(deps, image, files.values(), ts))
                 .thenCompose(this::store)
                 .whenComplete((_, _) -> deps.segments().unpin(files)));
   }
@@ -98,12 +100,8 @@ record ResyncBackup(ReplicationDeps deps) {
             .toList(),
         all.access(),
         all.loads(),
-        all.segments().stream()
-            .filter(each -> !damaged.contains(FileCopy.of(each)))
-            .toList(),
-        all.deltas().stream()
-            .filter(each -> !damaged.contains(FileCopy.of(each)))
-            .toList());
+        all.segments().stream().filter(each -> !damaged.contains(FileCopy.of(each))).toList(),
+        all.deltas().stream().filter(each -> !damaged.contains(FileCopy.of(each))).toList());
   }
 
   /// Returns false if the original is damaged.

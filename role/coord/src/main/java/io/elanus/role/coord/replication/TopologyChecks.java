@@ -46,28 +46,30 @@ public final class TopologyChecks {
 
   /// Performs the checks that need other clusters, before a primary takes the cluster lock.
   public CompletableFuture<Void> prepare(CallContext context, ReplicateConfig after) {
-    return deps.loop().submit(() -> {
-      ReplicateConfig before = deps.state().config();
-      deps.rules().check(before, after);
-      if (isSwitchover(after)) {
-        return awaitCatchUp(context, Objects.requireNonNull(after.primary()));
-      }
-      List<Cluster> targets =
-          after.clusters().stream()
-              .filter(each -> deps.clusterId().equals(after.sourceOf(each.id())))
-              .toList();
-      return Futures.forEach(
-          targets,
-          target ->
-              isTarget(target.id()) && target.equals(before.cluster(target.id()))
-                  ? Futures.done()
-                  : checkTarget(context, target, after));
-    });
+    return deps.loop()
+        .submit(() -> {
+          ReplicateConfig before = deps.state().config();
+          deps.rules().check(before, after);
+          if (isSwitchover(after)) {
+            return awaitCatchUp(context, Objects.requireNonNull(after.primary()));
+          }
+          List<Cluster> targets =
+              after.clusters().stream()
+                  .filter(each -> deps.clusterId().equals(after.sourceOf(each.id())))
+                  .toList();
+          return Futures.forEach(
+              targets,
+              target ->
+                  isTarget(target.id()) && target.equals(before.cluster(target.id()))
+                      ? Futures.done()
+                      : checkTarget(context, target, after));
+        });
   }
 
   /// Describes the secondaries that are not known to have [ClusterVersion#LATEST].
   public CompletableFuture<List<String>> outdatedSecondaries() {
-    return deps.loop().submit(() ->
+    return deps.loop()
+        .submit(() ->
             Futures.allAsList(
                 deps.state().targets().stream()
                     .filter(target -> !target.draining())
@@ -78,7 +80,11 @@ public final class TopologyChecks {
 
   private CompletableFuture<Optional<String>> versionObstacle(Cluster target) {
     PeerClient peer = new PeerClient(deps, target, deps.state().config());
-    return deps.loop().rpc("a replication call", DESCRIBE_TIMEOUT, context -> peer.call(context, new Describe(), ClusterState.class))
+    return deps.loop()
+        .rpc(
+            "a replication call",
+            DESCRIBE_TIMEOUT,
+            context -> peer.call(context, new Describe(), ClusterState.class))
         .handle((remote, failure) -> {
           peer.close();
           return Optional.ofNullable(
@@ -100,7 +106,8 @@ public final class TopologyChecks {
     return source != null && isTarget(source);
   }
 
-  private CompletableFuture<?> checkTarget(CallContext caller, Cluster target, ReplicateConfig after) {
+  private CompletableFuture<?> checkTarget(
+      CallContext caller, Cluster target, ReplicateConfig after) {
     PeerClient peer = new PeerClient(deps, target, ReplicateConfig.NONE);
     return describe(caller, peer, target, after)
         .whenComplete((_, _) -> peer.close())
@@ -118,7 +125,10 @@ public final class TopologyChecks {
   /// accessible.
   CompletableFuture<ClusterState> describe(
       CallContext caller, PeerClient peer, Cluster target, ReplicateConfig topology) {
-    return deps.call(caller, DESCRIBE_TIMEOUT, context -> peer.call(context, new Describe(), ClusterState.class))
+    return deps.call(
+            caller,
+            DESCRIBE_TIMEOUT,
+            context -> peer.call(context, new Describe(), ClusterState.class))
         .exceptionallyCompose(failure ->
             CompletableFuture.failedFuture(
                 DbException.invalid(
@@ -127,15 +137,23 @@ public final class TopologyChecks {
                         + ": "
                         + Futures.errorOf(failure).getMessage())))
         .thenCompose(remote ->
-            deps.call(caller, _ -> deps.loop().blocking(() -> {
-              TargetChecks.require(TargetChecks.mismatch(target, remote, deps.version()));
-              TargetChecks.require(
-                  TargetChecks.lockout(remote, topology, deps.catalog().rbac().current()));
-              return remote; })));
+            deps.call(
+                caller,
+                _ ->
+                    deps.loop()
+                        .blocking(() -> {
+                          TargetChecks.require(
+                              TargetChecks.mismatch(target, remote, deps.version()));
+                          TargetChecks.require(
+                              TargetChecks.lockout(
+                                  remote, topology, deps.catalog().rbac().current()));
+                          return remote;
+                        })));
   }
 
   private CompletableFuture<Void> awaitCatchUp(CallContext context, String target) {
-    return deps.loop().poll(
+    return deps.loop()
+        .poll(
             POLL_INTERVAL,
             patience(context, MAX_CATCH_UP_WAIT),
             () -> switchoverObstacle(target) == null)
@@ -227,15 +245,16 @@ public final class TopologyChecks {
 
   /// Waits until a secondary has received the topology `requested` from its primary.
   public CompletableFuture<Void> awaitArrival(CallContext context, ReplicateConfig requested) {
-    return deps.loop().submit(
-            () -> {
-              deps.state().requireNoRestore();
- deps.rules().check(deps.state().config(), requested);
-              return deps.loop().poll(
+    return deps.loop()
+        .submit(() -> {
+          deps.state().requireNoRestore();
+          deps.rules().check(deps.state().config(), requested);
+          return deps.loop()
+              .poll(
                   POLL_INTERVAL,
                   patience(context, MAX_ARRIVAL_WAIT),
                   () -> isApplied(requested, false) || context.cancellation().isCancelled());
-            })
+        })
         .thenAccept(_ -> {
           if (!isApplied(requested, false)) {
             throw DbException.withExactMessage(
@@ -249,17 +268,19 @@ public final class TopologyChecks {
 
   /// Waits briefly for the links of a new topology, so that a small secondary is usable on return.
   public CompletableFuture<?> awaitLinks(CallContext context) {
-    return deps.loop().poll(
-        POLL_INTERVAL,
-        patience(context, MAX_COPY_WAIT),
-        () ->
-            deps.state().targets().stream()
-                .allMatch(target -> {
-                  Link link = links.apply(target.cluster().id());
-                  return link != null
-                      && (link.isGone()
-                          || link.status().state() == LinkState.NEEDS_RESYNC
-                          || (!target.draining() && link.status().state() == LinkState.STREAMING));
-                }));
+    return deps.loop()
+        .poll(
+            POLL_INTERVAL,
+            patience(context, MAX_COPY_WAIT),
+            () ->
+                deps.state().targets().stream()
+                    .allMatch(target -> {
+                      Link link = links.apply(target.cluster().id());
+                      return link != null
+                          && (link.isGone()
+                              || link.status().state() == LinkState.NEEDS_RESYNC
+                              || (!target.draining()
+                                  && link.status().state() == LinkState.STREAMING));
+                    }));
   }
 }

@@ -71,7 +71,9 @@ final class UnreplicatedWrites {
     if (from.isAfter(log.log().end())) {
       return Futures.done();
     }
-    return deps.retry(caller, context -> deps.wal().readLog(context, new ReadLog(log.pchannel(), from, READ_BYTES)))
+    return deps.retry(
+            caller,
+            context -> deps.wal().readLog(context, new ReadLog(log.pchannel(), from, READ_BYTES)))
         .thenApply(batch -> {
           batch.entries().stream()
               .filter(entry -> entry.tick().isAfter(replicated))

@@ -66,10 +66,13 @@ final class Verifier {
   /// Broadcasts a sync point for the backup of a secondary.
   CompletableFuture<?> broadcastFor(CallContext caller, Link link, long id) {
     return withLink(
-        link, () -> {
+        link,
+        () -> {
           BroadcastGate gate = link.gate();
           gate.holdAfter(id);
-          return deps.call(caller, SyncPoints.MAX_WAIT,
+          return deps.call(
+                  caller,
+                  SyncPoints.MAX_WAIT,
                   call ->
                       syncPoints
                           .broadcast(call, id, Jobs.ALL)
@@ -78,8 +81,7 @@ final class Verifier {
         });
   }
 
-  private <T> CompletableFuture<T> withLink(
-      Link link, Supplier<CompletableFuture<T>> work) {
+  private <T> CompletableFuture<T> withLink(Link link, Supplier<CompletableFuture<T>> work) {
     LinkStatus status = link.status();
     if (status.state() != LinkState.STREAMING) {
       throw DbException.invalid(
@@ -105,7 +107,8 @@ final class Verifier {
             .thenCompose(_ -> deps.call(caller, SyncPoints.MAX_WAIT, point::broadcast));
     return capture
         .thenCompose(_ ->
-            deps.call(caller, SyncPoints.MAX_WAIT, context -> peer.send(context, new AwaitSyncPoint(id))))
+            deps.call(
+                caller, SyncPoints.MAX_WAIT, context -> peer.send(context, new AwaitSyncPoint(id))))
         .whenComplete((_, _) -> gate.release())
         .thenCompose(_ -> compareChecksums(caller, link, peer, id, capture.join()))
         .whenComplete((_, _) -> point.close());
@@ -113,7 +116,9 @@ final class Verifier {
 
   private CompletableFuture<Verification> compareChecksums(
       CallContext caller, Link link, PeerClient peer, long id, SyncPoints.Capture capture) {
-    return deps.call(caller, CHECKSUM_TIMEOUT,
+    return deps.call(
+            caller,
+            CHECKSUM_TIMEOUT,
             context -> peer.call(context, new ComputeChecksums(id), Checksums.class))
         .thenCombine(
             checksums(caller, capture, link.mapping()),
@@ -180,14 +185,15 @@ final class Verifier {
     }
     SyncPoints.Expectation point = syncPoints.expect(id, /* withRetained= */ true, Jobs.NONE);
     announced = point;
-    deps.loop().schedule(
-        MAX_UNCLAIMED,
-        () -> {
-          if (point.equals(announced)) {
-            announced = null;
-            point.close();
-          }
-        });
+    deps.loop()
+        .schedule(
+            MAX_UNCLAIMED,
+            () -> {
+              if (point.equals(announced)) {
+                announced = null;
+                point.close();
+              }
+            });
   }
 
   private SyncPoints.Expectation announced(long id) {
@@ -226,11 +232,15 @@ final class Verifier {
                           .thenAccept(sum -> rows.merge(name, sum, RowChecksum::plus)));
             })
         .thenCompose(
-            _ -> deps.loop().blocking( () -> new Checksums(capture.image().digests(mapping), rows)));
+            _ -> deps.loop().onLoop(deps.loop().blocking(() -> capture.image().digests(mapping))))
+        .thenApply(digests -> new Checksums(digests, rows));
   }
 
   private CompletableFuture<RowChecksum> checksum(
-      CallContext caller, SyncPoints.Capture capture, CollectionMeta collection, SegmentMeta segment) {
+      CallContext caller,
+      SyncPoints.Capture capture,
+      CollectionMeta collection,
+      SegmentMeta segment) {
     DataNodeService.RestoreSegment.Origin request =
         new DataNodeService.RestoreSegment.Origin(
             collection,
@@ -239,6 +249,9 @@ final class Verifier {
                 .filter(delta -> CollectionSegments.mayDeleteFrom(delta, segment))
                 .toList(),
             capture.copyOn(segment.location().vchannel().pchannel()).tick());
-    return deps.retry(caller, CHECKSUM_TIMEOUT, context -> deps.dataNode(nextNode++).checksumSegment(context, request));
+    return deps.retry(
+        caller,
+        CHECKSUM_TIMEOUT,
+        context -> deps.dataNode(nextNode++).checksumSegment(context, request));
   }
 }

@@ -86,7 +86,7 @@ final class ReplicationRouter {
                   alter.forcePromote(),
                   alter.epoch(),
                   alter.copyId(),
- alter.restore());
+                  alter.restore());
           case Message.AlterAccess access ->
               new Message.AlterAccess(
                   access.users().stream()
