@@ -13,6 +13,7 @@ import io.elanus.role.coord.broadcast.BroadcastRouter;
 import io.elanus.role.coord.broadcast.Broadcaster;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.context.MetadataBudget;
+import io.elanus.role.coord.task.Repeat;
 import io.elanus.wire.access.Caller;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageType;
@@ -25,6 +26,7 @@ import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.TsoService;
 import io.elanus.wire.service.TsoService.AllocId;
 import io.elanus.wire.service.TsoService.AllocTimestamp;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -64,6 +66,14 @@ final class DdlRunner {
   /// Returns a scheduler on the broadcaster's event loop.
   Scheduler scheduler() {
     return Scheduler.onLoop(threads, broadcaster.executor());
+  }
+
+  /// [Repeats][Repeat#untilDone] `step` on the broadcaster's event loop, starting after `interval`.
+  CompletableFuture<Void> repeat(
+      String description, Duration interval, Supplier<CompletableFuture<Boolean>> step) {
+    return scheduler()
+        .delay(interval)
+        .thenCompose(_ -> Repeat.untilDone(scheduler(), description, interval, step));
   }
 
   MetadataBudget budget() {

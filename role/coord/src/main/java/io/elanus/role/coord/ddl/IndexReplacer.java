@@ -54,18 +54,21 @@ final class IndexReplacer implements CatalogListener {
   }
 
   private void watch(CollectionId id) {
-    if (catalog.indexes(id).stream().anyMatch(index -> index.replacement() != null)
-        && watched.add(id)) {
+    if (isReplacing(id) && watched.add(id)) {
       runner
-          .scheduler()
-          .delay(CHECK_INTERVAL)
-          .thenRun(() ->
-              Futures.call(() -> check(id))
-                  .whenComplete((_, _) -> {
-                    watched.remove(id);
-                    watch(id);
-                  }));
+          .repeat(
+              "replacing an index of collection " + id,
+              CHECK_INTERVAL,
+              () -> check(id).thenApply(_ -> !isReplacing(id)))
+          .thenRun(() -> {
+            watched.remove(id);
+            watch(id);
+          });
     }
+  }
+
+  private boolean isReplacing(CollectionId id) {
+    return catalog.indexes(id).stream().anyMatch(index -> index.replacement() != null);
   }
 
   private CompletableFuture<Void> check(CollectionId id) {

@@ -5,6 +5,7 @@ import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.context.FencedStore;
 import io.elanus.role.coord.task.DataLoop;
+import io.elanus.role.coord.task.Repeat;
 import io.elanus.wire.codec.WireJson;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,7 +44,7 @@ final class ScrubStore {
   private final Map<String, Scrubber.Finding> findings;
   private Set<String> storedPaths = new TreeSet<>();
   private CompletableFuture<?> lastSave = CompletableFuture.completedFuture(null);
-  private boolean isRetryDue;
+  private CompletableFuture<Void> retries = CompletableFuture.completedFuture(null);
   private boolean hasPosition;
 
   /// Creates a store for `findings`, a live view by path.
@@ -84,24 +85,23 @@ final class ScrubStore {
     hasPosition = position != null;
   }
 
-  /// Stores the losses among the findings, and runs `then` after the first attempt.
-  void saveDamage(Runnable then) {
-    lastSave = lastSave.exceptionally(_ -> null).thenCompose(_ -> loop.submit(this::writeChanges));
-    CompletableFuture<?> save = lastSave;
-    loop.whenComplete(
-        save.thenApply(_ -> true),
-        _ -> {
-          if (save.isCompletedExceptionally() && !isRetryDue) {
-            isRetryDue = true;
-            loop.schedule(RETRY_DELAY, this::retry);
+  /// Stores the losses among the findings, with retries. The future completes normally, on the
+  /// loop, after the first attempt.
+  CompletableFuture<Boolean> saveDamage() {
+    return attemptSave()
+        .exceptionally(_ -> {
+          if (retries.isDone()) {
+            retries =
+                Repeat.untilDone(
+                    loop.scheduler(), "storing the damage", RETRY_DELAY, this::attemptSave);
           }
-          then.run();
+          return false;
         });
   }
 
-  private void retry() {
-    isRetryDue = false;
-    saveDamage(() -> {});
+  private CompletableFuture<Boolean> attemptSave() {
+    lastSave = lastSave.exceptionally(_ -> null).thenCompose(_ -> loop.submit(this::writeChanges));
+    return loop.onLoop(lastSave.thenApply(_ -> true));
   }
 
   private CompletableFuture<Void> writeChanges() {

@@ -15,8 +15,8 @@ import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.DataCoordConfig;
 import io.elanus.role.coord.segment.SchedulerDeps;
 import io.elanus.role.coord.segment.SegmentRecord;
-import io.elanus.role.coord.task.CallOutcome;
 import io.elanus.role.coord.task.DataLoop;
+import io.elanus.role.coord.task.Repeat;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
@@ -33,13 +33,12 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
-import java.util.SequencedMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -99,13 +98,15 @@ public final class Scrubber {
   private final Map<String, Finding> findings = new ConcurrentSkipListMap<>();
   private final ServiceRegistry<QueryNodeService> queryNodes;
 
-  /// The verifications of suspect files by path. The first one is running.
-  private final SequencedMap<String, Runnable> suspects = new LinkedHashMap<>();
+  /// The paths of the suspect files, which are verified one after the other.
+  private final Set<String> suspects = new HashSet<>();
+
+  private CompletableFuture<?> lastSuspect = CompletableFuture.completedFuture(null);
 
   private Pass pass = new Pass();
   private Timers.Cancellable nextPass = () -> {};
   private long attendedUntilNanos;
-  private boolean isPruning;
+  private CompletableFuture<Void> pruning = CompletableFuture.completedFuture(null);
 
   record Finding(CollectionId collection, DataFile file, DbException error) {
     boolean isRebuilt() {
@@ -163,15 +164,15 @@ public final class Scrubber {
       scheduleAfter(RESUME_DELAY, () -> beginPass(position));
       return;
     }
-    loop.whenComplete(
+    loop.finish(
         store
             .get(LAST_PASS_KEY)
             .thenApply(
                 found -> found.map(entry -> WireJson.read(entry.value(), Long.class)).orElse(0L)),
-        outcome -> {
-          long lastMs = outcome instanceof CallOutcome.Success<Long>(var ms) ? ms : 0;
+        (lastMs, error) -> {
           if (!pass.isRunning) {
-            schedulePass(config.interval().minusMillis(Math.abs(loop.wallMs() - lastMs)));
+            long elapsedMs = Math.abs(loop.wallMs() - (error == null ? lastMs : 0));
+            schedulePass(config.interval().minusMillis(elapsedMs));
           }
         });
   }
@@ -191,7 +192,7 @@ public final class Scrubber {
         addSuspect(entry.collection(), file);
       }
     }
-    saved.saveDamage(() -> {});
+    saved.saveDamage();
     startPruning();
   }
 
@@ -295,30 +296,18 @@ public final class Scrubber {
   }
 
   private void addSuspect(CollectionId collection, DataFile file) {
-    boolean isIdle = suspects.isEmpty();
-    Runnable next =
-        () -> {
-          suspects.remove(file.path());
-          verifyNextSuspect();
-        };
-    suspects.putIfAbsent(file.path(), () -> verify(collection, file, _ -> {}, next));
-    if (isIdle) {
-      verifyNextSuspect();
-    }
-  }
-
-  private void verifyNextSuspect() {
-    if (!suspects.isEmpty()) {
-      suspects.firstEntry().getValue().run();
+    if (suspects.add(file.path())) {
+      lastSuspect =
+          lastSuspect
+              .thenCompose(_ -> verify(collection, file, _ -> {}))
+              .handle((_, _) -> suspects.remove(file.path()));
     }
   }
 
   /// Verifies a damaged file once more. Fails with PARAMETER_INVALID unless it is still damaged.
   CompletableFuture<Finding> confirmLoss(String path) {
     Finding known = requireLoss(path);
-    CompletableFuture<Void> verified = new CompletableFuture<>();
-    verify(known.collection(), known.file(), _ -> {}, () -> verified.complete(null));
-    return verified.thenApply(_ -> requireLoss(path));
+    return verify(known.collection(), known.file(), _ -> {}).thenApply(_ -> requireLoss(path));
   }
 
   private Finding requireLoss(String path) {
@@ -367,45 +356,50 @@ public final class Scrubber {
         collection, state.records(), state.deltas(), deps.catalog().snapshots(id));
   }
 
-  private void verify(CollectionId collection, DataFile file, LongConsumer onRead, Runnable then) {
-    loop.runBlocking(
-        () -> {
+  /// Verifies a file. The future completes on the loop, once a change of its state is recorded.
+  private CompletableFuture<?> verify(CollectionId collection, DataFile file, LongConsumer onRead) {
+    CompletableFuture<Boolean> hasChanged = new CompletableFuture<>();
+    loop.finish(
+        loop.blocking(() -> {
           verifier.verify(
               file.format(), file.path(), file.summary(), onRead.andThen(readBytes::increment));
           return true;
-        },
-        outcome -> {
-          if (outcome instanceof CallOutcome.Failure<Boolean>(var error)) {
+        }),
+        (_, error) -> {
+          if (error != null) {
             onFailure(new Finding(collection, file, error));
-          } else if (findings.remove(file.path()) == null) {
-            then.run();
-            return;
           }
-          quarantine(file, () -> saved.saveDamage(then));
+          hasChanged.complete(error != null || findings.remove(file.path()) != null);
         });
+    return hasChanged.thenCompose(
+        changed -> changed ? quarantine(file).thenCompose(_ -> saved.saveDamage()) : hasChanged);
   }
 
-  /// Tells all QueryNodes of a damaged segment, until they have responded or left.
-  private void quarantine(DataFile file, Runnable then) {
+  /// Tells all QueryNodes of a damaged segment, until they have responded or left. The future
+  /// completes after the first attempt.
+  private CompletableFuture<Void> quarantine(DataFile file) {
+    CompletableFuture<Void> attempted = new CompletableFuture<>();
+    Repeat.untilDone(
+        loop.scheduler(),
+        "quarantining " + file.path(),
+        PRUNE_INTERVAL,
+        () -> attemptQuarantine(file).whenComplete((_, _) -> attempted.complete(null)));
+    return attempted;
+  }
+
+  private CompletableFuture<Boolean> attemptQuarantine(DataFile file) {
     Finding finding = findings.get(file.path());
     SegmentMeta segment = file.segment();
     if (finding == null || !finding.isLoss() || segment == null) {
-      then.run();
-      return;
+      return CompletableFuture.completedFuture(true);
     }
-    loop.call(
+    return loop.rpc(
         "quarantine segment " + segment.id(),
         QUARANTINE_TIMEOUT,
         context ->
             Futures.allOf(
                     queryNodes.nodes(), node -> queryNodes.node(node).quarantine(context, segment))
-                .thenApply(_ -> true),
-        outcome -> {
-          if (outcome instanceof CallOutcome.Failure<Boolean>) {
-            loop.schedule(PRUNE_INTERVAL, () -> quarantine(file, () -> {}));
-          }
-          then.run();
-        });
+                .thenApply(_ -> true));
   }
 
   private void onFailure(Finding finding) {
@@ -423,7 +417,7 @@ public final class Scrubber {
         .log("file failed verification");
     if (finding.isRebuilt()) {
       rebuildIndex.accept(Objects.requireNonNull(file.segment()), file.path());
-    } else if (!isPruning) {
+    } else if (pruning.isDone()) {
       // A successor repeats the pass soon, because only some of the findings are stored.
       store.delete(LAST_PASS_KEY);
       if (!pass.isRunning) {
@@ -434,10 +428,12 @@ public final class Scrubber {
   }
 
   private void startPruning() {
-    isPruning = true;
-    loop.scheduler()
-        .poll(PRUNE_INTERVAL, this::prune, () -> false)
-        .thenRun(() -> isPruning = false);
+    pruning =
+        Repeat.untilDone(
+            loop.scheduler(),
+            "pruning the damage",
+            PRUNE_INTERVAL,
+            () -> CompletableFuture.completedFuture(prune()));
   }
 
   private boolean isReferenced(Finding finding) {
@@ -462,7 +458,7 @@ public final class Scrubber {
                     .computeIfAbsent(each.collection(), this::filesOf)
                     .containsKey(each.file().path());
     if (findings.values().removeIf(isDropped)) {
-      saved.saveDamage(() -> {});
+      saved.saveDamage();
     }
     return findings.values().stream().noneMatch(Finding::isLoss);
   }
@@ -510,7 +506,8 @@ public final class Scrubber {
       if (files.hasNext()) {
         long before = bytes.get();
         DataFile file = files.next();
-        verify(current, file, this::onRead, () -> onVerified(file, bytes.get() - before));
+        loop.finish(
+            verify(current, file, this::onRead), (_, _) -> onVerified(file, bytes.get() - before));
       } else {
         finish();
       }
