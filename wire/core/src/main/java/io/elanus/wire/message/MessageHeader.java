@@ -124,6 +124,11 @@ public record MessageHeader(
     return withProperty(RECEIPT, Base64.getEncoder().encodeToString(out.toArray()));
   }
 
+  /// Returns a copy whose idempotency key belongs to `user`, or this header if that is empty.
+  public MessageHeader withIdempotencyUser(String user) {
+    return user.isEmpty() ? this : withProperty(IDEMPOTENCY_USER, user);
+  }
+
   /// Returns the receipt of an idempotent write, also a replicated one, or null.
   public @Nullable WriteReceipt receipt() {
     String text = properties.get(RECEIPT);

@@ -17,8 +17,8 @@ import io.elanus.base.time.HybridTs;
 /// @param tick the time tick of the write; zero until it is appended
 public record WriteReceipt(
     Key key, long digest, long firstId, int deleted, byte[] skipped, HybridTs tick) {
-  /// The size of a receipt and its entry in a hash map, without `skipped`.
-  private static final int HEAP_BYTES = 200;
+  /// The size of a receipt and its entries in three hash maps, without `skipped`.
+  private static final int HEAP_BYTES = 300;
 
   /// A 128-bit hash in its `high` and `low` halves.
   public record Key(long high, long low) {}

@@ -121,7 +121,8 @@ final class IdempotentWrite {
                 collection.id(), Message.Delete.ALL_PARTITIONS, WriteSteps.noKeys(collection))
             : bodies.getFirst();
     return Stream.concat(
-            Stream.of(new WalMessage(header.withReceipt(receipt), first)),
+            Stream.of(
+                new WalMessage(header.withReceipt(receipt).withIdempotencyUser(key.user()), first)),
             bodies.stream().skip(1).map(body -> new WalMessage(header, body)))
         .toList();
   }

@@ -24,7 +24,7 @@ import java.util.stream.IntStream;
 ///
 /// @param hash covers the client's key, the user, the operation and the collection id
 /// @param digest covers the payload. It need not resist attacks, because keys are scoped by user.
-record WriteKey(WriteReceipt.Key hash, long digest) {
+record WriteKey(WriteReceipt.Key hash, long digest, String user) {
   private static final int MAX_LENGTH = 256;
   private static final int BUFFER_BYTES = 8192;
 
@@ -73,7 +73,8 @@ record WriteKey(WriteReceipt.Key hash, long digest) {
     return new WriteKey(
         new WriteReceipt.Key(
             HexFormat.fromHexDigitsToLong(hex, 0, 16), HexFormat.fromHexDigitsToLong(hex, 16, 32)),
-        digest);
+        digest,
+        context.caller().user());
   }
 
   /// Hashes the columns in the order of their names.
@@ -110,6 +111,6 @@ record WriteKey(WriteReceipt.Key hash, long digest) {
 
   /// Returns the identity of a further write of the same request.
   WriteKey next() {
-    return new WriteKey(new WriteReceipt.Key(hash.high() + 1, hash.low()), digest);
+    return new WriteKey(new WriteReceipt.Key(hash.high() + 1, hash.low()), digest, user);
   }
 }

@@ -30,7 +30,7 @@ public final class WalMemory {
   private final MemoryGate flushes;
   private final Reservation cache;
   private final Reservation deletes;
-  private final Reservation receipts;
+  private final ReceiptMemory receipts;
   private final AtomicLong bufferedRowBytes = new AtomicLong();
 
   public WalMemory(GrowingRowStore growingRows) {
@@ -46,7 +46,7 @@ public final class WalMemory {
     this.flushes = new MemoryGate(pool.open("flushes"), MAX_CONCURRENT_IO);
     this.cache = pool.open("the WAL tail");
     this.deletes = pool.open("buffered deletes");
-    this.receipts = budget.pool(MemoryUse.METADATA).open("idempotency keys");
+    this.receipts = new ReceiptMemory(budget.pool(MemoryUse.METADATA).open("idempotency keys"));
   }
 
   public MemoryBudget budget() {
@@ -97,8 +97,8 @@ public final class WalMemory {
     return deletes;
   }
 
-  /// Returns the reservation for the receipts of idempotent writes.
-  public Reservation receipts() {
+  /// Returns the memory for the receipts of idempotent writes.
+  public ReceiptMemory receipts() {
     return receipts;
   }
 

@@ -17,7 +17,6 @@ import io.elanus.engine.storage.meta.Txn;
 import io.elanus.engine.storage.meta.TxnSplitter;
 import io.elanus.role.streaming.shard.ChannelState;
 import io.elanus.wire.codec.WireJson;
-import io.elanus.wire.message.WriteReceipt;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -40,7 +39,7 @@ import java.util.zip.GZIPOutputStream;
 /// | --- | --- |
 /// | `streaming/<pchannel>/owner` | the owner's term in decimal |
 /// | `streaming/<pchannel>/state` | [ChannelState.Snapshot] as gzipped JSON |
-/// | `streaming/<pchannel>/receipts/<tick>` | encoded [WriteReceipt]s up to that tick |
+/// | `streaming/<pchannel>/receipts/<tick>` | encoded [OwnedReceipt]s up to that tick |
 /// | `streaming/<pchannel>/flush/<vchannel>` | [FlushPoint] as JSON |
 ///
 /// Thread-safe.
@@ -68,7 +67,7 @@ public final class RecoveryStore {
   public record Checkpoint(
       ChannelState.Snapshot state,
       SortedMap<VChannel, FlushPoint> flushPoints,
-      List<WriteReceipt> receipts) {}
+      List<OwnedReceipt> receipts) {}
 
   /// Claims ownership for this term and reads the last checkpoint. Fails with CHANNEL_NOT_AVAILABLE
   /// if a higher term owns the channel.
@@ -116,7 +115,7 @@ public final class RecoveryStore {
   private Checkpoint decode(RangeResult range) {
     ChannelState.Snapshot state = ChannelState.Snapshot.EMPTY;
     SortedMap<VChannel, FlushPoint> points = new TreeMap<>();
-    List<WriteReceipt> receipts = new ArrayList<>();
+    List<OwnedReceipt> receipts = new ArrayList<>();
     for (KeyValue entry : range.entries()) {
       String name = entry.key().substring(prefix.length());
       if (name.equals("state")) {
@@ -126,7 +125,7 @@ public final class RecoveryStore {
         points.put(point.vchannel(), point);
       } else if (name.startsWith(RECEIPTS)) {
         for (ByteReader in = new ByteReader(entry.value()); in.remaining() > 0; ) {
-          receipts.add(WriteReceipt.readFrom(in));
+          receipts.add(OwnedReceipt.readFrom(in));
         }
       }
     }
@@ -178,18 +177,23 @@ public final class RecoveryStore {
     return Futures.allOf(TxnSplitter.split(all.build(), Txn.builder().build()), this::write);
   }
 
-  /// Writes the chunks in order, so that the stored receipts never have a gap.
+  /// Writes the chunks in order, so that the stored receipts never have a gap. Each atomically
+  /// replaces the chunks that end within its range of ticks.
   CompletableFuture<Void> saveReceipts(IdempotencyWindow.Changes changes) {
     CompletableFuture<Void> saved = deleteReceiptsBefore(changes.oldest());
-    for (Iterator<WriteReceipt> rest = changes.added().iterator(); rest.hasNext(); ) {
+    String previousKey = receiptsKey(changes.after());
+    for (Iterator<OwnedReceipt> rest = changes.added().iterator(); rest.hasNext(); ) {
       ByteWriter chunk = new ByteWriter(1024);
-      WriteReceipt last;
+      OwnedReceipt last;
       do {
         last = rest.next();
         last.writeTo(chunk);
       } while (rest.hasNext() && chunk.size() < RECEIPT_CHUNK_BYTES);
-      Txn put = Txn.put(receiptsKey(last.tick()), chunk.toArray());
-      saved = saved.thenCompose(_ -> write(put));
+      String key = receiptsKey(last.receipt().tick());
+      KeyRange between = new KeyRange(previousKey + "/", key);
+      Txn replace = Txn.builder().put(key, chunk.toArray()).delete(between).build();
+      saved = saved.thenCompose(_ -> write(replace));
+      previousKey = key;
     }
     return saved;
   }
