@@ -28,7 +28,7 @@ public final class Execution {
   private static final CompletableFuture<Void> GRANTED = CompletableFuture.completedFuture(null);
 
   private final FairPool pool;
-  private final Object fairnessKey;
+  private final FairKey fairnessKey;
   private final Cancellation cancellation;
   private final Reservation memory;
   private long usedBytes;
@@ -38,10 +38,10 @@ public final class Execution {
 
   /// Creates an execution.
   ///
-  /// @param fairnessKey selects the queue of `pool`; usually the collection id
+  /// @param fairnessKey selects the queue of `pool`
   /// @param memory the reservation of the enclosing request
   public Execution(
-      FairPool pool, Object fairnessKey, Cancellation cancellation, Reservation memory) {
+      FairPool pool, FairKey fairnessKey, Cancellation cancellation, Reservation memory) {
     this.pool = pool;
     this.fairnessKey = fairnessKey;
     this.cancellation = cancellation;

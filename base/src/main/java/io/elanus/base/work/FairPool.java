@@ -6,20 +6,15 @@ import io.elanus.base.loop.Threads;
 import io.elanus.base.loop.WorkPool;
 import io.elanus.base.memory.DiskWait;
 import io.elanus.base.time.Clock;
-import java.util.HashMap;
-import java.util.LinkedHashSet;
-import java.util.Map;
-import java.util.SequencedSet;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/// A pool for CPU work in which the tasks of one key, usually a collection, cannot starve those of
-/// another.
+/// A pool for CPU work in which the tasks of one tenant cannot starve those of another, nor the
+/// tasks of one lane those of the tenant's other lanes.
 ///
-/// Each key has its own bounded queue, and the queues are served round-robin. When all regular
-/// threads are busy, a key with no running task gets a spare thread, so the operating system gives
-/// it time slices however long the other tasks run.
+/// Each lane has a bounded queue in a [FairQueue]. When all regular threads are busy, a lane with
+/// no running task gets a spare thread, so the operating system gives it time slices however long
+/// the other tasks run. A tenant gets only a few of the spare threads.
 ///
 /// While a task waits for the disk (see [DiskWait]), a *substitute* thread runs other tasks in its
 /// place. Without such waits, no substitute is ever started.
@@ -28,24 +23,16 @@ import org.jspecify.annotations.Nullable;
 public final class FairPool implements AutoCloseable {
   static final int SPARE_THREADS = 32;
 
-  /// The queued and running tasks of one key.
-  private static final class Lane {
-    final Object key;
-    final SequencedSet<Task> queue = new LinkedHashSet<>();
-    int running;
-
-    Lane(Object key) {
-      this.key = key;
-    }
-  }
+  /// The default number of spare threads that one tenant can use.
+  public static final int SPARES_PER_TENANT = 4;
 
   private static final class Task {
-    final Lane lane;
+    final FairKey key;
     final Runnable body;
     volatile Cancellation.@Nullable Registration registration;
 
-    Task(Lane lane, Runnable body) {
-      this.lane = lane;
+    Task(FairKey key, Runnable body) {
+      this.key = key;
       this.body = body;
     }
   }
@@ -96,24 +83,29 @@ public final class FairPool implements AutoCloseable {
   private final Workers spare;
   private final Threads source;
   private final int queueBound;
-  private final Map<Object, Lane> lanes = new HashMap<>();
-
-  /// The lanes with queued tasks, least recently served first.
-  private final SequencedSet<Lane> waiting = new LinkedHashSet<>();
-
-  private final AtomicInteger queued = new AtomicInteger();
+  private final int sparesPerTenant;
+  private final FairQueue<Task> waiting = new FairQueue<>();
+  private final Shares runningByLane = new Shares();
+  private final Shares runningByTenant = new Shares();
+  private final Shares sparesByTenant = new Shares();
 
   /// The number of regular and substitute threads that wait for the disk.
   private int blocked;
 
-  /// Creates a pool of `size` regular threads that queues up to `queueBound` tasks per key.
+  /// Creates a pool of `size` regular threads that queues up to `queueBound` tasks per lane.
   public FairPool(Threads threads, String name, int size, int queueBound) {
-    this(threads, name, size, queueBound, /* remoteWaits= */ 0);
+    this(threads, name, size, queueBound, /* remoteWaits= */ 0, SPARES_PER_TENANT);
   }
 
   /// Creates a pool with substitutes for `remoteWaits` further threads, which wait for a remote
-  /// store.
-  public FairPool(Threads threads, String name, int size, int queueBound, int remoteWaits) {
+  /// store, and with up to `sparesPerTenant` spare threads for each tenant.
+  public FairPool(
+      Threads threads,
+      String name,
+      int size,
+      int queueBound,
+      int remoteWaits,
+      int sparesPerTenant) {
     this.regular = new Workers(threads.pool(name, size, size));
     this.spare = new Workers(threads.pool(name + "/spare", SPARE_THREADS, SPARE_THREADS));
     int maxSubstitutes = Math.max(size, SPARE_THREADS) + remoteWaits;
@@ -121,26 +113,23 @@ public final class FairPool implements AutoCloseable {
         new Workers(threads.pool(name + "/substitute", maxSubstitutes, maxSubstitutes));
     this.source = threads;
     this.queueBound = queueBound;
+    this.sparesPerTenant = sparesPerTenant;
   }
 
   /// Runs `body` exactly once. If it is cancelled while queued, it runs immediately on the
   /// cancelling thread, so it must start by checking `cancellation`.
   ///
-  /// @throws RejectedExecutionException if the key's queue is full or the pool is closed
-  public void execute(Object key, Cancellation cancellation, Runnable body) {
-    Task task;
+  /// @throws RejectedExecutionException if the lane's queue is full or the pool is closed
+  public void execute(FairKey key, Cancellation cancellation, Runnable body) {
+    Task task = new Task(key, body);
     Workers workers;
     synchronized (this) {
-      Lane lane = lanes.computeIfAbsent(key, Lane::new);
-      task = new Task(lane, body);
-      workers = workersFor(lane);
+      workers = workersFor(key);
       if (workers != null) {
         workers.busy++;
-        lane.running++;
-      } else if (lane.queue.size() < queueBound) {
-        lane.queue.add(task);
-        waiting.add(lane);
-        queued.incrementAndGet();
+        countRunning(workers, key, 1);
+      } else if (waiting.weight(key) < queueBound) {
+        waiting.add(key, task);
       } else {
         throw new RejectedExecutionException(
             regular.pool.name() + ": queue of " + queueBound + " is full");
@@ -158,15 +147,31 @@ public final class FairPool implements AutoCloseable {
     }
   }
 
-  /// Returns the threads of which one can start a task of `lane` now, or null.
-  private @Nullable Workers workersFor(Lane lane) {
+  /// Returns the threads of which one can start a task of `key` now, or null.
+  private @Nullable Workers workersFor(FairKey key) {
     if (regular.idle() > 0) {
       return regular;
     }
     if (waiting.isEmpty() && needsSubstitute()) {
       return substitutes;
     }
-    return lane.running == 0 && spare.idle() > 0 ? spare : null;
+    return isStarved(key) && mayTakeSpare(key.tenant()) && spare.idle() > 0 ? spare : null;
+  }
+
+  private boolean isStarved(FairKey key) {
+    return runningByLane.of(key) == 0;
+  }
+
+  private boolean mayTakeSpare(Object tenant) {
+    return sparesByTenant.of(tenant) < sparesPerTenant;
+  }
+
+  private void countRunning(Workers workers, FairKey key, int change) {
+    runningByLane.add(key, change);
+    runningByTenant.add(key.tenant(), change);
+    if (workers == spare) {
+      sparesByTenant.add(key.tenant(), change);
+    }
   }
 
   private boolean needsSubstitute() {
@@ -174,18 +179,16 @@ public final class FairPool implements AutoCloseable {
   }
 
   /// Runs `body` if a regular thread is idle, and returns whether one was.
-  public boolean executeIfIdle(Object key, Runnable body) {
-    Task task;
+  public boolean executeIfIdle(FairKey key, Runnable body) {
     synchronized (this) {
       if (regular.idle() == 0) {
         return false;
       }
-      task = new Task(lanes.computeIfAbsent(key, Lane::new), body);
       regular.busy++;
-      task.lane.running++;
+      countRunning(regular, key, 1);
     }
     try {
-      start(regular, task);
+      start(regular, new Task(key, body));
       return true;
     } catch (RejectedExecutionException e) {
       return false; // The pool is closed.
@@ -198,8 +201,7 @@ public final class FairPool implements AutoCloseable {
     } catch (RejectedExecutionException e) {
       synchronized (this) {
         workers.busy--;
-        task.lane.running--;
-        removeIfUnused(task.lane);
+        countRunning(workers, task.key, -1);
       }
       throw e;
     }
@@ -225,7 +227,7 @@ public final class FairPool implements AutoCloseable {
         try {
           task.body.run();
         } finally {
-          task = next(workers, task.lane);
+          task = next(workers, task.key);
         }
       }
     } finally {
@@ -237,55 +239,35 @@ public final class FairPool implements AutoCloseable {
 
   /// Returns the next task for a thread that completed a task of the lane `finished`, or null if
   /// the thread becomes idle.
-  private synchronized @Nullable Task next(Workers workers, Lane finished) {
-    finished.running--;
-    removeIfUnused(finished);
+  private synchronized @Nullable Task next(Workers workers, FairKey finished) {
+    countRunning(workers, finished, -1);
     return take(workers);
   }
 
   private synchronized @Nullable Task take(Workers workers) {
-    Lane lane = findStarvedLane();
-    boolean hasCore = workers == regular || (workers == substitutes && substitutes.busy <= blocked);
-    if (lane == null && hasCore && !waiting.isEmpty()) {
-      lane = waiting.getFirst();
+    Task task = waiting.poll(tenant -> runningByTenant.of(tenant) == 0, _ -> true);
+    if (task == null && workers == spare) {
+      task = waiting.poll(this::mayTakeSpare, this::isStarved);
+    } else if (task == null && (workers == regular || substitutes.busy <= blocked)) {
+      task = pollNextTenant();
     }
-    if (lane == null) {
+    if (task == null) {
       workers.busy--;
-      return null;
+    } else {
+      countRunning(workers, task.key, 1);
     }
-    Task task = lane.queue.getFirst();
-    lane.running++;
-    waiting.addLast(lane);
-    dequeue(task);
     return task;
   }
 
-  /// Returns a lane with queued tasks but no running task, or null.
-  private @Nullable Lane findStarvedLane() {
-    for (Lane lane : waiting) {
-      if (lane.running == 0) {
-        return lane;
-      }
-    }
-    return null;
+  /// Returns a task of the tenant whose turn it is, preferably of a lane with no running task.
+  private @Nullable Task pollNextTenant() {
+    Task next = waiting.peek();
+    Task starved = next == null ? null : waiting.poll(next.key.tenant()::equals, this::isStarved);
+    return starved != null ? starved : waiting.poll();
   }
 
   private synchronized boolean dequeue(Task task) {
-    if (!task.lane.queue.remove(task)) {
-      return false;
-    }
-    queued.decrementAndGet();
-    if (task.lane.queue.isEmpty()) {
-      waiting.remove(task.lane);
-      removeIfUnused(task.lane);
-    }
-    return true;
-  }
-
-  private void removeIfUnused(Lane lane) {
-    if (lane.running == 0 && lane.queue.isEmpty()) {
-      lanes.remove(lane.key);
-    }
+    return waiting.remove(task.key, task);
   }
 
   /// Returns the number of regular threads.
@@ -294,8 +276,8 @@ public final class FairPool implements AutoCloseable {
   }
 
   /// Returns the number of tasks that wait for a thread.
-  public int queued() {
-    return queued.get();
+  public synchronized int queued() {
+    return (int) waiting.weight();
   }
 
   /// Returns the number of tasks that run or wait.

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.work.Execution;
+import io.elanus.base.work.FairKey;
 import io.elanus.base.work.FairPool;
 import io.elanus.base.work.WorkScope;
 import org.junit.jupiter.api.Test;
@@ -58,7 +59,7 @@ class SharedCacheTest {
     Reservation memory = MemoryBudget.unlimited().pool(MemoryUse.REQUESTS).open("test");
     try (FairPool pool = new FairPool(new SystemThreads("test", (_, _) -> {}), "test", 1, 1)) {
       for (String built : new String[] {"first", "second"}) {
-        Execution request = new Execution(pool, "key", Cancellation.NONE, memory);
+        Execution request = new Execution(pool, FairKey.of("key"), Cancellation.NONE, memory);
         try (var _ = request.enter()) {
           String value =
               cache.get(

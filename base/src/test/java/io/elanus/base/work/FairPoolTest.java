@@ -33,12 +33,12 @@ class FairPoolTest {
 
   /// Submits a task that blocks until `end` completes.
   private void occupy(Object key) {
-    pool.execute(key, Cancellation.NONE, end::join);
+    pool.execute(FairKey.of(key), Cancellation.NONE, end::join);
   }
 
   private CompletableFuture<Boolean> submit(Object key, Cancellation cancellation) {
     CompletableFuture<Boolean> ran = new CompletableFuture<>();
-    pool.execute(key, cancellation, () -> ran.complete(true));
+    pool.execute(FairKey.of(key), cancellation, () -> ran.complete(true));
     return ran;
   }
 
@@ -61,7 +61,7 @@ class FairPoolTest {
     CompletableFuture<Boolean> read = new CompletableFuture<>();
     CompletableFuture<Boolean> resumed = new CompletableFuture<>();
     pool.execute(
-        "a",
+        FairKey.of("a"),
         Cancellation.NONE,
         () -> {
           miss.join();
@@ -87,13 +87,13 @@ class FairPoolTest {
   @Test
   void servesKeysRoundRobinWithoutSpareThreads() {
     CompletableFuture<Boolean> gate = new CompletableFuture<>();
-    pool.execute("gate", Cancellation.NONE, gate::join);
+    pool.execute(FairKey.of("gate"), Cancellation.NONE, gate::join);
     for (int key = 0; key < FairPool.SPARE_THREADS; key++) {
       occupy(key);
     }
     List<String> order = new ArrayList<>();
     for (String key : List.of("a", "a", "a", "b", "b")) {
-      pool.execute(key, Cancellation.NONE, () -> order.add(key));
+      pool.execute(FairKey.of(key), Cancellation.NONE, () -> order.add(key));
     }
     CompletableFuture<Boolean> last = submit("b", Cancellation.NONE);
 
@@ -101,6 +101,17 @@ class FairPoolTest {
 
     assertThat(last).succeedsWithin(TIMEOUT);
     assertThat(order).containsExactly("a", "b", "a", "b", "a");
+  }
+
+  @Test
+  void tenantWithManyLanesLeavesSpareThreadsToOthers() {
+    int lanes = 2 * FairPool.SPARE_THREADS;
+    for (int lane = 0; lane < lanes; lane++) {
+      pool.execute(FairKey.of("ann", lane), Cancellation.NONE, end::join);
+    }
+
+    assertThat(pool.queued()).isEqualTo(lanes - 1 - FairPool.SPARES_PER_TENANT);
+    assertThat(submit("bob", Cancellation.NONE)).succeedsWithin(TIMEOUT);
   }
 
   @Test
@@ -119,7 +130,7 @@ class FairPoolTest {
   @Test
   void runsNextTaskAfterFailure() {
     pool.execute(
-        "a",
+        FairKey.of("a"),
         Cancellation.NONE,
         () -> {
           end.join();

@@ -91,7 +91,13 @@ public record Host(
   FairPool newSearchPool(boolean remoteSegments) {
     int cores = Runtime.getRuntime().availableProcessors();
     int maxWaiting = remoteSegments ? BlockCache.MAX_WAITING_THREADS : 0;
-    return new FairPool(threads, "query/search", cores, SEARCH_QUEUE_CAPACITY, maxWaiting);
+    return new FairPool(
+        threads,
+        "query/search",
+        cores,
+        SEARCH_QUEUE_CAPACITY,
+        maxWaiting,
+        FairPool.SPARES_PER_TENANT);
   }
 
   InferenceRuntime newModels(NodeSettings settings) {

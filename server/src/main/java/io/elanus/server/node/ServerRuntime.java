@@ -9,6 +9,7 @@ import io.elanus.base.random.Rng;
 import io.elanus.base.time.SteadyClock;
 import io.elanus.base.time.SystemClock;
 import io.elanus.base.trace.Tracer;
+import io.elanus.base.work.FairKey;
 import io.elanus.base.work.FairPool;
 import io.elanus.engine.log.WalBackend;
 import io.elanus.frontend.accesslog.AccessLog;
@@ -285,7 +286,7 @@ final class ServerRuntime implements AutoCloseable {
     FairPool largeRequests =
         register(new FairPool(threads(), "proxy/large", /* size= */ 2, /* queueBound= */ 1024));
     Function<Object, Executor> largeRequestExecutors =
-        client -> task -> largeRequests.execute(client, Cancellation.NONE, task);
+        client -> task -> largeRequests.execute(FairKey.of(client), Cancellation.NONE, task);
     grpcHealth = register(new GrpcHealth(status, threads()));
     ProxyInfo info =
         new ProxyInfo(

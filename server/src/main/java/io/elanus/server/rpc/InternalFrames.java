@@ -35,10 +35,10 @@ import org.slf4j.LoggerFactory;
 ///          string  idempotency key
 ///          string  W3C traceparent, empty if not traced
 ///          i64     nanoseconds until the deadline, -1 for none
-///          u8      has caller (only DDL requests do), [caller]
+///          u8      has caller, [caller]
 ///          body
 /// caller:  string  user
-///          varint  number of name bindings, each:
+///          varint  number of name bindings (only DDL requests have any), each:
 ///            string database, u8 has collection, [string collection], i64 id
 /// success: u8 0, body
 /// failure: u8 1, varint error code, u8 flags (1 input error, 2 retriable), string message
@@ -84,13 +84,15 @@ final class InternalFrames {
       ByteWriter out, CallContext context, Object body, Class<?> type, Clock clock) {
     long remaining =
         context.deadline().isNone() ? NO_DEADLINE : context.deadline().remaining(clock).toNanos();
+    boolean isDdl = body instanceof DdlRequest;
+    boolean hasCaller = isDdl || !context.caller().user().isEmpty();
     out.string(context.requestId())
         .string(context.idempotencyKey())
         .string(context.span().traceparent())
         .i64(remaining)
-        .u8(body instanceof DdlRequest ? 1 : 0);
-    if (body instanceof DdlRequest) {
-      writeCaller(out, context.caller());
+        .u8(hasCaller ? 1 : 0);
+    if (hasCaller) {
+      writeCaller(out, isDdl ? context.caller() : context.caller().unbound());
     }
     return InternalBody.encode(out, body, type);
   }

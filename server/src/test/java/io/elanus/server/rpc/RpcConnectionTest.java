@@ -315,6 +315,35 @@ class RpcConnectionTest {
   }
 
   @Test
+  void readCarriesOnlyItsUser() {
+    Caller sent = new Caller("ann", Operation.of("Query"), "d");
+    sent.bind(new Caller.Name("d", "a"), 2);
+    CompletableFuture<Caller> received = new CompletableFuture<>();
+    Object node =
+        Proxy.newProxyInstance(
+            QueryNodeService.class.getClassLoader(),
+            new Class<?>[] {QueryNodeService.class},
+            (_, _, arguments) -> {
+              received.complete(((CallContext) arguments[0]).caller());
+              return CompletableFuture.failedFuture(DbException.of(ErrorCode.SEGMENT_NOT_LOADED));
+            });
+    int port = serving.listen(serving.services().serve(QueryNodeService.class, node)).port();
+    var request =
+        new QueryNodeService.FetchRows(
+            new QueryNodeService.RowRef[0], List.of(), OutputLimit.LARGEST);
+
+    calling
+        .connect(port)
+        .client(QueryNodeService.class)
+        .fetch(CONTEXT.withCaller(sent), request)
+        .exceptionally(_ -> null)
+        .join();
+
+    assertThat(received.resultNow().user()).isEqualTo("ann");
+    assertThat(received.resultNow().bindings()).isEmpty();
+  }
+
+  @Test
   void propagatesReadCancellation() {
     assertCancelledRemotely(
         QueryNodeService.class,

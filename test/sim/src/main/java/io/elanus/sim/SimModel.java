@@ -1,7 +1,7 @@
 package io.elanus.sim;
 
-import io.elanus.base.time.Deadline;
 import io.elanus.common.inference.Embedder;
+import io.elanus.wire.service.CallContext;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -17,7 +17,7 @@ enum SimModel implements Embedder {
 
   @Override
   public CompletableFuture<List<float[]>> embed(
-      List<String> texts, boolean areQueries, Deadline deadline) {
+      List<String> texts, boolean areQueries, CallContext context) {
     return CompletableFuture.completedFuture(
         texts.stream().map(text -> new float[] {text.length(), 0}).toList());
   }

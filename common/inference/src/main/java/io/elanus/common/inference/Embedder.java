@@ -1,6 +1,6 @@
 package io.elanus.common.inference;
 
-import io.elanus.base.time.Deadline;
+import io.elanus.wire.service.CallContext;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -11,10 +11,12 @@ public interface Embedder {
   /// Returns the maximum number of texts in one client request.
   int maxTexts();
 
-  /// Returns one vector per text, in input order. Fails with DEADLINE_EXCEEDED if `deadline` passes
-  /// before a batch starts, or with the error of the model.
+  /// Returns one vector per text, in input order. Fails with DEADLINE_EXCEEDED if the deadline
+  /// passes before a batch starts, with the reason of a cancellation, or with the error of the
+  /// model.
   ///
   /// @param areQueries true for search queries and false for documents, which asymmetric models
   ///   embed differently
-  CompletableFuture<List<float[]>> embed(List<String> texts, boolean areQueries, Deadline deadline);
+  CompletableFuture<List<float[]>> embed(
+      List<String> texts, boolean areQueries, CallContext context);
 }

@@ -1,7 +1,7 @@
 package io.elanus.common.inference;
 
-import io.elanus.base.time.Deadline;
 import io.elanus.engine.model.LocalModels;
+import io.elanus.wire.service.CallContext;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -9,6 +9,11 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// Thread-safe.
 record LocalEmbedder(LocalModels models, EmbeddingParams params, int dim) implements Embedder {
+  static LocalModels.Call callOf(CallContext context) {
+    return new LocalModels.Call(
+        context.caller().user(), context.deadline(), context.cancellation());
+  }
+
   @Override
   public int maxTexts() {
     return Integer.MAX_VALUE; // Bounded only by the request's size and deadline.
@@ -16,12 +21,12 @@ record LocalEmbedder(LocalModels models, EmbeddingParams params, int dim) implem
 
   @Override
   public CompletableFuture<List<float[]>> embed(
-      List<String> texts, boolean areQueries, Deadline deadline) {
+      List<String> texts, boolean areQueries, CallContext context) {
     return models.embed(
         params.required("model_name"),
         params.prompt(areQueries),
         texts,
-        deadline,
+        callOf(context),
         vector -> TextEmbeddings.checkDimension(vector, dim));
   }
 }

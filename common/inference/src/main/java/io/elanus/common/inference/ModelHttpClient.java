@@ -1,15 +1,16 @@
 package io.elanus.common.inference;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
-import io.elanus.base.time.Deadline;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.Timers;
 import io.elanus.common.ingest.JsonHeapEstimator;
 import io.elanus.wire.codec.BoundedJsonFactory;
+import io.elanus.wire.service.CallContext;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -81,9 +82,10 @@ final class ModelHttpClient implements AutoCloseable {
 
   /// Sends `body` and returns the parsed response. Fails with SERVICE_UNAVAILABLE once the retries
   /// are exhausted, with FUNCTION_FAILED if the provider rejects the request, or with
-  /// DEADLINE_EXCEEDED if an attempt would start after `deadline`.
+  /// DEADLINE_EXCEEDED if an attempt would start after the deadline. A cancellation aborts the
+  /// exchange and fails the call.
   CompletableFuture<JsonNode> post(
-      URI uri, Map<String, String> headers, JsonNode body, Deadline deadline) {
+      URI uri, Map<String, String> headers, JsonNode body, CallContext context) {
     HttpRequest.Builder request =
         HttpRequest.newBuilder(uri)
             .header("Content-Type", "application/json")
@@ -93,18 +95,21 @@ final class ModelHttpClient implements AutoCloseable {
     } catch (IllegalArgumentException _) { // Not chained: its message contains the key.
       throw DbException.invalid("the API key of the model service can't be sent in a header");
     }
-    return send(request.build(), deadline);
+    return send(request.build(), context);
   }
 
   /// Sends `request`, and repeats it after transient failures.
-  private CompletableFuture<JsonNode> send(HttpRequest request, Deadline deadline) {
+  private CompletableFuture<JsonNode> send(HttpRequest request, CallContext context) {
     return Scheduler.on(threads, executor)
         .retry(
-            () ->
-                deadline.hasPassed(threads.clock())
-                    ? CompletableFuture.failedFuture(DbException.of(ErrorCode.DEADLINE_EXCEEDED))
-                    : exchange(request, deadline).thenApply(ModelHttpClient::read),
+            () -> {
+              context.cancellation().check();
+              return context.deadline().hasPassed(threads.clock())
+                  ? CompletableFuture.failedFuture(DbException.of(ErrorCode.DEADLINE_EXCEEDED))
+                  : exchange(request, context).thenApply(ModelHttpClient::read);
+            },
             (cause, retries) -> {
+              context.cancellation().check();
               DbException error = classify(cause);
               if (error.code() != ErrorCode.SERVICE_UNAVAILABLE || retries + 1 == maxAttempts) {
                 throw error;
@@ -115,7 +120,8 @@ final class ModelHttpClient implements AutoCloseable {
 
   /// Makes one attempt, with limits on the response size and on the time to its last byte. The
   /// result completes on the executor instead of the JDK's common pool.
-  private CompletableFuture<HttpResponse<byte[]>> exchange(HttpRequest request, Deadline deadline) {
+  private CompletableFuture<HttpResponse<byte[]>> exchange(
+      HttpRequest request, CallContext context) {
     CompletableFuture<HttpResponse<byte[]>> exchange =
         client()
             .sendAsync(
@@ -123,7 +129,7 @@ final class ModelHttpClient implements AutoCloseable {
                 HttpResponse.BodyHandlers.limiting(
                     HttpResponse.BodyHandlers.ofByteArray(), MAX_RESPONSE_BYTES));
     CompletableFuture<HttpResponse<byte[]>> result = new CompletableFuture<>();
-    Duration left = deadline.remaining(threads.clock());
+    Duration left = context.deadline().remaining(threads.clock());
     Duration timeout = left.compareTo(TIMEOUT) < 0 ? left : TIMEOUT;
     Timers.Cancellable timer =
         threads
@@ -138,8 +144,10 @@ final class ModelHttpClient implements AutoCloseable {
                           "call service failed: no response within " + timeout.toSeconds() + " s"));
                   exchange.cancel(true);
                 });
+    Cancellation.Registration abort = context.cancellation().onCancel(_ -> exchange.cancel(true));
     exchange.whenCompleteAsync(
         (response, failure) -> {
+          abort.close();
           timer.cancel();
           Futures.complete(result, response, failure);
         },

@@ -4,8 +4,8 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Threads;
-import io.elanus.base.time.Deadline;
 import io.elanus.engine.model.LocalModels;
+import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,14 +46,14 @@ public final class ModelInstaller implements AutoCloseable {
 
   /// Returns the state of a model, and loads it if it is installed. Fails with the error of its
   /// last download, or with PARAMETER_INVALID if the name is invalid or the model is unusable.
-  public CompletableFuture<ModelStatus> describe(String name, Deadline deadline) {
+  public CompletableFuture<ModelStatus> describe(String name, CallContext context) {
     Path directory = directoryOf(name);
     return CompletableFuture.supplyAsync(() -> statusUnlessInstalled(name, directory), blocking)
         .thenCompose(status ->
             status != null
                 ? CompletableFuture.completedFuture(status)
                 : models
-                    .embed(name, List.of("dimension"), deadline)
+                    .embed(name, List.of("dimension"), LocalEmbedder.callOf(context))
                     .thenApply(vectors ->
                         new ModelStatus(ModelStatus.State.READY, 0, 0, vectors.getFirst().length)));
   }
@@ -76,10 +76,10 @@ public final class ModelInstaller implements AutoCloseable {
 
   /// Starts the download of a model unless it is installed or being installed, and then behaves
   /// like [#describe]. Fails with TOO_MANY_REQUESTS while another model is being installed.
-  public CompletableFuture<ModelStatus> install(String name, Deadline deadline) {
+  public CompletableFuture<ModelStatus> install(String name, CallContext context) {
     Path directory = directoryOf(name);
     return CompletableFuture.runAsync(() -> start(name, directory), blocking)
-        .thenCompose(_ -> describe(name, deadline));
+        .thenCompose(_ -> describe(name, context));
   }
 
   private synchronized void start(String name, Path directory) {

@@ -2,7 +2,7 @@ package io.elanus.common.inference;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
-import io.elanus.base.time.Deadline;
+import io.elanus.wire.service.CallContext;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -22,14 +22,14 @@ record RemoteEmbedder(ModelHttpClient http, EmbeddingProvider provider) implemen
 
   @Override
   public CompletableFuture<List<float[]>> embed(
-      List<String> texts, boolean areQueries, Deadline deadline) {
-    return embedBatches(new ArrayList<>(texts.size()), texts, areQueries, deadline);
+      List<String> texts, boolean areQueries, CallContext context) {
+    return embedBatches(new ArrayList<>(texts.size()), texts, areQueries, context);
   }
 
   /// Appends the vectors of the first batch of `remaining` to `out`, and then continues with the
   /// rest.
   private CompletableFuture<List<float[]>> embedBatches(
-      List<float[]> out, List<String> remaining, boolean areQueries, Deadline deadline) {
+      List<float[]> out, List<String> remaining, boolean areQueries, CallContext context) {
     if (remaining.isEmpty()) {
       return CompletableFuture.completedFuture(out);
     }
@@ -38,11 +38,11 @@ record RemoteEmbedder(ModelHttpClient http, EmbeddingProvider provider) implemen
             provider.uri(),
             provider.headers(),
             provider.encoder().encode(batch, areQueries),
-            deadline)
+            context)
         .thenCompose(response -> {
           read(response, batch.size(), out);
           return embedBatches(
-              out, remaining.subList(batch.size(), remaining.size()), areQueries, deadline);
+              out, remaining.subList(batch.size(), remaining.size()), areQueries, context);
         });
   }
 

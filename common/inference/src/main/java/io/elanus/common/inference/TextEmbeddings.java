@@ -13,8 +13,8 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
-import io.elanus.base.time.Deadline;
 import io.elanus.engine.model.LocalModels;
+import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -71,19 +71,19 @@ public final class TextEmbeddings implements AutoCloseable {
 
   /// Embeds a probe string with each function of the schema, to verify that the model is available
   /// and matches the output field.
-  public CompletableFuture<Void> check(CollectionSchema schema) {
+  public CompletableFuture<Void> check(CollectionSchema schema, CallContext context) {
     CompletableFuture<Void> checked = CompletableFuture.completedFuture(null);
     for (FunctionSchema function : functions(schema)) {
       FieldSchema output = output(schema, function);
-      checked = checked.thenCompose(_ -> check(function, output));
+      checked = checked.thenCompose(_ -> check(function, output, context));
     }
     return checked;
   }
 
-  private CompletableFuture<Void> check(FunctionSchema function, FieldSchema output) {
+  private CompletableFuture<Void> check(
+      FunctionSchema function, FieldSchema output, CallContext context) {
     return CompletableFuture.completedFuture(List.of("check"))
-        .thenCompose(
-            texts -> embed(function, output, texts, /* areQueries= */ false, Deadline.NONE))
+        .thenCompose(texts -> embed(function, output, texts, /* areQueries= */ false, context))
         .handle((_, failure) -> {
           if (failure != null) {
             throw WireStatus.classify(failure)
@@ -100,24 +100,24 @@ public final class TextEmbeddings implements AutoCloseable {
   /// Returns `rows` with the output of each embedding function. A row that already has its vector
   /// keeps it, and its text is not sent to the model.
   public CompletableFuture<ColumnBatch> complete(
-      CollectionSchema schema, ColumnBatch rows, Deadline deadline) {
+      CollectionSchema schema, ColumnBatch rows, CallContext context) {
     return complete(
         schema,
         rows,
         (function, output, texts) ->
-            embed(function, output, texts, /* areQueries= */ false, deadline));
+            embed(function, output, texts, /* areQueries= */ false, context));
   }
 
   /// Adds the embeddings for an import. Unlike [#complete], it accepts any number of rows and
   /// tolerates a provider outage of about two minutes.
   public CompletableFuture<ColumnBatch> completeImported(
-      CollectionSchema schema, ColumnBatch rows, Deadline deadline) {
+      CollectionSchema schema, ColumnBatch rows, CallContext context) {
     return complete(
         schema,
         rows,
         (function, output, texts) ->
             embedder(function, output, importHttp)
-                .embed(texts, /* areQueries= */ false, deadline)
+                .embed(texts, /* areQueries= */ false, context)
                 .thenApply(vectors -> encode(vectors, output)));
   }
 
@@ -190,7 +190,7 @@ public final class TextEmbeddings implements AutoCloseable {
       FieldSchema output,
       List<String> texts,
       boolean areQueries,
-      Deadline deadline) {
+      CallContext context) {
     Embedder embedder = embedder(function, output, http);
     if (texts.contains("")) {
       throw DbException.invalid(
@@ -203,9 +203,7 @@ public final class TextEmbeddings implements AutoCloseable {
           "embedding supports up to [%d] pieces of data at a time, got [%d]"
               .formatted(embedder.maxTexts(), texts.size()));
     }
-    return embedder
-        .embed(texts, areQueries, deadline)
-        .thenApply(vectors -> encode(vectors, output));
+    return embedder.embed(texts, areQueries, context).thenApply(vectors -> encode(vectors, output));
   }
 
   private Embedder embedder(FunctionSchema function, FieldSchema output, ModelHttpClient client) {

@@ -1,11 +1,10 @@
 package io.elanus.common.inference;
 
-import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Threads;
-import io.elanus.base.time.Deadline;
 import io.elanus.engine.model.LocalModels;
+import io.elanus.wire.service.CallContext;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -41,8 +40,7 @@ public final class TextReranker implements AutoCloseable {
       Map<String, String> params,
       List<String> queries,
       List<List<String>> documentsByQuery,
-      Deadline deadline,
-      Cancellation cancellation) {
+      CallContext context) {
     ModelParams modelParams = new ModelParams(params, config, config.rerank());
     if (!modelParams.isEnabled()) {
       throw DbException.invalid("rerank provider: [" + modelParams.provider() + "] is disabled");
@@ -51,11 +49,13 @@ public final class TextReranker implements AutoCloseable {
     int batchSize;
     if (modelParams.isLocal()) {
       String model = modelParams.required("model_name");
-      ranker = (query, documents) -> local.scores(model, query, documents, deadline);
+      ranker =
+          (query, documents) ->
+              local.scores(model, query, documents, LocalEmbedder.callOf(context));
       batchSize = LOCAL_BATCH;
     } else {
       RerankProvider provider = RerankProvider.of(modelParams);
-      ranker = (query, documents) -> callProvider(provider, query, documents, deadline);
+      ranker = (query, documents) -> callProvider(provider, query, documents, context);
       batchSize = provider.batchSize();
     }
     CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
@@ -71,7 +71,7 @@ public final class TextReranker implements AutoCloseable {
         done =
             done.thenCompose(
                     _ -> {
-                      cancellation.check();
+                      context.cancellation().check();
                       return ranker.scores(queryText, batch);
                     })
                 .thenAccept(queryScores::addAll);
@@ -86,12 +86,12 @@ public final class TextReranker implements AutoCloseable {
   }
 
   private CompletableFuture<List<Float>> callProvider(
-      RerankProvider provider, String query, List<String> documents, Deadline deadline) {
+      RerankProvider provider, String query, List<String> documents, CallContext context) {
     return http.post(
             provider.uri(),
             provider.headers(),
             provider.encoder().encode(query, documents),
-            deadline)
+            context)
         .thenApply(response -> {
           List<Float> scores = provider.decoder().scores(response);
           if (scores.size() != documents.size()) {

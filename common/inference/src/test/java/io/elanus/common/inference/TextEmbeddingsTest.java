@@ -4,11 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.memory.MemoryBudget;
@@ -17,10 +20,10 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
-import io.elanus.base.time.Deadline;
 import io.elanus.engine.model.LocalModels;
 import io.elanus.testkit.TestThreads;
 import io.elanus.testkit.TinyModels;
+import io.elanus.wire.service.CallContext;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -40,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Tests embedding functions against a stub provider and a tiny local model.
 class TextEmbeddingsTest {
+  private static final CallContext CONTEXT = CallContext.background("test");
   private static final FieldSchema TEXT = FieldSchema.of(101, "text", DataType.VARCHAR);
   private static final FieldSchema VECTOR =
       FieldSchema.of(102, "v", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "2"));
@@ -82,7 +86,7 @@ class TextEmbeddingsTest {
   private float[] vector(FunctionSchema function, String text, boolean isQuery) {
     try (TextEmbeddings embeddings = embeddings()) {
       List<byte[]> vectors =
-          embeddings.embed(function, VECTOR, List.of(text), isQuery, Deadline.NONE).join();
+          embeddings.embed(function, VECTOR, List.of(text), isQuery, CONTEXT).join();
       ColumnBuilder out =
           new ColumnBuilder(DataType.FLOAT_VECTOR, /* dim= */ 2, /* expectedRows= */ 1);
       vectors.forEach(out::addBytes);
@@ -130,9 +134,7 @@ class TextEmbeddingsTest {
       rows =
           embeddings
               .complete(
-                  schema,
-                  new ColumnBatch(2, Map.of(new FieldId(101), texts.build())),
-                  Deadline.NONE)
+                  schema, new ColumnBatch(2, Map.of(new FieldId(101), texts.build())), CONTEXT)
               .join();
     }
 
@@ -177,12 +179,7 @@ class TextEmbeddingsTest {
     try (TextEmbeddings embeddings = embeddings()) {
       assertThat(
               embeddings
-                  .embed(
-                      function,
-                      VECTOR,
-                      List.of("a", "b", "c"),
-                      /* areQueries= */ false,
-                      Deadline.NONE)
+                  .embed(function, VECTOR, List.of("a", "b", "c"), /* areQueries= */ false, CONTEXT)
                   .join())
           .hasSize(3);
       assertThat(stub.requests).hasSize(2);
@@ -193,7 +190,7 @@ class TextEmbeddingsTest {
                       VECTOR,
                       Collections.nCopies(11, "a"),
                       /* areQueries= */ false,
-                      Deadline.NONE)
+                      CONTEXT)
                   .join())
           .hasMessageContaining("embedding supports up to [10] pieces of data at a time, got [11]");
     }
@@ -220,11 +217,11 @@ class TextEmbeddingsTest {
     ColumnBatch rows = new ColumnBatch(12, Map.of(TEXT.id(), texts.build()));
 
     try (TextEmbeddings embeddings = embeddings()) {
-      ColumnBatch complete = embeddings.completeImported(schema, rows, Deadline.NONE).join();
+      ColumnBatch complete = embeddings.completeImported(schema, rows, CONTEXT).join();
       Column vectors = Objects.requireNonNull(complete.columns().get(VECTOR.id()));
       assertThat(vectors.floatVectorAt(11)).containsExactly(3, 4);
       assertThat(stub.requests).hasSize(6);
-      assertThatThrownBy(() -> embeddings.complete(schema, rows, Deadline.NONE))
+      assertThatThrownBy(() -> embeddings.complete(schema, rows, CONTEXT))
           .hasMessageContaining("embedding supports up to [10] pieces of data at a time, got [12]");
     }
   }
@@ -295,10 +292,37 @@ class TextEmbeddingsTest {
               VECTOR,
               List.of("a"),
               /* areQueries= */ false,
-              Deadline.NONE);
+              CONTEXT);
 
       assertThatThrownBy(() -> manual.await(vectors, Duration.ofMinutes(2)))
           .hasMessageContaining("call service failed: no response within 30 s");
+    }
+  }
+
+  @Test
+  void cancellationAbortsTheCallToTheProvider() throws IOException {
+    Cancellation cancellation = new Cancellation();
+    try (ServerSocket silent = new ServerSocket(0, 10, InetAddress.getLoopbackAddress());
+        TextEmbeddings embeddings = embeddings()) {
+      String endpoint = "http://127.0.0.1:" + silent.getLocalPort();
+      CompletableFuture<List<byte[]>> vectors =
+          embeddings.embed(
+              function("tei", Map.of("endpoint", endpoint)),
+              VECTOR,
+              List.of("a"),
+              /* areQueries= */ false,
+              CONTEXT.withCancellation(cancellation));
+
+      try (var _ = silent.accept()) {
+        cancellation.cancel(DbException.of(ErrorCode.CANCELED));
+
+        // Without the abort, the attempt would last for 30 seconds.
+        assertThat(vectors)
+            .failsWithin(Duration.ofSeconds(25))
+            .withThrowableThat()
+            .havingCause()
+            .isSameAs(cancellation.reason());
+      }
     }
   }
 
@@ -338,7 +362,7 @@ class TextEmbeddingsTest {
             List.of(function));
 
     try (TextEmbeddings embeddings = embeddings()) {
-      assertThatThrownBy(() -> embeddings.check(schema).join())
+      assertThatThrownBy(() -> embeddings.check(schema, CONTEXT).join())
           .hasMessageContaining("model output is FloatVector, field type is Int8Vector");
     }
     assertThat(stub.requests).isEmpty();
@@ -429,7 +453,7 @@ class TextEmbeddingsTest {
             List.of(),
             List.of(function));
     try (TextEmbeddings embeddings = embeddings()) {
-      assertThatThrownBy(() -> embeddings.check(schema).join())
+      assertThatThrownBy(() -> embeddings.check(schema, CONTEXT).join())
           .hasMessageContaining("the required embedding dim is [3]");
     }
     settings.put("function.textEmbedding.providers.onnx.enable", "false");

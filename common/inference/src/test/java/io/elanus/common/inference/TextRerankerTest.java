@@ -3,7 +3,6 @@ package io.elanus.common.inference;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
@@ -13,6 +12,7 @@ import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.time.Deadline;
 import io.elanus.engine.model.LocalModels;
 import io.elanus.testkit.TinyModels;
+import io.elanus.wire.service.CallContext;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,6 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests reranking against a stub provider and a tiny local model.
 class TextRerankerTest {
+  private static final CallContext CONTEXT = CallContext.background("test");
   private static final String RESULTS =
       "[{\"index\":1,\"relevance_score\":0.25},{\"index\":0,\"relevance_score\":0.5}]";
 
@@ -61,7 +62,7 @@ class TextRerankerTest {
       Map<String, String> params, List<String> queries, List<List<String>> texts) {
     ModelConfig config = ConfigBinder.bind(ModelConfig.class, Settings.of(settings));
     try (TextReranker reranker = reranker(config)) {
-      return reranker.scores(params, queries, texts, Deadline.NONE, Cancellation.NONE).join();
+      return reranker.scores(params, queries, texts, CONTEXT).join();
     }
   }
 
@@ -155,7 +156,8 @@ class TextRerankerTest {
     try (TextReranker reranker = reranker(config)) {
       assertThatThrownBy(() ->
               reranker
-                  .scores(params, List.of("q"), List.of(List.of("a")), expired, Cancellation.NONE)
+                  .scores(
+                      params, List.of("q"), List.of(List.of("a")), CONTEXT.withDeadline(expired))
                   .join())
           .rootCause()
           .extracting(failure -> ((DbException) failure).code())

@@ -2,6 +2,7 @@ package io.elanus.engine.model;
 
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.loop.Tasks;
+import io.elanus.base.work.FairKey;
 import io.elanus.base.work.FairPool;
 import java.util.Comparator;
 import java.util.List;
@@ -20,7 +21,8 @@ final class FairBatchRunner<T> {
   private static final int BATCH_SIZE = 8;
 
   private final FairPool pool;
-  private final Object key;
+  private final FairKey key;
+  private final Cancellation cancellation;
   private final List<String> texts;
   private final Function<List<String>, List<T>> work;
 
@@ -36,9 +38,14 @@ final class FairBatchRunner<T> {
   private final CompletableFuture<List<T>> done = new CompletableFuture<>();
 
   FairBatchRunner(
-      FairPool pool, Object key, List<String> texts, Function<List<String>, List<T>> work) {
+      FairPool pool,
+      FairKey key,
+      Cancellation cancellation,
+      List<String> texts,
+      Function<List<String>, List<T>> work) {
     this.pool = pool;
     this.key = key;
+    this.cancellation = cancellation;
     this.texts = texts;
     this.work = work;
     this.order =
@@ -69,7 +76,7 @@ final class FairBatchRunner<T> {
 
   private void schedule() {
     Tasks.executeOrFail(
-        task -> pool.execute(key, Cancellation.NONE, task), this::runNextBatch, this::fail);
+        task -> pool.execute(key, cancellation, task), this::runNextBatch, this::fail);
   }
 
   private void runNextBatch() {
@@ -78,6 +85,7 @@ final class FairBatchRunner<T> {
       return;
     }
     try {
+      cancellation.check();
       List<Integer> batch = order.subList(from, Math.min(texts.size(), from + BATCH_SIZE));
       List<T> outputs = work.apply(batch.stream().map(texts::get).toList());
       for (int i = 0; i < batch.size(); i++) {

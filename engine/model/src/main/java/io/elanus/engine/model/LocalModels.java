@@ -1,9 +1,11 @@
 package io.elanus.engine.model;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.time.Deadline;
+import io.elanus.base.work.FairKey;
 import io.elanus.base.work.FairPool;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -25,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 /// | MEMORY_LIMIT_EXCEEDED, RATE_LIMIT | the model does not fit in the memory budget, or not now |
 /// | TOO_MANY_REQUESTS | the queue is full |
 /// | DEADLINE_EXCEEDED | the deadline passed before a batch started |
+/// | that of the cancellation | the call was cancelled before its last batch started |
 ///
 /// Thread-safe.
 public final class LocalModels implements AutoCloseable {
@@ -32,6 +35,14 @@ public final class LocalModels implements AutoCloseable {
   public static final String MIN_MEMORY_SETTING = "elanus.model.minMemoryMb";
 
   private static final int QUEUE_CAPACITY = 4096;
+
+  /// The request on whose behalf a model runs.
+  ///
+  /// @param user takes turns with the model's other users; empty for internal work
+  public record Call(String user, Deadline deadline, Cancellation cancellation) {
+    /// Internal work that is never cancelled.
+    public static final Call BACKGROUND = new Call("", Deadline.NONE, Cancellation.NONE);
+  }
 
   /// The resources of all models together.
   ///
@@ -53,7 +64,14 @@ public final class LocalModels implements AutoCloseable {
     this.rootDirectory = directory;
     int half = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
     int threads = limits.threads() > 0 ? limits.threads() : half;
-    this.pool = new FairPool(source, "models", threads, QUEUE_CAPACITY);
+    this.pool =
+        new FairPool(
+            source,
+            "models",
+            threads,
+            QUEUE_CAPACITY,
+            /* remoteWaits= */ 0,
+            /* sparesPerTenant= */ 1);
     // A model can have one spare thread besides the regular ones.
     this.loaded = new LoadedModels(limits, threads + 1, budget, source);
   }
@@ -62,45 +80,42 @@ public final class LocalModels implements AutoCloseable {
   /// truncated.
   ///
   /// @param model the path of the model relative to the model directory
-  public CompletableFuture<List<float[]>> embed(
-      String model, List<String> texts, Deadline deadline) {
-    return embed(model, /* prompt= */ "", texts, deadline, vector -> vector);
+  public CompletableFuture<List<float[]>> embed(String model, List<String> texts, Call call) {
+    return embed(model, /* prompt= */ "", texts, call, vector -> vector);
   }
 
-  /// Like [#embed(String, List, Deadline)], with `prompt` in front of each text.
+  /// Like [#embed(String, List, Call)], with `prompt` in front of each text.
   ///
   /// @param converter receives each vector as soon as it is computed, and may throw to reject it
   ///   before more accumulate
   public <T> CompletableFuture<List<T>> embed(
-      String model,
-      String prompt,
-      List<String> texts,
-      Deadline deadline,
-      Function<float[], T> converter) {
-    return run(model, new Input(/* query= */ null, prompt, texts), deadline, converter);
+      String model, String prompt, List<String> texts, Call call, Function<float[], T> converter) {
+    return run(model, new Input(/* query= */ null, prompt, texts), call, converter);
   }
 
   /// Returns the relevance of each text to `query`, between 0 and 1.
   ///
   /// @param model the path of a cross-encoder relative to the model directory
   public CompletableFuture<List<Float>> scores(
-      String model, String query, List<String> texts, Deadline deadline) {
-    return run(model, new Input(query, /* prompt= */ "", texts), deadline, score -> score[0]);
+      String model, String query, List<String> texts, Call call) {
+    return run(model, new Input(query, /* prompt= */ "", texts), call, score -> score[0]);
   }
 
   private record Input(@Nullable String query, String prompt, List<String> texts) {}
 
   private <T> CompletableFuture<List<T>> run(
-      String model, Input input, Deadline deadline, Function<float[], T> converter) {
+      String model, Input input, Call call, Function<float[], T> converter) {
     if (rootDirectory.isEmpty()) {
       throw DbException.invalid("local models are disabled: elanus.model.folder is not set");
     }
     FairBatchRunner<T> runner =
         new FairBatchRunner<>(
             pool,
-            keyOf(model),
+            // The model comes first, because its process has memory for only one spare thread.
+            new FairKey(keyOf(model), call.user),
+            call.cancellation,
             input.texts,
-            batch -> call(model, input, batch, deadline).stream().map(converter).toList());
+            batch -> call(model, input, batch, call.deadline).stream().map(converter).toList());
     inFlight.add(runner);
     return runner.start().whenComplete((_, _) -> inFlight.remove(runner));
   }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import ai.onnxruntime.OrtEnvironment;
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.SystemThreads;
@@ -22,6 +23,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -53,7 +55,7 @@ class LocalModelsTest {
   }
 
   private List<float[]> embed(String model, List<String> texts) {
-    return models.embed(model, texts, Deadline.NONE).join();
+    return models.embed(model, texts, LocalModels.Call.BACKGROUND).join();
   }
 
   private void assertRejected(String model, String message) {
@@ -142,7 +144,7 @@ class LocalModelsTest {
                 "reranker",
                 "b ".repeat(255) + many,
                 List.of("b ".repeat(255) + many),
-                Deadline.NONE)
+                LocalModels.Call.BACKGROUND)
             .join();
 
     assertThat(vectors.get(0)).containsExactly(0, 1);
@@ -168,13 +170,16 @@ class LocalModelsTest {
   @Test
   void crossEncodersScoreTextsAgainstAQuery() {
     List<Float> scores =
-        models.scores("reranker", "a a", List.of("b", "a", "b a a b a"), Deadline.NONE).join();
+        models
+            .scores("reranker", "a a", List.of("b", "a", "b a a b a"), LocalModels.Call.BACKGROUND)
+            .join();
 
     // The logit is the product of the counts of `a` (0, 2 and 6); the score is its sigmoid.
     assertThat(scores).isSortedAccordingTo(Float::compare);
     assertThat(scores.get(0)).isEqualTo(0.5f);
     assertThat(scores.get(2)).isCloseTo(0.99753f, within(1e-5f));
-    assertThatThrownBy(() -> models.scores("embedder", "a", List.of("a"), Deadline.NONE).join())
+    assertThatThrownBy(
+            () -> models.scores("embedder", "a", List.of("a"), LocalModels.Call.BACKGROUND).join())
         .hasMessageContaining("model [embedder] is not a reranker");
   }
 
@@ -218,17 +223,41 @@ class LocalModelsTest {
   void skipsInferenceAfterDeadline() {
     Deadline expired = Deadline.after(threads.clock(), Duration.ZERO);
 
-    assertThatThrownBy(() -> models.embed("embedder", List.of("a"), expired).join())
+    assertThatThrownBy(() ->
+            models
+                .embed(
+                    "embedder", List.of("a"), new LocalModels.Call("", expired, Cancellation.NONE))
+                .join())
         .cause()
         .extracting(failure -> ((DbException) failure).code())
         .isEqualTo(ErrorCode.DEADLINE_EXCEEDED);
   }
 
   @Test
+  void cancellationStopsTheRemainingBatches() {
+    Cancellation cancellation = new Cancellation();
+    AtomicInteger embedded = new AtomicInteger();
+    CompletableFuture<List<Integer>> vectors =
+        models.embed(
+            "embedder",
+            /* prompt= */ "",
+            Collections.nCopies(1000, "a"),
+            new LocalModels.Call("ann", Deadline.NONE, cancellation),
+            _ -> {
+              cancellation.cancel(DbException.of(ErrorCode.CANCELED));
+              return embedded.incrementAndGet();
+            });
+
+    assertThatThrownBy(vectors::join).cause().isSameAs(cancellation.reason());
+    assertThat(embedded).hasValueLessThan(100);
+  }
+
+  @Test
   void closeFailsPendingRequests() {
     embed("embedder", List.of("a")); // Loads the model.
     CompletableFuture<List<float[]>> vectors =
-        models.embed("embedder", Collections.nCopies(100_000, "a b c"), Deadline.NONE);
+        models.embed(
+            "embedder", Collections.nCopies(100_000, "a b c"), LocalModels.Call.BACKGROUND);
 
     models.close();
 
@@ -238,7 +267,7 @@ class LocalModelsTest {
   @Test
   void rejectsRequestsWithoutModelDirectory() {
     try (LocalModels none = new LocalModels("", LIMITS, MemoryBudget.unlimited(), threads)) {
-      assertThatThrownBy(() -> none.embed("embedder", List.of("a"), Deadline.NONE))
+      assertThatThrownBy(() -> none.embed("embedder", List.of("a"), LocalModels.Call.BACKGROUND))
           .hasMessageContaining("elanus.model.folder is not set");
     }
   }

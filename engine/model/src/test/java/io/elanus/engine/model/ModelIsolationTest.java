@@ -9,7 +9,6 @@ import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.MemoryPool;
 import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.memory.Reservation;
-import io.elanus.base.time.Deadline;
 import io.elanus.testkit.TinyModels;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -66,7 +65,7 @@ class ModelIsolationTest {
   }
 
   private CompletableFuture<List<float[]>> embed(String model) {
-    return models.embed(model, List.of("a"), Deadline.NONE);
+    return models.embed(model, List.of("a"), LocalModels.Call.BACKGROUND);
   }
 
   private void assertFails(String message) {
@@ -189,7 +188,7 @@ class ModelIsolationTest {
     long oneModel = pool.reservedBytes();
     assertThat(oneModel).isPositive();
 
-    models.scores("reranker", "a", List.of("a ".repeat(500)), Deadline.NONE).join();
+    models.scores("reranker", "a", List.of("a ".repeat(500)), LocalModels.Call.BACKGROUND).join();
     assertThat(pool.reservedBytes()).isBetween(1L, oneModel * 3 / 2);
 
     MemoryPool network = budget.pool(MemoryUse.NETWORK);

@@ -14,6 +14,7 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.work.Execution;
+import io.elanus.base.work.FairKey;
 import io.elanus.base.work.FairPool;
 import io.elanus.engine.expr.eval.GroupKey;
 import io.elanus.engine.expr.tree.LikePattern;
@@ -107,7 +108,8 @@ class SegmentSearchTest {
     Cancellation cancellation = new Cancellation();
     cancellation.cancel(reason);
     FairPool pool = new FairPool(new TestThreads(), "pool", /* size= */ 1, /* queueBound= */ 1);
-    try (var _ = new Execution(pool, "c", cancellation, Reservation.UNTRACKED).enter()) {
+    try (var _ =
+        new Execution(pool, FairKey.of("c"), cancellation, Reservation.UNTRACKED).enter()) {
       assertThatThrownBy(work::run).isSameAs(reason);
     }
   }

@@ -187,7 +187,9 @@ final class AppendAdmission {
     private boolean tryAdmit() {
       AppendRequest request = requests.getFirst();
       if (permit == null && requests.stream().noneMatch(AppendAdmission.this::isBacklogged)) {
-        permit = (holdsLock(request) ? memory.retries() : memory.appends()).acquire(bytes);
+        permit =
+            (holdsLock(request) ? memory.retries() : memory.appends())
+                .acquire(context.fairKey(request.vchannel()), bytes);
         permit.thenAccept(admitted::complete);
       }
       return admitted.isDone();

@@ -373,6 +373,19 @@ final class AppendTest {
   }
 
   @Test
+  void fullQueueHasAReserveForOtherCollections() {
+    harness.with("elanus.streaming.maxQueuedAppends", "64").open().createCollection(1);
+    harness.createCollection(2);
+    for (int i = 0; i < 64; i++) {
+      harness.append(/* atomic= */ false, insert(1, i, 1));
+    }
+
+    assertThat(codeOf(harness.append(/* atomic= */ false, insert(1, 64, 1))))
+        .isEqualTo(ErrorCode.TOO_MANY_REQUESTS);
+    assertThat(harness.appendOne(insert(2, 1, 1))).isNotNull();
+  }
+
+  @Test
   void tsoFailureFailsOnlyQueuedAppends() {
     harness.open().createCollection(1);
     harness.tso.failWith(DbException.withMessagePrefix(ErrorCode.SERVICE_NOT_READY, "coordinator"));

@@ -5,6 +5,7 @@ import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.trace.Span;
 import io.elanus.base.work.Execution;
+import io.elanus.base.work.FairKey;
 import io.elanus.base.work.FairPool;
 import io.elanus.wire.access.Caller;
 import java.util.concurrent.CompletableFuture;
@@ -82,6 +83,12 @@ public record CallContext(
         other, requestId, isClientRequestId, idempotencyKey, span, cancellation, memory, caller);
   }
 
+  /// Returns a context for work that this request starts but may share with others. It keeps only
+  /// the request id and the user.
+  public CallContext detached(Deadline other) {
+    return new CallContext(other, requestId).withCaller(caller.unbound());
+  }
+
   /// Returns this context with another caller.
   public CallContext withCaller(Caller other) {
     return new CallContext(
@@ -100,11 +107,15 @@ public record CallContext(
         deadline, requestId, isClientRequestId, idempotencyKey, span, cancellation, other, caller);
   }
 
-  /// Starts an execution of this request.
-  ///
-  /// @param fairnessKey selects the queue of `pool`; usually the collection id
-  public Execution execution(FairPool pool, Object fairnessKey) {
-    return new Execution(pool, fairnessKey, cancellation, memory);
+  /// Returns the key under which this request shares a queue: its user, and then `lane`, which is
+  /// usually a collection id.
+  public FairKey fairKey(Object lane) {
+    return FairKey.of(caller.user(), lane);
+  }
+
+  /// Starts an execution of this request in its [lane][#fairKey] of `pool`.
+  public Execution execution(FairPool pool, Object lane) {
+    return new Execution(pool, fairKey(lane), cancellation, memory);
   }
 
   /// Reserves `bytes` for the request, waiting until they are free or the request is cancelled.

@@ -2,7 +2,9 @@ package io.elanus.role.coord.broadcast;
 
 import io.elanus.base.trace.Span;
 import io.elanus.wire.message.MessageType;
+import io.elanus.wire.message.ResourceKey;
 import io.elanus.wire.service.CallContext;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -27,6 +29,11 @@ public final class BroadcastHandle implements AutoCloseable {
     this.context = context;
   }
 
+  /// Returns the locked keys.
+  public List<ResourceKey> keys() {
+    return guard.keys();
+  }
+
   /// Broadcasts `message`. Once its task is persisted, the broadcast runs to completion regardless
   /// of the returned future.
   ///
@@ -42,8 +49,7 @@ public final class BroadcastHandle implements AutoCloseable {
     }
     Span span = context.span().child("wal.broadcast");
     span.with("message.type", message.body().type().name());
-    return span.endAfter(
-        broadcaster.broadcast(guard, context.deadline(), message.withTraceContext(span)));
+    return span.endAfter(broadcaster.broadcast(guard, context, message.withTraceContext(span)));
   }
 
   /// Looks up an earlier broadcast with the idempotency key in `properties`, and closes this handle
@@ -66,7 +72,7 @@ public final class BroadcastHandle implements AutoCloseable {
   @Override
   public void close() {
     if (used.compareAndSet(false, true)) {
-      broadcaster.release(guard);
+      broadcaster.release(guard, context);
     }
   }
 }

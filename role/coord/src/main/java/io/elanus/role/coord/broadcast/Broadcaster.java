@@ -12,6 +12,7 @@ import io.elanus.base.loop.Scheduler;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.HybridTs;
+import io.elanus.base.work.Shares;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.broadcast.BroadcasterDeps.ClusterRole;
 import io.elanus.role.coord.context.CoordConfig;
@@ -28,7 +29,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -60,7 +60,8 @@ public final class Broadcaster implements AutoCloseable {
   private static final ExponentialBackoff BACKOFF =
       new ExponentialBackoff(Duration.ofMillis(10), Duration.ofSeconds(5));
 
-  /// Maximum number of requests that are waiting for locks or in flight.
+  /// Maximum number of requests that are waiting for locks or in flight, apart from the
+  /// [reserve][Shares] for users with few of them.
   private static final int MAX_ACTIVE = 16_384;
 
   /// Appends are I/O bound and must overlap to share fsyncs, even on a machine with few CPUs.
@@ -78,7 +79,7 @@ public final class Broadcaster implements AutoCloseable {
   private final AppendScheduler appends;
   private final CallbackScheduler callbacks;
   private final ForcePromotion promotion;
-  private final AtomicInteger active = new AtomicInteger();
+  private final Shares active = new Shares();
   private final CompletableFuture<Void> recoveredTasksApplied = new CompletableFuture<>();
   private volatile boolean stopped;
   private boolean recovered;
@@ -148,8 +149,7 @@ public final class Broadcaster implements AutoCloseable {
   /// Admits a request against [#MAX_ACTIVE], waits until DDL may run, and then acquires the locks.
   private CompletableFuture<BroadcastHandle> open(
       CallContext context, List<ResourceKey> keys, ClusterRole requiredRole) {
-    if (active.incrementAndGet() > MAX_ACTIVE) {
-      active.decrementAndGet();
+    if (!active.tryAcquire(context.caller().user(), MAX_ACTIVE)) {
       return CompletableFuture.failedFuture(
           DbException.withFields(ErrorCode.TOO_MANY_REQUESTS, "limit", MAX_ACTIVE));
     }
@@ -159,14 +159,14 @@ public final class Broadcaster implements AutoCloseable {
         .thenApply(guard -> new BroadcastHandle(this, guard, context))
         .whenComplete((_, failure) -> {
           if (failure != null) {
-            active.decrementAndGet();
+            active.add(context.caller().user(), -1);
           }
         });
   }
 
   /// Implements [BroadcastHandle#close].
-  void release(ResourceLockTable.Request guard) {
-    active.decrementAndGet();
+  void release(ResourceLockTable.Request guard, CallContext context) {
+    active.add(context.caller().user(), -1);
     unlock(guard);
   }
 
@@ -176,15 +176,15 @@ public final class Broadcaster implements AutoCloseable {
 
   /// Implements [BroadcastHandle#broadcast].
   CompletableFuture<BroadcastResult> broadcast(
-      ResourceLockTable.Request guard, Deadline deadline, BroadcastMessage message) {
+      ResourceLockTable.Request guard, CallContext context, BroadcastMessage message) {
     return submit(() -> Futures.call(() -> allocateId(guard, message)))
         .whenComplete((_, failure) -> {
           if (failure != null) {
             unlock(guard);
           }
         })
-        .thenCompose(id -> submit(() -> registerOrUnlock(id, guard, deadline, message)))
-        .whenComplete((_, _) -> active.decrementAndGet());
+        .thenCompose(id -> submit(() -> registerOrUnlock(id, guard, context.deadline(), message)))
+        .whenComplete((_, _) -> active.add(context.caller().user(), -1));
   }
 
   private CompletableFuture<BroadcastId> allocateId(

@@ -1,5 +1,6 @@
 package io.elanus.role.coord.broadcast;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.InvariantViolation;
@@ -11,6 +12,7 @@ import io.elanus.base.time.Timers;
 import io.elanus.role.coord.broadcast.BroadcasterDeps.ClusterRole;
 import io.elanus.wire.message.ResourceKey;
 import io.elanus.wire.service.CallContext;
+import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -19,8 +21,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// The Lock phase of a broadcast (rules B-02, B-10). Adds deadlines and the cluster role check to a
-/// [ResourceLockTable].
+/// The Lock phase of a broadcast (rules B-02, B-10). Adds deadlines, cancellation and the cluster
+/// role check to a [ResourceLockTable].
 ///
 /// Confined to the broadcaster's event loop.
 final class LockAcquirer {
@@ -58,8 +60,9 @@ final class LockAcquirer {
   /// Acquires `keys`, which must be [normalized][ResourceKeys#normalize].
   ///
   /// @return the held locks, which the caller must release. Fails with DEADLINE_EXCEEDED if they
-  ///   are not granted in time, with UNEXPECTED if the cluster does not have `requiredRole`, or
-  ///   with SERVICE_UNAVAILABLE after [#stop].
+  ///   are not granted in time, with the reason if the request is cancelled while it waits, with
+  ///   UNEXPECTED if the cluster does not have `requiredRole`, or with SERVICE_UNAVAILABLE after
+  ///   [#stop].
   CompletableFuture<ResourceLockTable.Request> acquire(
       CallContext context, List<ResourceKey> keys, ClusterRole requiredRole) {
     if (stopped) {
@@ -89,15 +92,22 @@ final class LockAcquirer {
     if (!context.deadline().isNone()) {
       waiter.timeout =
           scheduler.schedule(
-              context.deadline().remaining(threads.clock()), () -> onTimeout(waiter, request));
+              context.deadline().remaining(threads.clock()),
+              () -> abandon(waiter, request, DbException.of(ErrorCode.DEADLINE_EXCEEDED)));
     }
+    Cancellation.Registration registration =
+        context
+            .cancellation()
+            .onCancel(reason ->
+                scheduler.schedule(Duration.ZERO, () -> abandon(waiter, request, reason)));
+    waiter.result.whenComplete((_, _) -> registration.close());
     return waiter.result;
   }
 
-  private void onTimeout(Waiter waiter, ResourceLockTable.Request request) {
+  private void abandon(Waiter waiter, ResourceLockTable.Request request, DbException reason) {
     if (waiters.remove(waiter)) {
       request.release();
-      waiter.result.completeExceptionally(DbException.of(ErrorCode.DEADLINE_EXCEEDED));
+      waiter.result.completeExceptionally(reason);
     }
   }
 

@@ -4,6 +4,7 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.DatabaseId;
 import io.elanus.base.id.IndexId;
 import io.elanus.base.time.HybridTs;
+import io.elanus.base.work.Shares;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.context.CatalogView;
 import io.elanus.role.coord.context.FencedStore;
@@ -89,6 +90,7 @@ public final class Catalog implements CatalogView {
 
   private volatile int collectionCount;
   private volatile long shardPartitionCount;
+  private final Shares shardPartitionCounts = new Shares();
 
   /// Loads the catalog, creating the default database and the RBAC defaults if they are missing.
   ///
@@ -287,6 +289,11 @@ public final class Catalog implements CatalogView {
     return shardPartitionCount;
   }
 
+  /// Returns the part of [#shardPartitionCount] that belongs to a database.
+  public long shardPartitionsIn(DatabaseId database) {
+    return shardPartitionCounts.of(database);
+  }
+
   /// Returns the alias, or null if it does not exist.
   public @Nullable AliasMeta alias(DatabaseMeta database, String alias) {
     return aliasOf(database.id(), alias);
@@ -422,6 +429,7 @@ public final class Catalog implements CatalogView {
   private void addToTotals(CollectionMeta meta) {
     collectionCount++;
     shardPartitionCount += shardPartitionCountOf(meta);
+    shardPartitionCounts.add(meta.owner().databaseId(), shardPartitionCountOf(meta));
     collectionCounts.merge(meta.owner().databaseId(), 1, Integer::sum);
   }
 
@@ -445,6 +453,7 @@ public final class Catalog implements CatalogView {
   private void subtractFromTotals(CollectionMeta meta) {
     collectionCount--;
     shardPartitionCount -= shardPartitionCountOf(meta);
+    shardPartitionCounts.add(meta.owner().databaseId(), -shardPartitionCountOf(meta));
     collectionCounts.merge(meta.owner().databaseId(), -1, Integer::sum);
   }
 

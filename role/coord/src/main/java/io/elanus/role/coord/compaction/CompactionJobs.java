@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.work.FairQueue;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.role.coord.context.FencedStore;
 import io.elanus.role.coord.context.MetadataBudget;
@@ -264,18 +265,20 @@ public final class CompactionJobs {
     submit(planned, plans);
   }
 
-  /// Deletes the oldest finished jobs while there are more than [#MAX_FINISHED] jobs or they exceed
-  /// their share of the [MetadataBudget].
+  /// Deletes finished jobs, from the database that has the most, while there are more than
+  /// [#MAX_FINISHED] jobs or they exceed their share of the [MetadataBudget].
   private void prune() {
-    for (CompactionJob job : List.copyOf(jobs.values())) {
-      if (jobs.size() <= MAX_FINISHED
-          && store.budget().hasRoom(MetadataBudget.Share.COMPACTIONS, /* ownedBytes= */ 0)) {
-        return;
-      }
-      if (job.count(CompactionJob.State.EXECUTING) == 0) {
-        jobs.remove(job.id());
-        store.delete(keyOf(job));
-      }
+    MetadataBudget budget = store.budget();
+    FairQueue<CompactionJob> finished = new FairQueue<>(job -> 1L + job.steps().size());
+    jobs.values().stream()
+        .filter(job -> job.count(CompactionJob.State.EXECUTING) == 0)
+        .forEach(job -> finished.add(budget.ownerOf(job.collectionId()), job));
+    MetadataBudget.Share share = MetadataBudget.Share.COMPACTIONS;
+    while (!finished.isEmpty()
+        && (jobs.size() > MAX_FINISHED || budget.usedBytes(share) > budget.limitBytes(share))) {
+      CompactionJob job = finished.pollLargest();
+      jobs.remove(job.id());
+      store.delete(keyOf(job));
     }
   }
 

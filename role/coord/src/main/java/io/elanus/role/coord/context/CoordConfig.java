@@ -146,7 +146,8 @@ public record CoordConfig(
               max = "65536",
               defaultValue = "1024",
               doc =
-                  "Maximum number of retained collections. Those that were dropped first are purged.")
+                  "Maximum number of retained collections. Beyond it, the database that has the most"
+                      + " loses the one that it dropped first.")
           int maxCollections) {}
 
   /// The write policy of new collections whose database has none.

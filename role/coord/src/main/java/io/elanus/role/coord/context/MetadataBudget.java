@@ -4,7 +4,9 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.DatabaseId;
 import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.work.FairKey;
 import io.elanus.common.ingest.JsonHeapEstimator;
 import io.elanus.engine.storage.meta.Delete;
 import io.elanus.engine.storage.meta.KeyRange;
@@ -22,6 +24,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Limits the heap that the records of the metadata store take once they are loaded, because a
@@ -33,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The third component of a key names the record's *owner*, usually a collection. A share that has
 /// reached its limit still has a *reserve* for owners that hold little, so that one tenant cannot
-/// block the others.
+/// block the others. The reserve is half as large again for databases that hold little.
 ///
 /// Thread-safe.
 public final class MetadataBudget {
@@ -55,6 +58,8 @@ public final class MetadataBudget {
 
   /// An owner may use the reserve while this many times as much as it holds remains free.
   private static final long RESERVE_FACTOR = 4;
+
+  private static final DatabaseId NO_DATABASE = new DatabaseId(-1);
 
   /// The kinds of records, with their limits and reserves in percent. They are separate, so that
   /// records which wait for a timer or for another client cannot block DDL.
@@ -98,6 +103,10 @@ public final class MetadataBudget {
       int end = key.indexOf('/', start);
       return new Owner(Share.of(key), key.substring(start, end < 0 ? key.length() : end));
     }
+
+    static Owner of(Share share, long id) {
+      return new Owner(share, share == Share.CATALOG ? Long.toString(id) : FencedStore.idInKey(id));
+    }
   }
 
   private final long limitBytes;
@@ -113,8 +122,26 @@ public final class MetadataBudget {
   @GuardedBy("this")
   private final Map<Owner, Long> owned = new HashMap<>();
 
+  private volatile @Nullable CatalogView catalog;
+
   MetadataBudget(long limitBytes) {
     this.limitBytes = limitBytes;
+  }
+
+  /// Sets the catalog by which the records of collections are charged to their databases.
+  public void attach(CatalogView view) {
+    catalog = view;
+  }
+
+  /// Returns the database that is charged for a collection, as the tenant, and the collection. All
+  /// purged collections share one tenant.
+  public FairKey ownerOf(CollectionId collection) {
+    return new FairKey(databaseOf(collection), collection);
+  }
+
+  private DatabaseId databaseOf(CollectionId collection) {
+    CollectionMeta meta = catalog == null ? null : catalog.storedCollection(collection);
+    return meta == null ? NO_DATABASE : meta.owner().databaseId();
   }
 
   public long limitBytes(Share share) {
@@ -126,26 +153,45 @@ public final class MetadataBudget {
     return used.getOrDefault(share, 0L);
   }
 
-  /// Returns the weight of the records whose owner is `id`, written as by [FencedStore#idInKey].
+  /// Returns the weight of the records whose owner is `id`.
   public synchronized long ownedBytes(Share share, long id) {
-    return owned.getOrDefault(new Owner(share, FencedStore.idInKey(id)), 0L);
+    return owned.getOrDefault(Owner.of(share, id), 0L);
   }
 
-  /// Returns whether an owner that holds `ownedBytes` may add to `share`.
-  public boolean hasRoom(Share share, long ownedBytes) {
-    return fits(share, usedBytes(share), ownedBytes);
+  /// Returns the weight of the records of a database and its collections. Visits all collections.
+  private synchronized long databaseBytes(Share share, DatabaseId database) {
+    List<CollectionMeta> all = catalog == null ? List.of() : catalog.storedCollections();
+    return ownedBytes(share, database.value())
+        + all.stream()
+            .filter(each -> each.owner().databaseId().equals(database))
+            .mapToLong(each -> ownedBytes(share, each.id().value()))
+            .sum();
+  }
+
+  /// Returns whether an owner that holds `ownedBytes`, in a database that holds `databaseBytes`,
+  /// may add to `share`.
+  public boolean hasRoom(Share share, long ownedBytes, LongSupplier databaseBytes) {
+    return fits(share, usedBytes(share), ownedBytes, databaseBytes);
   }
 
   /// Returns why a collection may not get more segments and delta logs, or null if it may.
   public @Nullable String segmentDenial(CollectionId collection) {
-    boolean hasRoom = hasRoom(Share.SEGMENTS, ownedBytes(Share.SEGMENTS, collection.value()));
+    boolean hasRoom =
+        hasRoom(
+            Share.SEGMENTS,
+            ownedBytes(Share.SEGMENTS, collection.value()),
+            () -> databaseBytes(Share.SEGMENTS, databaseOf(collection)));
     return hasRoom ? null : describeLimit(Share.SEGMENTS);
   }
 
-  private boolean fits(Share share, long usedBytes, long ownedBytes) {
+  private boolean fits(Share share, long usedBytes, long ownedBytes, LongSupplier databaseBytes) {
     long excess = usedBytes - limitBytes(share);
+    long reserve = limitBytes / 100 * share.reservePercent;
+    long extended = reserve + reserve / 2;
     return excess <= 0
-        || excess + RESERVE_FACTOR * ownedBytes <= limitBytes / 100 * share.reservePercent;
+        || excess + RESERVE_FACTOR * ownedBytes <= reserve
+        || (excess + RESERVE_FACTOR * ownedBytes <= extended
+            && excess + RESERVE_FACTOR * databaseBytes.getAsLong() <= extended);
   }
 
   /// Returns the weight of stored bytes that are not loaded at startup.
@@ -230,9 +276,10 @@ public final class MetadataBudget {
 
   /// Reserves the growth that `changes` would cause. Changes that add nothing are always admitted.
   ///
+  /// @param database the database that the changes belong to, or null if there is none
   /// @return releases the reservation; run it once, when the changes are committed or abandoned
   /// @throws DbException MEMORY_LIMIT_EXCEEDED if a share has no room for them
-  public Runnable admit(List<Txn> changes) {
+  public Runnable admit(List<Txn> changes, @Nullable DatabaseId database) {
     Map<String, Long> written = new TreeMap<>();
     for (Txn txn : changes) {
       for (Put put : txn.puts()) {
@@ -240,11 +287,13 @@ public final class MetadataBudget {
       }
     }
     Map<Share, Long> reserved =
-        reserve(written, changes.stream().flatMap(txn -> txn.deletes().stream()).toList());
+        reserve(
+            written, changes.stream().flatMap(txn -> txn.deletes().stream()).toList(), database);
     return () -> release(reserved);
   }
 
-  private synchronized Map<Share, Long> reserve(Map<String, Long> written, List<Delete> deletes) {
+  private synchronized Map<Share, Long> reserve(
+      Map<String, Long> written, List<Delete> deletes, @Nullable DatabaseId database) {
     Map<Share, Long> growth = new EnumMap<>(Share.class);
     for (Map.Entry<String, Long> entry : written.entrySet()) {
       long added = entry.getValue() - weights.getOrDefault(entry.getKey(), 0L);
@@ -262,7 +311,9 @@ public final class MetadataBudget {
       for (Owner owner : owners) {
         ownedBytes += owner.share() == share ? owned.getOrDefault(owner, 0L) : 0;
       }
-      if (!fits(share, usedBytes(share) + entry.getValue(), ownedBytes)) {
+      LongSupplier databaseBytes =
+          () -> entry.getValue() + (database == null ? 0 : databaseBytes(share, database));
+      if (!fits(share, usedBytes(share) + entry.getValue(), ownedBytes, databaseBytes)) {
         throw exceeded(share);
       }
     }

@@ -4,6 +4,7 @@ import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.DatabaseId;
 import io.elanus.base.id.IndexId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.PartitionId;
@@ -11,6 +12,7 @@ import io.elanus.base.id.VChannel;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.time.HybridTs;
+import io.elanus.base.work.Shares;
 import io.elanus.role.coord.broadcast.BroadcastMessage;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
@@ -235,10 +237,11 @@ final class CollectionDdl {
     if (catalog.collectionCountOf(database) + reservedCollections >= perDatabase) {
       throw tooManyCollections(database, perDatabase);
     }
-    if (catalog.collectionCount() + reservedCollections >= limits.maxCollections()) {
+    if (catalog.collectionCount() + reservedCollections
+        >= Shares.limitFor(limits.maxCollections(), catalog.collectionCountOf(database))) {
       throw tooManyCollections(database, limits.maxCollections());
     }
-    checkCapacity(catalog, config, reservedCapacity + (long) shards * partitions);
+    checkCapacity(catalog, config, database.id(), reservedCapacity + (long) shards * partitions);
   }
 
   private static int maxCollectionsOf(DatabaseMeta database, int defaultLimit) {
@@ -264,11 +267,12 @@ final class CollectionDdl {
         ErrorCode.COLLECTION_NUM_LIMIT, "dbName", database.name(), "limit", limit);
   }
 
-  /// Throws GENERAL_CAPACITY_EXCEEDED if `added` more shard-partition pairs would exceed the limit.
-  static void checkCapacity(Catalog catalog, CoordConfig config, long added) {
+  /// Throws GENERAL_CAPACITY_EXCEEDED if `added` more shard-partition pairs would exceed the limit,
+  /// which has a [reserve][Shares] for small databases.
+  static void checkCapacity(Catalog catalog, CoordConfig config, DatabaseId database, long added) {
     long total = catalog.shardPartitionCount() + added;
     int limit = config.limits().maxCapacity();
-    if (total > limit) {
+    if (total > Shares.limitFor(limit, catalog.shardPartitionsIn(database) + added)) {
       throw DbException.withFields(
               ErrorCode.GENERAL_CAPACITY_EXCEEDED,
               "newGeneralSize",

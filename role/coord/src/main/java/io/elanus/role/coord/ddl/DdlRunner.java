@@ -2,6 +2,7 @@ package io.elanus.role.coord.ddl;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.DatabaseId;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
@@ -33,6 +34,8 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Runs the steps common to all DDL: lock, deduplicate, validate, admit and broadcast.
 ///
@@ -248,11 +251,23 @@ final class DdlRunner {
   private CompletableFuture<DdlResponse> admitAndBroadcast(
       BroadcastHandle handle, BroadcastMessage message) {
     Runnable release =
-        isAlwaysAdmitted(message.body()) ? () -> {} : budget.admit(broadcaster.preview(message));
+        isAlwaysAdmitted(message.body())
+            ? () -> {}
+            : budget.admit(broadcaster.preview(message), databaseOf(handle));
     return handle
         .broadcast(message)
         .whenComplete((_, _) -> release.run())
         .thenApply(result -> responseOf(result, message.body()));
+  }
+
+  /// Returns the database that a DDL has locked, or null if it is cluster-wide or creates one.
+  private @Nullable DatabaseId databaseOf(BroadcastHandle handle) {
+    return handle.keys().stream()
+        .filter(key -> key.domain() == ResourceKey.Domain.DB_NAME)
+        .flatMap(key -> Stream.ofNullable(catalog.database(key.key())))
+        .map(DatabaseMeta::id)
+        .findFirst()
+        .orElse(null);
   }
 
   /// Returns whether a change may exceed the [MetadataBudget]. These add at most a small record to

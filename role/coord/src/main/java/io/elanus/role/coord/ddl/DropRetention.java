@@ -3,7 +3,10 @@ package io.elanus.role.coord.ddl;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.DatabaseId;
 import io.elanus.base.loop.Futures;
+import io.elanus.base.time.Deadline;
+import io.elanus.base.work.FairQueue;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.context.CatalogListener;
 import io.elanus.role.coord.context.CoordConfig;
@@ -19,10 +22,16 @@ import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -30,6 +39,9 @@ import org.slf4j.LoggerFactory;
 
 /// Decides which dropped collections are retained, and purges them (rule S-06). A secondary follows
 /// the decisions of its primary.
+///
+/// A shortage ends only the retentions of the database that holds the most of the scarce resource,
+/// so one tenant cannot erase the dropped collections of another.
 ///
 /// Thread-safe. The checks run on the broadcaster's event loop, and only while a collection is
 /// retained.
@@ -45,6 +57,13 @@ final class DropRetention implements CatalogListener {
   /// Leaves room for the metadata that is added before the next check.
   private static final double MAX_METADATA_USAGE = 0.8;
 
+  /// A resource that is running out.
+  ///
+  /// @param usage the amount that a collection holds
+  /// @param sparesSmall whether to spare the collections that hold less than half of their
+  ///   database's average, because another user of that database is the cause
+  private record Shortage(String reason, ToLongFunction<CollectionId> usage, boolean sparesSmall) {}
+
   private final Catalog catalog;
   private final DdlRunner runner;
   private final CoordinatorDeps deps;
@@ -52,6 +71,10 @@ final class DropRetention implements CatalogListener {
   private final CoordConfig.Drops config;
   private final AtomicBoolean isChecking = new AtomicBoolean();
   private final BooleanSupplier isSecondaryShort;
+  private final ToLongFunction<CollectionId> storedBytes;
+
+  /// The end of the [#SETTLING_TIME] of the last deletion for a shortage.
+  private Deadline settled;
 
   /// The number of collections to purge next for a shortage, which doubles while it lasts.
   private int shortageBatch = 1;
@@ -61,7 +84,10 @@ final class DropRetention implements CatalogListener {
       DdlRunner runner,
       CoordinatorDeps deps,
       Tso tso,
-      BooleanSupplier isSecondaryShort) {
+      BooleanSupplier isSecondaryShort,
+      ToLongFunction<CollectionId> storedBytes) {
+    this.storedBytes = storedBytes;
+    this.settled = Deadline.after(deps.runtime().clock(), Duration.ZERO);
     this.tso = tso;
     this.isSecondaryShort = isSecondaryShort;
     this.catalog = catalog;
@@ -75,7 +101,7 @@ final class DropRetention implements CatalogListener {
     String obstacle =
         deps.stores().guard().version() < ClusterVersion.RECOVERY
             ? "the cluster version is too low; run 'elanus upgrade'"
-            : shortage();
+            : shortageCausedBy(meta.id());
     if (obstacle != null && config.retention().isPositive()) {
       log.atWarn()
           .addKeyValue("collection", meta.name())
@@ -89,19 +115,50 @@ final class DropRetention implements CatalogListener {
         retains ? deps.runtime().clock().wallMs() : 0);
   }
 
-  private @Nullable String shortage() {
-    if (deps.stores().objects().disk().isLow()) {
-      return "disk space is short";
+  private @Nullable String shortageCausedBy(CollectionId id) {
+    for (Shortage shortage : shortages()) {
+      if (causesOf(shortage).contains(id)) {
+        settled = Deadline.after(deps.runtime().clock(), SETTLING_TIME);
+        return shortage.reason;
+      }
     }
-    if (isSecondaryShort.getAsBoolean()) {
-      return "disk space is short on a secondary";
+    return null;
+  }
+
+  private List<Shortage> shortages() {
+    List<Shortage> shortages = new ArrayList<>();
+    boolean isLow = deps.stores().objects().disk().isLow();
+    if (isLow || isSecondaryShort.getAsBoolean()) {
+      String reason = isLow ? "disk space is short" : "disk space is short on a secondary";
+      shortages.add(new Shortage(reason, storedBytes, /* sparesSmall= */ false));
     }
     MetadataBudget budget = runner.budget();
-    return Stream.of(MetadataBudget.Share.CATALOG, MetadataBudget.Share.SEGMENTS)
-            .anyMatch(
-                share -> budget.usedBytes(share) > MAX_METADATA_USAGE * budget.limitBytes(share))
-        ? "memory for metadata is short"
-        : null;
+    for (var share : List.of(MetadataBudget.Share.CATALOG, MetadataBudget.Share.SEGMENTS)) {
+      if (budget.usedBytes(share) > MAX_METADATA_USAGE * budget.limitBytes(share)) {
+        ToLongFunction<CollectionId> usage = id -> budget.ownedBytes(share, id.value());
+        shortages.add(new Shortage("memory for metadata is short", usage, /* sparesSmall= */ true));
+      }
+    }
+    return shortages;
+  }
+
+  /// Returns the collections of the database that holds the most, largest first.
+  private List<CollectionId> causesOf(Shortage shortage) {
+    Map<CollectionId, Long> usage = new HashMap<>();
+    Map<DatabaseId, List<CollectionId>> byDatabase = new LinkedHashMap<>();
+    for (CollectionMeta meta : catalog.storedCollections()) {
+      usage.put(meta.id(), shortage.usage.applyAsLong(meta.id()));
+      byDatabase.computeIfAbsent(meta.owner().databaseId(), _ -> new ArrayList<>()).add(meta.id());
+    }
+    ToLongFunction<List<CollectionId>> total = ids -> ids.stream().mapToLong(usage::get).sum();
+    List<CollectionId> largest =
+        byDatabase.values().stream().max(Comparator.comparingLong(total)).orElse(List.of());
+    long minUsage =
+        shortage.sparesSmall ? total.applyAsLong(largest) / Math.max(1, 2 * largest.size()) : 0;
+    return largest.stream()
+        .filter(id -> usage.getOrDefault(id, 0L) >= minUsage)
+        .sorted(Comparator.comparingLong(id -> -usage.getOrDefault(id, 0L)))
+        .toList();
   }
 
   CatalogService.DroppedList list() {
@@ -174,42 +231,61 @@ final class DropRetention implements CatalogListener {
     if (!isChecking.get()
         && !catalog.retentions().isEmpty()
         && isChecking.compareAndSet(false, true)) {
-      runner.scheduler().schedule(CHECK_INTERVAL, this::check);
+      runner
+          .repeat(
+              "purging dropped collections",
+              CHECK_INTERVAL,
+              () -> check().thenApply(_ -> catalog.retentions().isEmpty()))
+          .thenRun(() -> {
+            isChecking.set(false);
+            start();
+          });
     }
   }
 
-  private void check() {
+  private CompletableFuture<Void> check() {
     List<Catalog.Retention> retained =
         catalog.replicationState().isPrimary() ? catalog.retentions() : List.of();
     long nowMs = tso.timeline().trustedMs(deps.runtime().clock().wallMs());
     List<Catalog.Retention> expired =
         retained.stream().filter(each -> nowMs >= expiresMs(each)).toList();
-    String shortage = shortage();
     if (!expired.isEmpty()) {
-      expire(expired, expired.size(), "its retention has ended", Duration.ZERO);
-    } else if (retained.size() > config.maxCollections()) {
-      expire(
-          retained,
-          retained.size() - config.maxCollections(),
-          "elanus.drop.retention.maxCollections is exceeded",
-          Duration.ZERO);
-    } else if (shortage != null && !retained.isEmpty()) {
-      expire(retained, shortageBatch, shortage, SETTLING_TIME);
-      shortageBatch = Math.min(MAX_PARALLEL_PURGES, 2 * shortageBatch);
-    } else {
-      shortageBatch = 1;
-      isChecking.set(false);
-      start();
+      return expire(expired.stream(), "its retention has ended");
     }
+    if (retained.size() > config.maxCollections()) {
+      FairQueue<Catalog.Retention> byDatabase = new FairQueue<>();
+      retained.forEach(each -> byDatabase.add(runner.budget().ownerOf(each.collectionId()), each));
+      return expire(
+          Stream.generate(byDatabase::pollLargest).limit(retained.size() - config.maxCollections()),
+          "elanus.drop.retention.maxCollections is exceeded");
+    }
+    return settled.hasPassed(deps.runtime().clock())
+        ? relieveShortage(retained)
+        : CompletableFuture.completedFuture(null);
   }
 
-  /// Purges the first `count` collections, and checks again after `pause`.
-  private void expire(List<Catalog.Retention> retained, long count, String reason, Duration pause) {
-    Futures.allOf(
-            retained.stream().limit(Math.min(count, MAX_PARALLEL_PURGES)).toList(),
-            each -> expire(each, reason))
-        .whenComplete((_, failure) ->
-            runner.scheduler().schedule(failure == null ? pause : CHECK_INTERVAL, this::check));
+  private CompletableFuture<Void> relieveShortage(List<Catalog.Retention> retained) {
+    Map<CollectionId, Catalog.Retention> byId = new HashMap<>();
+    retained.forEach(each -> byId.put(each.collectionId(), each));
+    for (Shortage shortage : shortages()) {
+      List<Catalog.Retention> batch =
+          causesOf(shortage).stream()
+              .map(byId::get)
+              .filter(Objects::nonNull)
+              .limit(shortageBatch)
+              .toList();
+      if (!batch.isEmpty()) {
+        shortageBatch = Math.min(MAX_PARALLEL_PURGES, 2 * shortageBatch);
+        settled = Deadline.after(deps.runtime().clock(), SETTLING_TIME);
+        return expire(batch.stream(), shortage.reason);
+      }
+    }
+    shortageBatch = 1;
+    return CompletableFuture.completedFuture(null);
+  }
+
+  private CompletableFuture<Void> expire(Stream<Catalog.Retention> due, String reason) {
+    return Futures.allOf(due.limit(MAX_PARALLEL_PURGES).toList(), each -> expire(each, reason));
   }
 
   private CompletableFuture<?> expire(Catalog.Retention retention, String reason) {

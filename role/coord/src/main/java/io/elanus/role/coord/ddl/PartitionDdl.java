@@ -67,7 +67,7 @@ final class PartitionDdl {
               + meta.name());
     }
     // Capacity counts shard-partition pairs, of which a new partition adds one per shard.
-    CollectionDdl.checkCapacity(catalog, config, meta.shards());
+    CollectionDdl.checkCapacity(catalog, config, meta.owner().databaseId(), meta.shards());
     return DdlPlan.change(
         /* idCount= */ 1,
         id ->

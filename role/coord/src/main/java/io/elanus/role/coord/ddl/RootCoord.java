@@ -69,6 +69,7 @@ public final class RootCoord {
     this.deps = deps;
     this.store = store;
     this.pchannels = List.copyOf(pchannels);
+    store.budget().attach(catalog);
     this.groups = new ResourceGroupManager(catalog, deps.nodes().queryNodes(), store);
     this.placer = new ChannelPlacer(pchannels);
     this.defaults = new RbacDefaults(deps.config(), this::newRootUser);
@@ -181,7 +182,13 @@ public final class RootCoord {
     ReplicationDdl replication = new ReplicationDdl(catalog, runner, replicator, tso);
     RbacDdl access = new RbacDdl(catalog, runner, deps.config(), defaults.builtInRoleNames());
     DropRetention retention =
-        new DropRetention(catalog, runner, deps, tso, replicator::isSecondaryShortOfSpace);
+        new DropRetention(
+            catalog,
+            runner,
+            deps,
+            tso,
+            replicator::isSecondaryShortOfSpace,
+            dataCoord.segmentCatalog()::storedBytes);
     addListener(retention);
     startedServing.thenRun(retention::start);
     IndexReplacer replacer = new IndexReplacer(catalog, runner, dataCoord);

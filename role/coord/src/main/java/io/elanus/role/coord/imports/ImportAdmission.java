@@ -4,20 +4,22 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.work.Shares;
 import io.elanus.role.coord.context.MetadataBudget;
 import io.elanus.role.coord.context.MetadataBudget.Share;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Limits the number and the size of unfinished jobs. A job can wait for its commit indefinitely,
-/// so both limits have a reserve for collections that hold a *small part* of them.
+/// so both limits have a reserve for collections that hold a *small part* of them, and a further
+/// one for databases that do.
 ///
 /// Thread-safe.
 public final class ImportAdmission {
   private static final int SMALL_PART_DIVISOR = 64;
-  private static final int RESERVED_JOBS_DIVISOR = 8;
 
   private final int maxJobs;
   private final MetadataBudget budget;
@@ -40,8 +42,14 @@ public final class ImportAdmission {
   ///
   /// @throws DbException IMPORT_SYSTEM_FAILED if the limit has been reached
   public synchronized void acquire(CollectionId collection) {
-    boolean isSmall = counts.getOrDefault(collection, 0) <= maxJobs / SMALL_PART_DIVISOR;
-    long limit = (long) maxJobs + (isSmall ? maxJobs / RESERVED_JOBS_DIVISOR : 0);
+    Predicate<CollectionId> isNeighbor = sharesDatabaseWith(collection);
+    long inDatabase =
+        counts.entrySet().stream()
+            .filter(entry -> isNeighbor.test(entry.getKey()))
+            .mapToLong(Map.Entry::getValue)
+            .sum();
+    long limit =
+        Shares.limitFor(Shares.limitFor(maxJobs, counts.getOrDefault(collection, 0)), inDatabase);
     if (counts.values().stream().mapToInt(count -> count).sum() >= limit) {
       throw DbException.withMessagePrefix(
           ErrorCode.IMPORT_SYSTEM_FAILED,
@@ -66,8 +74,10 @@ public final class ImportAdmission {
   /// @throws DbException MEMORY_LIMIT_EXCEEDED if it may not
   public void checkRoomForJob(CollectionId collection) {
     long limit = budget.limitBytes(Share.IMPORTS);
-    if (budget.usedBytes(Share.IMPORTS) > limit / 2
-        && bytesOf(collection) > limit / SMALL_PART_DIVISOR) {
+    long used = budget.usedBytes(Share.IMPORTS);
+    if (used > limit / 2
+        && bytesOf(used > limit / 4 * 3 ? sharesDatabaseWith(collection) : collection::equals)
+            > limit / SMALL_PART_DIVISOR) {
       throw budget.exceeded(Share.IMPORTS);
     }
   }
@@ -79,13 +89,21 @@ public final class ImportAdmission {
     }
     boolean hasRoom =
         budget.usedBytes(Share.IMPORTS) <= budget.limitBytes(Share.IMPORTS)
-            || budget.hasRoom(Share.IMPORTS, bytesOf(collection));
+            || budget.hasRoom(
+                Share.IMPORTS,
+                bytesOf(collection::equals),
+                () -> bytesOf(sharesDatabaseWith(collection)));
     return hasRoom ? null : budget.exceeded(Share.IMPORTS).getMessage();
   }
 
-  private synchronized long bytesOf(CollectionId collection) {
+  private Predicate<CollectionId> sharesDatabaseWith(CollectionId collection) {
+    Object database = budget.ownerOf(collection).tenant();
+    return other -> budget.ownerOf(other).tenant().equals(database);
+  }
+
+  private synchronized long bytesOf(Predicate<CollectionId> collections) {
     return jobs.entrySet().stream()
-        .filter(job -> job.getValue().equals(collection))
+        .filter(job -> collections.test(job.getValue()))
         .mapToLong(job -> budget.ownedBytes(Share.IMPORTS, job.getKey()))
         .sum();
   }

@@ -11,7 +11,6 @@ import io.elanus.role.coord.broadcast.AckCallback.Effect;
 import io.elanus.role.coord.broadcast.AckCallbacks;
 import io.elanus.role.coord.broadcast.AckedBroadcast;
 import io.elanus.role.coord.context.CoordinatorContext;
-import io.elanus.role.coord.context.MetadataBudget;
 import io.elanus.role.coord.context.RestoreJobs;
 import io.elanus.role.coord.context.SubCoordinator;
 import io.elanus.role.coord.datacoord.DataCoord;
@@ -119,7 +118,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
         new ImportHistory(
             deps.loop(),
             config.effectiveRetention(context.deps().config().broadcasts()),
-            context.store().budget().limitBytes(MetadataBudget.Share.FINISHED_IMPORTS),
+            context.store().budget(),
             this::isUnsent,
             // Best effort: a record that remains expires again after the next start.
             this::forget);

@@ -1,26 +1,24 @@
 package io.elanus.role.coord.imports;
 
-import io.elanus.base.id.CollectionId;
+import io.elanus.base.work.FairQueue;
+import io.elanus.role.coord.context.MetadataBudget;
 import io.elanus.role.coord.task.DataLoop;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.Comparator;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Retains the finished jobs until they expire or exceed their limit. Beyond the limit, the
-/// collection whose jobs take the most loses its oldest, so one client cannot evict the few jobs of
-/// another.
+/// database whose jobs take the most loses the oldest of its largest collection, so one tenant
+/// cannot evict the few jobs of another.
 ///
 /// Confined to the coordinator's data loop.
 final class ImportHistory {
   private final DataLoop loop;
   private final Duration retention;
+  private final MetadataBudget budget;
   private final long limitBytes;
   private final Predicate<ImportJob> isNeeded;
   private final LongConsumer onEvicted;
@@ -36,12 +34,13 @@ final class ImportHistory {
   ImportHistory(
       DataLoop loop,
       Duration retention,
-      long limitBytes,
+      MetadataBudget budget,
       Predicate<ImportJob> isNeeded,
       LongConsumer onEvicted) {
     this.loop = loop;
     this.retention = retention;
-    this.limitBytes = limitBytes;
+    this.budget = budget;
+    this.limitBytes = budget.limitBytes(MetadataBudget.Share.FINISHED_IMPORTS);
     this.isNeeded = isNeeded;
     this.onEvicted = onEvicted;
   }
@@ -85,23 +84,13 @@ final class ImportHistory {
     if (bytes <= limitBytes) {
       return;
     }
-    // Rank each job by the weight of its collection's jobs from it to the newest.
-    Map<CollectionId, Long> totals = new HashMap<>();
-    Map<Long, Long> ranks = new HashMap<>();
-    for (FinishedJob job : jobs.descendingMap().values()) {
-      ranks.put(job.summary().id(), totals.merge(job.collection(), job.weight(), Long::sum));
-    }
-    List<FinishedJob> candidates =
-        jobs.values().stream()
-            .filter(job -> !isNeeded.test(job.summary()))
-            .sorted(Comparator.comparingLong(job -> -ranks.getOrDefault(job.summary().id(), 0L)))
-            .toList();
-    for (FinishedJob job : candidates) {
-      // Evict a little more than necessary, so that the jobs are not ranked for each new one.
-      if (bytes <= limitBytes - limitBytes / 64) {
-        return;
-      }
-      evict(job);
+    FairQueue<FinishedJob> candidates = new FairQueue<>(FinishedJob::weight);
+    jobs.values().stream()
+        .filter(job -> !isNeeded.test(job.summary()))
+        .forEach(job -> candidates.add(budget.ownerOf(job.collection()), job));
+    // Evict a little more than necessary, so that the jobs are not ranked for each new one.
+    while (!candidates.isEmpty() && bytes > limitBytes - limitBytes / 64) {
+      evict(candidates.pollLargest());
     }
   }
 

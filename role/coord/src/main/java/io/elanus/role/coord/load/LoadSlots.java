@@ -1,16 +1,19 @@
 package io.elanus.role.coord.load;
 
 import io.elanus.base.id.NodeId;
-import java.util.LinkedHashSet;
+import io.elanus.base.work.FairKey;
+import io.elanus.base.work.FairQueue;
+import java.util.Objects;
 import java.util.TreeMap;
 
-/// Limits the number of concurrent segment loads on each QueryNode.
+/// Limits the number of concurrent segment loads on each QueryNode. Waiting shards take turns by
+/// database, and then by collection.
 ///
 /// Confined to the coordinator's data loop.
 final class LoadSlots {
   private final int perNode;
   private final TreeMap<NodeId, Integer> inUse = new TreeMap<>();
-  private final TreeMap<NodeId, LinkedHashSet<ShardLoad>> waiting = new TreeMap<>();
+  private final TreeMap<NodeId, FairQueue<ShardLoad>> waiting = new TreeMap<>();
 
   LoadSlots(int perNode) {
     this.perNode = perNode;
@@ -18,10 +21,10 @@ final class LoadSlots {
 
   /// Acquires a slot on `node`. If none is free, returns false and calls [ShardLoad#onSlotReleased]
   /// when it is the shard's turn.
-  boolean tryAcquire(NodeId node, ShardLoad shard) {
+  boolean tryAcquire(NodeId node, FairKey owner, ShardLoad shard) {
     int busy = inUse.getOrDefault(node, 0);
     if (busy >= perNode) {
-      waiting.computeIfAbsent(node, _ -> new LinkedHashSet<>()).add(shard);
+      waiting.computeIfAbsent(node, _ -> new FairQueue<>()).add(owner, shard);
       return false;
     }
     inUse.put(node, busy + 1);
@@ -31,8 +34,8 @@ final class LoadSlots {
   void release(NodeId node) {
     inUse.computeIfPresent(node, (_, busy) -> busy == 1 ? null : busy - 1);
     while (inUse.getOrDefault(node, 0) < perNode && waiting.containsKey(node)) {
-      LinkedHashSet<ShardLoad> shards = waiting.get(node);
-      ShardLoad next = shards.removeFirst();
+      FairQueue<ShardLoad> shards = waiting.get(node);
+      ShardLoad next = Objects.requireNonNull(shards.poll());
       if (shards.isEmpty()) {
         waiting.remove(node);
       }

@@ -7,6 +7,7 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.loop.RetryPolicy;
+import io.elanus.base.work.FairKey;
 import io.elanus.role.coord.load.SegmentDistribution.CopyId;
 import io.elanus.role.coord.load.SegmentDistribution.LoadFailure;
 import io.elanus.role.coord.load.SegmentDistribution.LoadedCopy;
@@ -117,9 +118,11 @@ final class SegmentLoadScheduler {
 
   /// Starts queued loads while their nodes have free slots.
   void startQueuedLoads() {
-    if (loadContext.catalog.collection(collection) == null) {
+    CollectionMeta meta = loadContext.catalog.collection(collection);
+    if (meta == null) {
       return;
     }
+    FairKey owner = new FairKey(meta.owner().databaseId(), collection);
     CollectionSegments stored = loadContext.dataCoord.segmentCatalog().of(collection);
     queued.forEach((node, segments) -> {
       for (; !segments.isEmpty(); segments.remove()) {
@@ -128,7 +131,7 @@ final class SegmentLoadScheduler {
         if (record == null || !record.isLive() || distribution.isBusy(record.id(), node)) {
           continue;
         }
-        if (!loadContext.slots.tryAcquire(node, shard)) {
+        if (!loadContext.slots.tryAcquire(node, owner, shard)) {
           return;
         }
         CopyId copy = new CopyId(record.id(), node);

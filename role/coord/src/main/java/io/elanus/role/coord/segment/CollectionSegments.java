@@ -41,6 +41,7 @@ public final class CollectionSegments {
   /// The number of records that list each delta log in [SegmentDeletes#logs].
   private final TreeMap<Long, Integer> owners = new TreeMap<>();
 
+  private long storedBytes;
   private long storedRows;
   private long deletedRows;
 
@@ -209,6 +210,10 @@ public final class CollectionSegments {
     return deletedRows;
   }
 
+  long storedBytes() {
+    return storedBytes;
+  }
+
   boolean isEmpty() {
     return records.isEmpty() && deltas.isEmpty() && checkpoints.isEmpty();
   }
@@ -234,6 +239,7 @@ public final class CollectionSegments {
   }
 
   private void count(SegmentRecord record, int sign) {
+    storedBytes += sign * record.meta().stats().sizeBytes();
     for (long log : record.knownDeletes().logs()) {
       owners.merge(log, sign, (a, b) -> a + b == 0 ? null : a + b);
     }
@@ -265,6 +271,7 @@ public final class CollectionSegments {
     deltas.clear();
     shardDeltas.clear();
     owners.clear();
+    storedBytes = 0;
     storedRows = 0;
     deletedRows = 0;
     checkpoints.clear();

@@ -6,6 +6,7 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.RetryPolicy;
 import io.elanus.base.time.ExponentialBackoff;
+import io.elanus.base.work.Shares;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.role.coord.context.FencedStore;
 import io.elanus.role.coord.task.DataLoop;
@@ -47,6 +48,7 @@ public final class SegmentCatalog {
   /// running.
   private final TreeMap<CollectionId, Queue<Runnable>> queues = new TreeMap<>();
 
+  private final Shares storedBytes = new Shares();
   private final AtomicLong storedRows = new AtomicLong();
   private final AtomicLong deletedRows = new AtomicLong();
   private volatile Consumer<CollectionId> onFull = _ -> {};
@@ -102,10 +104,17 @@ public final class SegmentCatalog {
     CollectionSegments state = collections.computeIfAbsent(id, CollectionSegments::new);
     long storedBefore = state.storedRows();
     long deletedBefore = state.deletedRows();
+    long bytesBefore = state.storedBytes();
     update.accept(state);
+    storedBytes.add(id, state.storedBytes() - bytesBefore);
     storedRows.addAndGet(state.storedRows() - storedBefore);
     deletedRows.addAndGet(state.deletedRows() - deletedBefore);
     return state;
+  }
+
+  /// Returns the size of the segments of a collection that have not been deleted yet. Thread-safe.
+  public long storedBytes(CollectionId id) {
+    return storedBytes.of(id);
   }
 
   /// Returns the number of rows in the files of all live segments. Thread-safe.

@@ -7,6 +7,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.InvariantViolation;
@@ -414,6 +415,25 @@ class BroadcasterTest {
     instance.threads.advance(Duration.ofMillis(2));
 
     assertCode(waiting, ErrorCode.DEADLINE_EXCEEDED);
+    holder.close();
+    instance.threads.await(instance.send("a", "8"));
+  }
+
+  @Test
+  void cancelledRequestLeavesTheLockQueue() {
+    BroadcastFixture.Instance instance = start();
+    BroadcastHandle holder = instance.threads.await(instance.lock("a"));
+    Cancellation cancellation = new Cancellation();
+    CompletableFuture<BroadcastHandle> waiting =
+        instance.broadcaster.withResourceKeys(
+            CallContext.background("gone").withCancellation(cancellation),
+            LockPattern.COLLECTION.of("d", "a"));
+    instance.threads.pump();
+
+    cancellation.cancel(DbException.of(ErrorCode.CANCELED));
+    instance.threads.advance(Duration.ofMillis(1));
+
+    assertCode(waiting, ErrorCode.CANCELED);
     holder.close();
     instance.threads.await(instance.send("a", "8"));
   }

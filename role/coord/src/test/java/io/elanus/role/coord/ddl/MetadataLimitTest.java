@@ -17,6 +17,8 @@ import io.elanus.base.loop.Futures;
 import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.Coordinator;
+import io.elanus.role.coord.catalog.Catalog;
+import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.role.coord.fixture.CoordinatorFixture;
 import io.elanus.role.coord.fixture.CoordinatorFixture.Instance;
 import io.elanus.role.coord.fixture.DataCoordFixture;
@@ -35,6 +37,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -226,6 +229,105 @@ class MetadataLimitTest {
     instance.ddl(newCollection("b"));
 
     assertThat(fill(instance, i -> partition("a", PADDING + "more" + i))).isZero();
+  }
+
+  private static DdlRequest createIn(String database, String name) {
+    return new DdlRequest.CreateCollection(
+        database,
+        schema(name),
+        /* shards= */ 1,
+        /* partitions= */ 0,
+        newCollection(name).options());
+  }
+
+  private static void createAndDrop(Instance instance, String database, String name) {
+    instance.ddl(createIn(database, name));
+    instance.ddl(new DdlRequest.DropCollection(database, name));
+  }
+
+  private static Stream<String> retained(Instance instance) {
+    Catalog catalog = (Catalog) instance.coordinator.catalogView();
+    return catalog.retentions().stream()
+        .map(
+            each -> Objects.requireNonNull(catalog.retainedCollection(each.collectionId())).name());
+  }
+
+  @Test
+  void databaseThatFillsTheCatalogLosesOnlyItsOwnDroppedCollections() {
+    Instance instance = start(4L * LIMIT_BYTES);
+    instance.ddl(new DdlRequest.CreateDatabase("ann", Map.of()));
+    createAndDrop(instance, DB, "before");
+    createAndDrop(instance, "ann", "own");
+
+    fill(instance, i -> createIn("ann", "c" + i));
+    createAndDrop(instance, DB, "after");
+    instance.ddl(new DdlRequest.DropCollection("ann", "c0"));
+    instance.threads.advance(Duration.ofSeconds(30));
+
+    assertThat(retained(instance)).containsExactlyInAnyOrder("before", "after");
+  }
+
+  @Test
+  void largeCollectionsDoNotPurgeASmallOneOfTheirDatabase() {
+    Instance instance = start(LIMIT_BYTES);
+    createAndDrop(instance, DB, "small");
+    instance.ddl(newCollection("a"));
+
+    fill(instance, i -> partition("a", PADDING + i));
+    instance.threads.advance(Duration.ofSeconds(30));
+
+    assertThat(retained(instance)).containsExactly("small");
+  }
+
+  @Test
+  void countLimitsSpareTheDatabaseThatHoldsLittle() {
+    CoordConfig defaults = CoordConfig.DEFAULT;
+    fixture.config =
+        new CoordConfig(
+            defaults.channels(),
+            new CoordConfig.Limits(
+                /* maxPartitions= */ 1024,
+                /* maxDatabases= */ 2,
+                /* maxCapacity= */ 64,
+                /* maxCollections= */ 64,
+                /* maxCollectionsPerDatabase= */ 64,
+                /* maxResourceGroups= */ 1),
+            defaults.broadcasts(),
+            defaults.users(),
+            defaults.roles(),
+            defaults.groups(),
+            new CoordConfig.Drops(Duration.ofHours(1), /* maxCollections= */ 3),
+            defaults.writes(),
+            defaults.time());
+    Instance instance = fixture.start();
+    instance.ddl(new DdlRequest.CreateDatabase("ann", Map.of()));
+    createAndDrop(instance, DB, "first");
+
+    IntStream.range(0, 5).forEach(i -> createAndDrop(instance, "ann", "d" + i));
+    instance.threads.advance(Duration.ofSeconds(5));
+    IntStream.range(0, 64).forEach(i -> instance.ddl(createIn("ann", "c" + i)));
+
+    assertThat(retained(instance)).containsExactly("first", "d3", "d4");
+    assertThat(instance.expectFailure(new DdlRequest.CreatePartition("ann", "c0", "p")).code())
+        .isEqualTo(ErrorCode.GENERAL_CAPACITY_EXCEEDED);
+    instance.ddl(newCollection("b"));
+  }
+
+  @Test
+  void importsIntoManyCollectionsLeaveRoomForAnotherDatabase() {
+    fixture.options =
+        new Coordinator.Options(
+            fixture.options.segments(),
+            fixture.options.loads(),
+            new ImportConfig(/* maxFiles= */ 2, /* maxJobs= */ 8, Duration.ZERO));
+    Instance instance = fixture.start();
+    instance.ddl(new DdlRequest.CreateDatabase("bob", Map.of()));
+    instance.ddl(createIn("bob", "b"));
+    IntStream.range(0, 9).forEach(i -> instance.ddl(newCollection("c" + i)));
+    IntStream.range(0, 9).forEach(i -> instance.ddl(importInto("c" + i, Map.of())));
+
+    DdlRequest other = new DdlRequest.Import("bob", "b", "", List.of(List.of(PATH)), Map.of());
+    assertThat(instance.ddl(other).jobId()).isPositive();
   }
 
   @Test

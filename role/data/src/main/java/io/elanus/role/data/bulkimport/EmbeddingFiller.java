@@ -10,6 +10,7 @@ import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.work.WorkScope;
+import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
 import java.util.List;
 import java.util.Objects;
@@ -69,7 +70,13 @@ record EmbeddingFiller(
   private ColumnBatch embed(ColumnBatch part, long rowOffset) {
     try {
       // Cancellation fails a copy, which ends the wait without touching the embedder's future.
-      CompletableFuture<ColumnBatch> pending = embedder.complete(schema, part, deadline).copy();
+      CompletableFuture<ColumnBatch> pending =
+          embedder
+              .complete(
+                  schema,
+                  part,
+                  new CallContext(deadline, "import").withCancellation(workspace.cancellation()))
+              .copy();
       try (var _ = workspace.cancellation().onCancel(pending::completeExceptionally)) {
         return pending.get();
       }

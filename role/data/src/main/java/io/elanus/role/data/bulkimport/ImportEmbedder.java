@@ -2,7 +2,7 @@ package io.elanus.role.data.bulkimport;
 
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.schema.CollectionSchema;
-import io.elanus.base.time.Deadline;
+import io.elanus.wire.service.CallContext;
 import java.util.concurrent.CompletableFuture;
 
 /// Computes the outputs of TextEmbedding functions for imported rows.
@@ -15,5 +15,5 @@ public interface ImportEmbedder {
   /// @return the completed batch. Fails with SERVICE_UNAVAILABLE if a model is temporarily
   ///   unavailable, or with another code if it rejects the input.
   CompletableFuture<ColumnBatch> complete(
-      CollectionSchema schema, ColumnBatch rows, Deadline deadline);
+      CollectionSchema schema, ColumnBatch rows, CallContext context);
 }

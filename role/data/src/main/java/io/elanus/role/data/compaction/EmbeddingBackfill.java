@@ -15,6 +15,7 @@ import io.elanus.base.time.Deadline;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.segment.memory.FunctionBackfill;
 import io.elanus.role.data.bulkimport.ImportEmbedder;
+import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -184,7 +185,7 @@ public final class EmbeddingBackfill {
             embedder.complete(
                 schema.nextVersion(schema.fields(), schema.structs(), List.of(function)),
                 new ColumnBatch(rows.rows(), Map.of(input, texts)).take(offsets),
-                deadline));
+                new CallContext(deadline, "backfill").withCancellation(workspace.cancellation())));
       } catch (CompletionException e) {
         Column keys = Objects.requireNonNull(rows.column(schema.primaryKey().id()));
         PrimaryKeys first = PrimaryKeys.ofColumn(Columns.slice(keys, offsets[0], offsets[0] + 1));

@@ -148,7 +148,7 @@ public final class AccessManager implements Authenticator, AutoCloseable {
   private CompletableFuture<DdlResponse> store(
       CallContext context, Credentials newCredentials, Function<String, DdlRequest> request) {
     return passwords
-        .hash(newCredentials.password())
+        .hash(context, newCredentials.password())
         .thenCompose(hash ->
             ddl.apply(context, request.apply(hash))
                 .thenCompose(response ->

@@ -3,15 +3,16 @@ package io.elanus.role.proxy.access;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
-import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.loop.WorkPool;
 import io.elanus.base.secret.Bcrypt;
 import io.elanus.base.time.Clock;
+import io.elanus.base.work.FairPool;
 import io.elanus.role.proxy.access.LoginThrottle.Source;
 import io.elanus.role.proxy.api.Credentials;
 import io.elanus.role.proxy.api.Peer;
 import io.elanus.wire.meta.UserMeta;
+import io.elanus.wire.service.CallContext;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -67,7 +68,7 @@ final class PasswordVerifier implements AutoCloseable {
   private final WorkPool verifierPool;
 
   /// A separate pool, so that a flood of password changes cannot delay logins.
-  private final WorkPool hasherPool;
+  private final FairPool hasherPool;
 
   private final LoginFailureRecorder invalid;
   private final LoginFailureRecorder throttled;
@@ -95,14 +96,23 @@ final class PasswordVerifier implements AutoCloseable {
   PasswordVerifier(Threads threads, MeterRegistry metrics) {
     this.clock = threads.clock();
     this.verifierPool = threads.pool("proxy/passwords", /* threads= */ 1, MAX_WAITING);
-    this.hasherPool = threads.pool("proxy/password-hashing", /* threads= */ 1, MAX_WAITING);
+    this.hasherPool =
+        new FairPool(
+            threads,
+            "proxy/password-hashing",
+            /* size= */ 1,
+            MAX_WAITING,
+            /* remoteWaits= */ 0,
+            /* sparesPerTenant= */ 0);
     this.throttle = new LoginThrottle(threads.clock());
     this.invalid = new LoginFailureRecorder("invalid_credentials", metrics, threads.clock());
     this.throttled = new LoginFailureRecorder("throttled", metrics, threads.clock());
   }
 
-  CompletableFuture<String> hash(String password) {
-    return Futures.submit(hasherPool, () -> Bcrypt.hash(password, Bcrypt.COST));
+  CompletableFuture<String> hash(CallContext context, String password) {
+    return context
+        .execution(hasherPool, Bcrypt.class)
+        .submit(/* expectedBytes= */ 0, () -> Bcrypt.hash(password, Bcrypt.COST));
   }
 
   /// Returns whether `credentials` has the password of `user`, who is null if the name is unknown.

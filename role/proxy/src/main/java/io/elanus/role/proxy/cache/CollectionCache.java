@@ -94,8 +94,7 @@ public final class CollectionCache {
       loading.add(key);
     }
     // The load is shared, so it must not inherit one caller's deadline.
-    CallContext loadContext =
-        new CallContext(Deadline.after(clock, LOAD_TIMEOUT), context.requestId());
+    CallContext loadContext = context.detached(Deadline.after(clock, LOAD_TIMEOUT));
     CompletableFuture<CatalogService.CollectionView> response =
         Futures.call(() -> catalog.collection(loadContext, key));
     response.whenComplete((view, failure) -> {

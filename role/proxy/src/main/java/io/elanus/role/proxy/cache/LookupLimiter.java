@@ -5,17 +5,18 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Threads;
+import io.elanus.base.work.FairKey;
+import io.elanus.base.work.FairQueue;
+import io.elanus.wire.service.CallContext;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.IntSupplier;
@@ -23,10 +24,10 @@ import java.util.function.Supplier;
 
 /// Limits the rate at which the proxy's caches call the coordinator (rule R-32).
 ///
-/// Calls within the budget are sent at once. The others wait in one FIFO queue per client, and the
-/// queues take turns, so lookups of absent collections cannot starve route refreshes. A cache has
-/// one call per key, which all requests for that key share. The refresh interval therefore adapts
-/// by itself: it is zero while few entries are stale, and grows with their number.
+/// Calls within the budget are sent at once. The others wait in a [FairQueue], by user and then by
+/// client, so lookups of absent collections starve neither other users nor route refreshes. A cache
+/// has one call per key, which all requests for that key share. The refresh interval therefore
+/// adapts by itself: it is zero while few entries are stale, and grows with their number.
 ///
 /// Calls are only delayed, never answered from an earlier response, so rule R-11 is unaffected.
 ///
@@ -53,9 +54,8 @@ public final class LookupLimiter implements AutoCloseable {
   private final Timer waits;
   private final Counter rejections;
 
-  /// The queues that are not empty, in the order of their turns.
   @GuardedBy("this")
-  private final Queue<Queue<Call>> turns = new ArrayDeque<>();
+  private final FairQueue<Call> waiting = new FairQueue<>();
 
   /// The time from which the next call is within the budget.
   @GuardedBy("this")
@@ -85,12 +85,12 @@ public final class LookupLimiter implements AutoCloseable {
             .register(metrics);
   }
 
-  /// Returns a client that has its own queue and forwards calls to `delegate` within the budget. A
-  /// call fails with the retriable RATE_LIMIT if the queue is full.
+  /// Returns a client that has its own queue for each user and forwards calls to `delegate` within
+  /// the budget. A call fails with the retriable RATE_LIMIT if the queue is full.
   ///
-  /// @param service an interface of `wire.service`, whose methods all return futures
+  /// @param service an interface of `wire.service`, whose methods all take a [CallContext] first
+  ///   and return a future
   public <S> S limit(Class<S> service, S delegate) {
-    Queue<Call> queue = new ArrayDeque<>();
     return service.cast(
         Proxy.newProxyInstance(
             service.getClassLoader(),
@@ -98,7 +98,9 @@ public final class LookupLimiter implements AutoCloseable {
             (_, method, arguments) ->
                 method.getDeclaringClass() == Object.class
                     ? method.invoke(delegate, arguments)
-                    : submit(queue, () -> invoke(delegate, method, arguments))));
+                    : submit(
+                        ((CallContext) arguments[0]).fairKey(service),
+                        () -> invoke(delegate, method, arguments))));
   }
 
   private static CompletableFuture<?> invoke(Object target, Method method, Object[] arguments) {
@@ -109,23 +111,20 @@ public final class LookupLimiter implements AutoCloseable {
     }
   }
 
-  private CompletableFuture<?> submit(Queue<Call> queue, Supplier<CompletableFuture<?>> sender) {
+  private CompletableFuture<?> submit(FairKey key, Supplier<CompletableFuture<?>> sender) {
     long intervalNanos = intervalNanos();
     synchronized (this) {
       long now = threads.clock().nanoTime();
-      if (!turns.isEmpty() || !tryAcquire(now, intervalNanos)) {
-        if (queue.size() >= Math.clamp(MAX_BACKLOG_NANOS / intervalNanos, 1, MAX_QUEUED)) {
+      if (!waiting.isEmpty() || !tryAcquire(now, intervalNanos)) {
+        if (waiting.weight(key) >= Math.clamp(MAX_BACKLOG_NANOS / intervalNanos, 1, MAX_QUEUED)) {
           rejections.increment();
           return CompletableFuture.failedFuture(
               DbException.withMessageSuffix(
                   ErrorCode.RATE_LIMIT,
                   "too many metadata lookups; see the setting elanus.proxy.maxLookupRate"));
         }
-        if (queue.isEmpty()) {
-          turns.add(queue);
-        }
         Call call = new Call(sender, new CompletableFuture<>(), now);
-        queue.add(call);
+        waiting.add(key, call);
         armTimer(now);
         return call.response();
       }
@@ -149,7 +148,7 @@ public final class LookupLimiter implements AutoCloseable {
 
   @GuardedBy("this")
   private void armTimer(long now) {
-    if (!timerArmed && !turns.isEmpty()) {
+    if (!timerArmed && !waiting.isEmpty()) {
       timerArmed = true;
       Duration delay = Duration.ofNanos(Math.max(0, nextSendNanos - now));
       threads.timers().after(delay, executor, this::sendDue);
@@ -162,8 +161,8 @@ public final class LookupLimiter implements AutoCloseable {
     long now;
     synchronized (this) {
       now = threads.clock().nanoTime();
-      while (!turns.isEmpty() && tryAcquire(now, intervalNanos)) {
-        due.add(takeTurn());
+      while (!waiting.isEmpty() && tryAcquire(now, intervalNanos)) {
+        due.add(waiting.poll());
       }
       timerArmed = false;
       armTimer(now);
@@ -174,27 +173,17 @@ public final class LookupLimiter implements AutoCloseable {
     }
   }
 
-  @GuardedBy("this")
-  private Call takeTurn() {
-    Queue<Call> queue = turns.remove();
-    Call call = queue.remove();
-    if (!queue.isEmpty()) {
-      turns.add(queue);
-    }
-    return call;
-  }
-
   /// Fails the waiting calls with SERVICE_UNAVAILABLE.
   @Override
   public void close() {
-    List<Call> waiting = new ArrayList<>();
+    List<Call> abandoned = new ArrayList<>();
     synchronized (this) {
-      while (!turns.isEmpty()) {
-        waiting.add(takeTurn());
+      while (!waiting.isEmpty()) {
+        abandoned.add(waiting.poll());
       }
     }
     DbException stopping =
         DbException.withMessageSuffix(ErrorCode.SERVICE_UNAVAILABLE, "the proxy is stopping");
-    waiting.forEach(call -> call.response().completeExceptionally(stopping));
+    abandoned.forEach(call -> call.response().completeExceptionally(stopping));
   }
 }

@@ -69,8 +69,7 @@ public final class RouteCache {
       return raced;
     }
     // The load is shared, so it must not inherit one caller's deadline.
-    CallContext loadContext =
-        new CallContext(Deadline.after(clock, LOAD_TIMEOUT), context.requestId());
+    CallContext loadContext = context.detached(Deadline.after(clock, LOAD_TIMEOUT));
     load(loadContext, id)
         .whenComplete((route, failure) -> {
           if (failure != null) {
@@ -123,7 +122,7 @@ public final class RouteCache {
       return;
     }
     onStale.run();
-    load(new CallContext(Deadline.after(clock, LOAD_TIMEOUT), context.requestId()), id)
+    load(context.detached(Deadline.after(clock, LOAD_TIMEOUT)), id)
         .whenComplete((route, failure) -> {
           if (failure == null) {
             routes.replace(id, cached, CompletableFuture.completedFuture(route));

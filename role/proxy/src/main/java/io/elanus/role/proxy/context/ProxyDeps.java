@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 ///
 /// Thread-safe.
 ///
-/// @param conversionPool runs row conversion and text analysis, fairly among collections
+/// @param conversionPool runs row conversion and text analysis, fairly among users and collections
 public record ProxyDeps(
     ProxyServices services,
     Caches caches,
@@ -130,7 +130,9 @@ public record ProxyDeps(
               context.cancellation().check();
               return work.get();
             },
-            task -> conversionPool.execute(collection.id(), context.cancellation(), task))
+            task ->
+                conversionPool.execute(
+                    context.fairKey(collection.id()), context.cancellation(), task))
         .thenCompose(Function.identity());
   }
 

@@ -109,7 +109,7 @@ public final class DdlTask {
     CompletableFuture<?> modelCheck =
         Booleans.isTrue(skipModelCheck)
             ? CompletableFuture.completedFuture(true)
-            : deps.models().embeddings().check(prepared.schema());
+            : deps.models().embeddings().check(prepared.schema(), context);
     return modelCheck
         .thenCompose(_ -> deps.files().bindFiles(context, prepared.schema().fields()))
         .thenApply(fields ->

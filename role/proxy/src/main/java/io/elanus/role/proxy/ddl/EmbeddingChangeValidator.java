@@ -178,7 +178,12 @@ record EmbeddingChangeValidator(ProxyDeps deps, CallContext context, CachedColle
         .thenCompose(texts ->
             deps.models()
                 .embeddings()
-                .embed(function, output, texts, /* areQueries= */ false, deadline))
+                .embed(
+                    function,
+                    output,
+                    texts,
+                    /* areQueries= */ false,
+                    context.withDeadline(deadline)))
         .thenApply(List::getFirst);
   }
 

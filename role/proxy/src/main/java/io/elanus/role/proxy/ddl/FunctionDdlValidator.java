@@ -214,7 +214,7 @@ final class FunctionDdlValidator {
           FunctionValidator.check(withFunctions(schema, functions));
           return deps.models()
               .embeddings()
-              .check(withFunctions(schema, List.of(added)))
+              .check(withFunctions(schema, List.of(added)), context)
               .thenCompose(_ ->
                   new EmbeddingChangeValidator(deps, context, collection)
                       .checkAndSubmit(request, added, call -> submit.apply(call, request)));

@@ -6,6 +6,7 @@ import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.SharedCache;
 import io.elanus.base.random.Rng;
 import io.elanus.base.time.Clock;
+import io.elanus.base.work.FairKey;
 import io.elanus.base.work.FairPool;
 import io.elanus.common.inference.InferenceRuntime;
 import io.elanus.engine.text.file.FileResourceCache;
@@ -59,6 +60,7 @@ import java.util.concurrent.CompletableFuture;
 public final class ProxyNode implements ProxyCacheService, AutoCloseable {
   private static final int CONVERSION_THREADS = 2;
   private static final int CONVERSION_QUEUE_CAPACITY = 1024;
+  private static final FairKey FILES_KEY = FairKey.of(AnalyzerFiles.class);
 
   private final LookupLimiter lookups;
   private final ProxyMetrics metrics;
@@ -118,7 +120,7 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
             new AnalyzerFiles(
                 services.catalog(),
                 threads.clock(),
-                task -> conversionPool.execute(AnalyzerFiles.class, Cancellation.NONE, task)),
+                task -> conversionPool.execute(FILES_KEY, Cancellation.NONE, task)),
             conversionPool);
     this.fileSourceRegistration = FileResourceCache.register(deps.files());
     WalWriter writer = new WalWriter(services.streaming(), services.tso(), retry);

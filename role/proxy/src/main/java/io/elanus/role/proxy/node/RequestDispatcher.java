@@ -310,7 +310,7 @@ final class RequestDispatcher implements ProxyApi {
             Operation.DESCRIBE_MODEL,
             context,
             AccessRule.none(),
-            () -> deps.models().installer().describe(name, context.deadline()))
+            () -> deps.models().installer().describe(name, context))
         .thenApply(RequestDispatcher::toLocalModel);
   }
 
@@ -321,7 +321,7 @@ final class RequestDispatcher implements ProxyApi {
             Operation.INSTALL_MODEL,
             context,
             AccessRule.admin(),
-            () -> deps.models().installer().install(name, context.deadline()))
+            () -> deps.models().installer().install(name, context))
         .thenApply(RequestDispatcher::toLocalModel);
   }
 

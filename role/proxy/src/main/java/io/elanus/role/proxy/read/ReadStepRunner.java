@@ -115,8 +115,8 @@ public final class ReadStepRunner implements AutoCloseable {
         context, collection.id(), expectedBytes, expectedBytes + readBytes <= INLINE_BYTES, step);
   }
 
-  /// Runs a step inline or on the pool. The pool shares its threads fairly among lanes; `lane` is
-  /// usually a collection id.
+  /// Runs a step inline or on the pool. The pool shares its threads fairly among users and their
+  /// lanes; `lane` is usually a collection id.
   private <T> CompletableFuture<T> run(
       CallContext context, Object lane, long expectedBytes, boolean inline, Supplier<T> step) {
     Execution execution = context.execution(pool, lane);

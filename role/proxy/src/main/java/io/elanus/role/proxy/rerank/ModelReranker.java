@@ -92,8 +92,7 @@ public final class ModelReranker {
             model.params(),
             queries,
             documents.stream().map(each -> List.copyOf(each.values())).toList(),
-            context.deadline(),
-            context.cancellation())
+            context)
         .thenApply(scores -> {
           List<Map<Object, Float>> scoresByQuery = new ArrayList<>();
           for (int query = 0; query < nq; query++) {

@@ -43,7 +43,7 @@ final class QueryEmbedder {
             () ->
                 deps.models()
                     .embeddings()
-                    .embed(function, field, texts, /* areQueries= */ true, context.deadline()));
+                    .embed(function, field, texts, /* areQueries= */ true, context));
     return context
         .span()
         .child("Proxy-EmbedQuery")

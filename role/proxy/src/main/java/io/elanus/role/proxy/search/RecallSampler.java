@@ -5,6 +5,7 @@ import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.DatabaseId;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.MemoryPool;
@@ -16,6 +17,7 @@ import io.elanus.base.schema.SharedStrings;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
+import io.elanus.base.work.Shares;
 import io.elanus.base.work.WorkCounts;
 import io.elanus.base.work.WorkScope;
 import io.elanus.role.proxy.api.SampledRecall;
@@ -52,7 +54,7 @@ import org.slf4j.LoggerFactory;
 public final class RecallSampler {
   private static final Logger log = LoggerFactory.getLogger(RecallSampler.class);
 
-  /// Bounds the cardinality of the metrics.
+  /// Bounds the cardinality of the metrics, apart from the [reserve][Shares] for other databases.
   private static final int MAX_COLLECTIONS = 256;
 
   /// The time without searches after which a collection may make room for another one.
@@ -88,6 +90,8 @@ public final class RecallSampler {
   @GuardedBy("this")
   private final SequencedMap<CollectionId, Tracked> collections = new LinkedHashMap<>();
 
+  private final Shares trackedByDatabase = new Shares();
+
   @GuardedBy("this")
   private long queuedBytes;
 
@@ -109,6 +113,7 @@ public final class RecallSampler {
 
   /// Guarded by the sampler, except that the gauges read the volatile fields.
   private static final class Tracked {
+    final DatabaseId database;
     volatile CachedCollection collection;
     final ArrayDeque<Queued> queue = new ArrayDeque<>();
     final List<Meter> gauges = new ArrayList<>();
@@ -119,6 +124,7 @@ public final class RecallSampler {
     volatile long measuredQueries;
 
     Tracked(CachedCollection collection) {
+      this.database = collection.meta().owner().databaseId();
       this.collection = collection;
     }
   }
@@ -177,7 +183,8 @@ public final class RecallSampler {
 
   @GuardedBy("this")
   private @Nullable Tracked track(CachedCollection collection, long now) {
-    if (collections.size() >= MAX_COLLECTIONS) {
+    Tracked tracked = new Tracked(collection);
+    if (!trackedByDatabase.hasRoom(tracked.database, 1, MAX_COLLECTIONS)) {
       // Looks at one candidate per search, to keep the cost of a search constant.
       Tracked candidate = collections.firstEntry().getValue();
       collections.putLast(candidate.collection.id(), candidate);
@@ -186,7 +193,7 @@ public final class RecallSampler {
       }
       remove(candidate);
     }
-    Tracked tracked = new Tracked(collection);
+    trackedByDatabase.add(tracked.database, 1);
     collections.put(collection.id(), tracked);
     return tracked;
   }
@@ -330,6 +337,7 @@ public final class RecallSampler {
   @GuardedBy("this")
   private void remove(Tracked tracked) {
     collections.remove(tracked.collection.id());
+    trackedByDatabase.add(tracked.database, -1);
     charge(-tracked.queue.stream().mapToLong(queued -> queued.bytes).sum());
     tracked.gauges.forEach(registry::remove);
   }

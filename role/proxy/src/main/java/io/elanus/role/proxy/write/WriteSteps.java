@@ -176,9 +176,7 @@ public final class WriteSteps {
 
   private CompletableFuture<ColumnBatch> embed(
       CallContext context, CachedCollection collection, RowAssembler rows) {
-    return deps.models()
-        .embeddings()
-        .complete(collection.schema(), rows.build(), context.deadline());
+    return deps.models().embeddings().complete(collection.schema(), rows.build(), context);
   }
 
   /// Computes the outputs of local functions, on a pool if an analyzer could block.

@@ -6,7 +6,10 @@ import io.elanus.base.secret.Bcrypt;
 import io.elanus.role.proxy.api.Credentials;
 import io.elanus.role.proxy.api.Peer;
 import io.elanus.testkit.TestThreads;
+import io.elanus.wire.access.Caller;
+import io.elanus.wire.access.Operation;
 import io.elanus.wire.meta.UserMeta;
+import io.elanus.wire.service.CallContext;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.List;
@@ -40,6 +43,10 @@ class PasswordVerifierTest {
 
   private CompletableFuture<Boolean> verify(String user, String password, Peer peer) {
     return passwords.verify(new Credentials(user, password), user.equals("ann") ? ANN : null, peer);
+  }
+
+  private static CallContext as(String user) {
+    return CallContext.background("test").withCaller(new Caller(user, Operation.UNKNOWN, ""));
   }
 
   /// Makes 200 attempts and returns how many of them were not throttled.
@@ -111,12 +118,13 @@ class PasswordVerifierTest {
   }
 
   @Test
-  void passwordChangesCannotFillTheQueueOfLogins() {
+  void passwordChangesBlockNeitherLoginsNorOtherUsers() {
     for (int i = 0; i < 1000; i++) {
-      passwords.hash("password" + i);
+      passwords.hash(as("ann"), "password" + i);
     }
 
-    assertThat(passwords.hash("another")).isCompletedExceptionally();
+    assertThat(passwords.hash(as("ann"), "another")).isCompletedExceptionally();
+    assertThat(passwords.hash(as("bob"), "another")).isNotDone();
     assertThat(verify("bob", "first login", NEIGHBOR)).isNotDone();
   }
 

@@ -10,6 +10,8 @@ import io.elanus.base.id.PChannel;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.memory.SharedCache;
 import io.elanus.testkit.TestThreads;
+import io.elanus.wire.access.Caller;
+import io.elanus.wire.access.Operation;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataCoordService;
@@ -162,5 +164,18 @@ class LookupLimiterTest {
     assertThat(errorOf(lookups.getFirst())).isEqualTo(ErrorCode.COLLECTION_NOT_FOUND);
     assertThat(errorOf(lookups.get(3 * RATE))).isEqualTo(ErrorCode.SERVICE_UNAVAILABLE);
     assertThat(errorOf(lookups.getLast())).isEqualTo(ErrorCode.RATE_LIMIT);
+  }
+
+  @Test
+  void lookupsOfOneUserDoNotDelayThoseOfAnother() {
+    CallContext ann = CONTEXT.withCaller(new Caller("ann", Operation.UNKNOWN, ""));
+    for (int i = 0; i < 4 * RATE; i++) {
+      collections.byName(ann, "default", "flood" + i);
+    }
+    CompletableFuture<?> other = findAbsent(0);
+
+    threads.advance(Duration.ofMillis(3));
+
+    assertThat(errorOf(other)).isEqualTo(ErrorCode.COLLECTION_NOT_FOUND);
   }
 }

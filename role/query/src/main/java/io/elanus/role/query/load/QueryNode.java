@@ -217,7 +217,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
     return execution.counts().plus(WorkScope.counts());
   }
 
-  /// Schedules fairly by collection. Reads without segments share this node as their key.
+  /// Schedules fairly by user and collection. Reads without segments share one lane.
   private Execution execution(CallContext context, List<LoadedSegment> acquired) {
     return context
         .execution(pool, acquired.isEmpty() ? this : acquired.getFirst().collection())

@@ -8,6 +8,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.memory.Reservation;
 import io.elanus.base.work.Execution;
+import io.elanus.base.work.FairKey;
 import io.elanus.base.work.FairPool;
 import io.elanus.testkit.TestThreads;
 import java.util.ArrayList;
@@ -59,7 +60,9 @@ class ParallelRunnerTest {
     void runOn(FairPool pool, int extraThreads) {
       helpers = extraThreads;
       ParallelRunner.run(
-          new Execution(pool, "c", cancellation, Reservation.UNTRACKED), this, this::onComplete);
+          new Execution(pool, FairKey.of("c"), cancellation, Reservation.UNTRACKED),
+          this,
+          this::onComplete);
     }
 
     void onComplete(@Nullable Throwable failure) {
@@ -74,7 +77,8 @@ class ParallelRunnerTest {
       FairPool pool = new FairPool(threads, "p", /* size= */ 3, /* queueBound= */ 100);
       for (int i = 0; i < 500; i++) {
         CountingWork work = new CountingWork(1 + i % 7);
-        pool.execute("c", Cancellation.NONE, () -> work.runOn(pool, /* extraThreads= */ 5));
+        pool.execute(
+            FairKey.of("c"), Cancellation.NONE, () -> work.runOn(pool, /* extraThreads= */ 5));
         assertThat(work.completion.get(10, TimeUnit.SECONDS)).isNull();
         for (int unit = 0; unit < work.unitCount(); unit++) {
           assertThat(work.runCounts.get(unit)).isEqualTo(1);
@@ -102,8 +106,8 @@ class ParallelRunnerTest {
   void usesOnlyIdleThreads() {
     TestThreads threads = new TestThreads();
     FairPool pool = new FairPool(threads, "p", /* size= */ 2, /* queueBound= */ 100);
-    pool.execute("c", Cancellation.NONE, () -> {});
-    pool.execute("c", Cancellation.NONE, () -> {});
+    pool.execute(FairKey.of("c"), Cancellation.NONE, () -> {});
+    pool.execute(FairKey.of("c"), Cancellation.NONE, () -> {});
 
     new CountingWork(5).runOn(pool, 4);
 
@@ -132,8 +136,8 @@ class ParallelRunnerTest {
           order.add("unit");
           threads.clock().advance(ParallelRunner.TIME_SLICE);
         };
-    pool.execute("c", Cancellation.NONE, () -> work.runOn(pool, /* extraThreads= */ 0));
-    pool.execute("c", Cancellation.NONE, () -> order.add("other"));
+    pool.execute(FairKey.of("c"), Cancellation.NONE, () -> work.runOn(pool, /* extraThreads= */ 0));
+    pool.execute(FairKey.of("c"), Cancellation.NONE, () -> order.add("other"));
 
     threads.pump();
 

@@ -2,15 +2,16 @@ package io.elanus.role.streaming.memory;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.memory.Reservation;
-import java.util.ArrayDeque;
+import io.elanus.base.work.FairKey;
+import io.elanus.base.work.FairQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// A FIFO semaphore that admits tasks while memory can be reserved for them. One task is always
-/// admitted, even if it overdraws the pool, because the memory may be held by requests that are
-/// waiting for that task.
+/// A [fair][FairQueue] semaphore that admits tasks while memory can be reserved for them. One task
+/// is always admitted, even if it overdraws the pool, because the memory may be held by requests
+/// that are waiting for that task.
 ///
 /// Thread-safe.
 public final class MemoryGate {
@@ -19,7 +20,7 @@ public final class MemoryGate {
   private final Object lock = new Object();
 
   @GuardedBy("lock")
-  private final ArrayDeque<Waiter> waiters = new ArrayDeque<>();
+  private final FairQueue<Waiter> waiters = new FairQueue<>();
 
   @GuardedBy("lock")
   private int holders;
@@ -65,18 +66,26 @@ public final class MemoryGate {
 
   /// Requests a permit for `bytes` of memory. The future may complete on a thread that releases
   /// another permit; cancel it to leave the queue.
-  public CompletableFuture<Permit> acquire(long bytes) {
+  public CompletableFuture<Permit> acquire(FairKey key, long bytes) {
     Waiter waiter = new Waiter(bytes, new CompletableFuture<>());
     synchronized (lock) {
-      waiters.add(waiter);
+      waiters.add(key, waiter);
     }
     waiter.admitted.whenComplete((_, failure) -> {
       if (failure != null) {
+        synchronized (lock) {
+          waiters.remove(key, waiter);
+        }
         admit();
       }
     });
     admit();
     return waiter.admitted;
+  }
+
+  /// Requests a permit for work of the server itself, which is admitted in order.
+  public CompletableFuture<Permit> acquire(long bytes) {
+    return acquire(FairKey.of(this), bytes);
   }
 
   /// Runs `work` on `executor` under a permit.
@@ -107,15 +116,11 @@ public final class MemoryGate {
     }
   }
 
-  /// Reserves memory for the first waiter that is not cancelled and removes it. Returns null,
-  /// ending the admission loop, if it must wait or there is none.
+  /// Reserves memory for the waiter whose turn it is and removes it. Returns null, ending the
+  /// admission loop, if it must wait or there is none.
   private @Nullable Waiter next() {
     synchronized (lock) {
       Waiter head = waiters.peek();
-      while (head != null && head.admitted.isDone()) {
-        waiters.remove();
-        head = waiters.peek();
-      }
       if (head != null && holders == 0) {
         reservation.force(head.bytes);
       } else if (head == null || holders >= maxHolders || !reservation.tryGrow(head.bytes)) {
@@ -123,7 +128,7 @@ public final class MemoryGate {
         return null;
       }
       holders++;
-      return waiters.remove();
+      return waiters.poll();
     }
   }
 }

@@ -2,14 +2,14 @@ package io.elanus.role.streaming.pchannel;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.work.Shares;
 import java.util.ArrayDeque;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// The sequencer's bounded queue of appends. An append occupies its slot until it completes, so the
-/// bound includes appends in flight.
+/// bound includes appends in flight. It has a [reserve][Shares] for tenants with few appends.
 ///
 /// [#offer], [#release] and [#drainInbox] are thread-safe; the rest is confined to the sequencer's
 /// event loop.
@@ -18,7 +18,7 @@ final class AppendQueue {
 
   private final ConcurrentLinkedQueue<PendingAppend> inbox = new ConcurrentLinkedQueue<>();
   private final ArrayDeque<PendingAppend> waiting = new ArrayDeque<>();
-  private final AtomicInteger count = new AtomicInteger();
+  private final Shares slots = new Shares();
 
   AppendQueue(int maxCount) {
     this.maxCount = maxCount;
@@ -27,20 +27,18 @@ final class AppendQueue {
   /// Queues `append` and returns null, or returns a retriable TOO_MANY_REQUESTS if the queue is
   /// full.
   @Nullable DbException offer(PendingAppend append) {
-    int queued = count.incrementAndGet();
-    if (queued > maxCount) {
-      release();
+    if (!slots.tryAcquire(append.tenant(), maxCount)) {
       return DbException.withMessagePrefix(
           ErrorCode.TOO_MANY_REQUESTS,
-          "append to " + append.vchannel() + ": " + (queued - 1) + " appends are waiting");
+          "append to " + append.vchannel() + ": " + maxCount + " appends are waiting");
     }
     inbox.add(append);
     return null;
   }
 
   /// Frees a slot. Must be called once for each accepted append when it completes.
-  void release() {
-    count.decrementAndGet();
+  void release(PendingAppend append) {
+    slots.add(append.tenant(), -1);
   }
 
   @Nullable PendingAppend peek() {
@@ -72,7 +70,7 @@ final class AppendQueue {
   /// Passes to `reject` the appends that arrived after the loop closed.
   void drainInbox(Consumer<PendingAppend> reject) {
     for (PendingAppend next = inbox.poll(); next != null; next = inbox.poll()) {
-      release();
+      release(next);
       reject.accept(next);
     }
   }

@@ -374,7 +374,8 @@ public final class PChannelSequencer {
             && confirmed.findResponse(append.first()) == null);
   }
 
-  /// Completes an expired, duplicate or stale append. Returns false if it has to be written.
+  /// Completes an expired, cancelled, duplicate or stale append. Returns false if it has to be
+  /// written.
   private boolean completeWithoutWrite(PendingAppend append) {
     if (append.context().deadline().hasPassed(clock)) {
       reject(
@@ -383,9 +384,14 @@ public final class PChannelSequencer {
               ErrorCode.DEADLINE_EXCEEDED, "append timed out in the queue"));
       return true;
     }
+    DbException cancelled = append.context().cancellation().reason();
+    if (cancelled != null && append.first().header().write() != null) {
+      reject(append, cancelled);
+      return true;
+    }
     AppendResponse first = confirmed.findResponse(append.first());
     if (first != null) {
-      queue.release();
+      queue.release(append);
       append.response().complete(first);
       return true;
     }
@@ -554,7 +560,7 @@ public final class PChannelSequencer {
     batch.completeCallers();
     for (PendingAppend append : batch.appends()) {
       receiptsInFlight.remove(append.receiptKey());
-      queue.release();
+      queue.release(append);
       metrics.recordLatency(clock.nanoTime() - append.arrivedNanos());
     }
   }
@@ -648,7 +654,7 @@ public final class PChannelSequencer {
   }
 
   private void reject(PendingAppend append, Throwable error) {
-    queue.release();
+    queue.release(append);
     append.response().completeExceptionally(error);
   }
 

@@ -48,6 +48,11 @@ record PendingAppend(
     return request.vchannel();
   }
 
+  /// Returns the user, or the VChannel if there is none.
+  Object tenant() {
+    return context.fairKey(vchannel()).tenant();
+  }
+
   boolean isTxn() {
     return request.atomic() && request.messages().size() > 1;
   }

@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
+import io.elanus.base.work.Shares;
 import io.elanus.role.streaming.shard.ChannelState;
 import io.elanus.role.streaming.shard.ShardState;
 import io.elanus.wire.message.Message;
@@ -28,7 +29,7 @@ final class WriteConflicts {
   private static final long MAX_LEASE_MS = 30_000;
   private static final int MAX_LOCKS = 1024;
 
-  /// Maximum total number of locked keys, which a sole lock may exceed.
+  /// Maximum total number of locked keys. A larger lock counts as this many.
   private static final long MAX_LOCKED_KEYS = 1 << 20;
 
   /// Runs a task on the sequencer's loop after a delay, then resumes processing the queue.
@@ -43,7 +44,8 @@ final class WriteConflicts {
   }
 
   /// A lock on `keys`, none of which was written after `since`.
-  private record KeyLock(WriteKeyHashes keys, HybridTs since, Timers.Cancellable expiry) {}
+  private record KeyLock(
+      Object tenant, WriteKeyHashes keys, HybridTs since, Timers.Cancellable expiry) {}
 
   private record Waiter(PendingAppend append, WriteKeyHashes keys) {}
 
@@ -58,7 +60,8 @@ final class WriteConflicts {
   /// Weak, because the sequencer may reject a requeued append before it returns here.
   private final Map<Object, WriteKeyHashes> requeuedKeys = new WeakHashMap<>();
 
-  private long lockedKeys;
+  private final Shares lockCounts = new Shares();
+  private final Shares lockedKeys = new Shares();
   private boolean unlocked;
 
   WriteConflicts(HybridTs recoveredTick, Scheduler scheduler) {
@@ -99,7 +102,7 @@ final class WriteConflicts {
         return true;
       }
       // The attempt fails because it conflicts; the lock protects its retry.
-      if (tryLock(owner, keys, state.lastTick(), precondition.leaseMs())) {
+      if (tryLock(append.tenant(), owner, keys, state.lastTick(), precondition.leaseMs())) {
         throw conflict(append);
       }
     }
@@ -114,15 +117,21 @@ final class WriteConflicts {
         || waiters.stream().anyMatch(waiter -> waiter.keys().overlaps(keys));
   }
 
-  private boolean tryLock(Owner owner, WriteKeyHashes keys, HybridTs since, long leaseMs) {
-    if (locks.size() >= MAX_LOCKS
-        || (!locks.isEmpty() && lockedKeys + keys.size() > MAX_LOCKED_KEYS)) {
+  private boolean tryLock(
+      Object tenant, Owner owner, WriteKeyHashes keys, HybridTs since, long leaseMs) {
+    if (!lockedKeys.hasRoom(tenant, weigh(keys), MAX_LOCKED_KEYS)
+        || !lockCounts.tryAcquire(tenant, MAX_LOCKS)) {
       return false;
     }
     Duration lease = Duration.ofMillis(Math.clamp(leaseMs, 1, MAX_LEASE_MS));
-    locks.put(owner, new KeyLock(keys, since, scheduler.after(lease, () -> release(owner))));
-    lockedKeys += keys.size();
+    locks.put(
+        owner, new KeyLock(tenant, keys, since, scheduler.after(lease, () -> release(owner))));
+    lockedKeys.add(tenant, weigh(keys));
     return true;
+  }
+
+  private static long weigh(WriteKeyHashes keys) {
+    return Math.min(keys.size(), MAX_LOCKED_KEYS);
   }
 
   private static DbException conflict(PendingAppend append) {
@@ -153,7 +162,7 @@ final class WriteConflicts {
       // Only clients' writes wait for locks; this one may have changed locked keys.
       locks.replaceAll((_, lock) ->
           lock.keys().vchannel().equals(append.vchannel())
-              ? new KeyLock(lock.keys(), state.lastTick(), lock.expiry())
+              ? new KeyLock(lock.tenant(), lock.keys(), state.lastTick(), lock.expiry())
               : lock);
     }
   }
@@ -176,7 +185,8 @@ final class WriteConflicts {
     KeyLock lock = locks.remove(owner);
     if (lock != null) {
       lock.expiry().cancel();
-      lockedKeys -= lock.keys().size();
+      lockCounts.add(lock.tenant(), -1);
+      lockedKeys.add(lock.tenant(), -weigh(lock.keys()));
       unlocked = true;
     }
   }
