@@ -31,8 +31,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -50,6 +53,7 @@ final class DdlRunner {
   private final BroadcastRouter router;
   private final Threads threads;
   private final MetadataBudget budget;
+  private final Set<String> repeating = ConcurrentHashMap.newKeySet();
 
   DdlRunner(
       Catalog catalog,
@@ -71,12 +75,22 @@ final class DdlRunner {
     return Scheduler.onLoop(threads, broadcaster.executor());
   }
 
-  /// [Repeats][Repeat#untilDone] `step` on the broadcaster's event loop, starting after `interval`.
-  CompletableFuture<Void> repeat(
-      String description, Duration interval, Supplier<CompletableFuture<Boolean>> step) {
-    return scheduler()
-        .delay(interval)
-        .thenCompose(_ -> Repeat.untilDone(scheduler(), description, interval, step));
+  /// [Repeats][Repeat#untilDone] `step` on the broadcaster's event loop, starting after `interval`,
+  /// while it `isNeeded`. Does nothing if a step with this `description` is being repeated.
+  void repeatWhile(
+      String description,
+      Duration interval,
+      BooleanSupplier isNeeded,
+      Supplier<CompletableFuture<Void>> step) {
+    if (!repeating.contains(description) && isNeeded.getAsBoolean() && repeating.add(description)) {
+      Supplier<CompletableFuture<Boolean>> attempt =
+          () -> step.get().thenApply(_ -> !isNeeded.getAsBoolean());
+      scheduler()
+          .delay(interval)
+          .thenCompose(_ -> Repeat.untilDone(scheduler(), description, interval, attempt))
+          .thenRun(() -> repeating.remove(description))
+          .thenRun(() -> repeatWhile(description, interval, isNeeded, step));
+    }
   }
 
   MetadataBudget budget() {

@@ -29,7 +29,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
@@ -69,7 +68,6 @@ final class DropRetention implements CatalogListener {
   private final CoordinatorDeps deps;
   private final Tso tso;
   private final CoordConfig.Drops config;
-  private final AtomicBoolean isChecking = new AtomicBoolean();
   private final BooleanSupplier isSecondaryShort;
   private final ToLongFunction<CollectionId> storedBytes;
 
@@ -228,19 +226,8 @@ final class DropRetention implements CatalogListener {
 
   /// Starts the checks unless they are running.
   void start() {
-    if (!isChecking.get()
-        && !catalog.retentions().isEmpty()
-        && isChecking.compareAndSet(false, true)) {
-      runner
-          .repeat(
-              "purging dropped collections",
-              CHECK_INTERVAL,
-              () -> check().thenApply(_ -> catalog.retentions().isEmpty()))
-          .thenRun(() -> {
-            isChecking.set(false);
-            start();
-          });
-    }
+    runner.repeatWhile(
+        "purging collections", CHECK_INTERVAL, () -> !catalog.retentions().isEmpty(), this::check);
   }
 
   private CompletableFuture<Void> check() {

@@ -15,9 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 
 /// Puts the replacement of an index into service once its files are built (rule C-11). The work
 /// follows from the catalog, so it resumes after a restart. A secondary follows the decisions of
@@ -31,7 +29,6 @@ final class IndexReplacer implements CatalogListener {
   private final Catalog catalog;
   private final DdlRunner runner;
   private final DataCoordService dataCoord;
-  private final Set<CollectionId> watched = ConcurrentHashMap.newKeySet();
 
   IndexReplacer(Catalog catalog, DdlRunner runner, DataCoordService dataCoord) {
     this.catalog = catalog;
@@ -54,21 +51,11 @@ final class IndexReplacer implements CatalogListener {
   }
 
   private void watch(CollectionId id) {
-    if (isReplacing(id) && watched.add(id)) {
-      runner
-          .repeat(
-              "replacing an index of collection " + id,
-              CHECK_INTERVAL,
-              () -> check(id).thenApply(_ -> !isReplacing(id)))
-          .thenRun(() -> {
-            watched.remove(id);
-            watch(id);
-          });
-    }
-  }
-
-  private boolean isReplacing(CollectionId id) {
-    return catalog.indexes(id).stream().anyMatch(index -> index.replacement() != null);
+    runner.repeatWhile(
+        "replacing an index of collection " + id,
+        CHECK_INTERVAL,
+        () -> catalog.indexes(id).stream().anyMatch(index -> index.replacement() != null),
+        () -> check(id));
   }
 
   private CompletableFuture<Void> check(CollectionId id) {
