@@ -167,10 +167,17 @@ def test_a_truncation_within_a_page_does_not_shorten_reads(tmp_path):
             server.rest("entities/query", collectionName="notes", filter="id > 5")
 
 
-def test_files_that_are_overwritten_after_their_first_use_do_not_change_reads(tmp_path):
+def test_files_that_are_overwritten_after_their_first_use_are_verified_again(tmp_path):
     def nearest():
         hits = server.rest("entities/search", collectionName="notes", data=[[1, 0]], limit=3, filter="id < 4000")
         return [int(hit["id"]) for hit in hits]
+
+    def is_quarantined():
+        try:
+            nearest()
+        except CallFailed as error:
+            return "quarantined" in str(error)
+        return False
 
     def overwrite(path, start, end):
         with open(path, "r+b") as file:
@@ -199,8 +206,7 @@ def test_files_that_are_overwritten_after_their_first_use_do_not_change_reads(tm
         assert server.rest("entities/query", collectionName="notes", filter="id > 9", outputFields=["count(*)"]) == [{"count(*)": 5990}]
 
         overwrite(compound, 64, 128)
-        with pytest.raises(CallFailed, match="quarantined"):
-            nearest()
+        wait_for("the quarantine", is_quarantined)
 
 
 @pytest.mark.skipif(not os.environ.get("LONG"), reason="waits for the JIT compiler")

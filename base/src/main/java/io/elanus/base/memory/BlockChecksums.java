@@ -96,7 +96,7 @@ public final class BlockChecksums {
   }
 
   /// Verifies the remaining blocks of the range `[from, to)`.
-  void verify(long from, long to) {
+  public void verify(long from, long to) {
     int corrupt = findMismatch(from, to);
     if (corrupt >= 0) {
       throw mismatch.apply(corrupt);

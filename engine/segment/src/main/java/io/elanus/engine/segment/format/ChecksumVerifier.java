@@ -1,5 +1,7 @@
 package io.elanus.engine.segment.format;
 
+import java.lang.foreign.MemorySegment;
+import io.elanus.base.memory.BlockChecksums;
 import io.elanus.base.bytes.ByteReader;
 import io.elanus.base.bytes.ByteSource;
 import io.elanus.base.bytes.Sha256;
@@ -42,7 +44,7 @@ public final class ChecksumVerifier implements ObjectVerifier {
           log.checkMatches(path, expected);
         }
       }
-      case INDEX -> verifyIndex(open(path, onRead));
+      case INDEX -> verifyIndex(path, open(path, onRead));
       case FILE_RESOURCE -> {
         if (!path.endsWith("/" + Sha256.hex(open(path, onRead).readAll()))) {
           throw SegmentManifest.corrupt(path, "its SHA-256 does not match its name");
@@ -57,79 +59,50 @@ public final class ChecksumVerifier implements ObjectVerifier {
     if (expected != null) {
       manifest.checkMatches(path, expected);
     }
-    Iterator<FileEntry> files = manifest.files().iterator();
-    for (StoredObject stored : manifest.objects(path)) {
-      Source object = open(stored.key(), onRead);
-      if (object.sizeBytes() != stored.sizeBytes()) {
-        throw SegmentManifest.corrupt(
-            stored.key(), object.sizeBytes() + " bytes instead of " + stored.sizeBytes());
-      }
-      long offset = 0;
-      for (StoredFile file : stored.files()) {
-        verifyFile(object, offset, files.next());
-        offset += file.sizeBytes();
-      }
+    StoredObject stored = manifest.object(path);
+    Source object = open(stored.key(), onRead);
+    stored.checkSize(object.sizeBytes());
+    long offset = 0;
+    for (FileEntry file : manifest.files()) {
+      verifyFile(stored.key(), object, offset, file);
+      offset += file.sizeBytes();
     }
   }
 
-  private static void verifyIndex(Source object) {
+  /// Verifies a vector, scalar or term index, and throws as [#verify] does.
+  public static void verifyIndex(String key, ByteSource object) {
     switch (new ByteReader(object.read(0, Integer.BYTES)).i32()) {
       case SegmentFormat.MAGIC ->
           verifyFile(
-              object,
-              /* start= */ 0,
-              TermFile.entryOf(object.key(), object.sizeBytes(), object::read));
-      case ScalarIndexFormat.MAGIC -> ScalarIndexFormat.verify(object.key(), object);
-      default -> IndexFileReader.verify(object.key(), object);
+              key, object, /* start= */ 0, TermFile.entryOf(key, object.sizeBytes(), object::read));
+      case ScalarIndexFormat.MAGIC -> ScalarIndexFormat.verify(key, object);
+      default -> IndexFileReader.verify(key, object);
     }
   }
 
   /// Verifies the blocks of the file at the offset `start` of its object.
-  private static void verifyFile(Source object, long start, FileEntry file) {
-    boolean hasTable = file.tableOffset() != 0;
-    long end = start + (hasTable ? file.tableOffset() : file.sizeBytes());
-    int blockBytes = hasTable ? SegmentFormat.BLOCK_BYTES : SegmentFormat.LEGACY_BLOCK_BYTES;
-    // The offset from which blocks, and therefore chunks, are counted.
-    long origin = hasTable ? 0 : start;
-    IntBuffer expected = hasTable ? readTable(object, end, file) : IntBuffer.wrap(file.checksums());
-    for (long from = start; from < end; ) {
-      long chunkStart = from;
-      long chunkEnd = Math.min(end, nextBoundary(from, origin, ByteSource.CHUNK_BYTES));
-      byte[] chunk = object.read(from, (int) (chunkEnd - from));
-      while (from < chunkEnd) {
-        long to = Math.min(end, nextBoundary(from, origin, blockBytes));
-        if (!expected.hasRemaining()
-            || expected.get() != checksum(chunk, (int) (from - chunkStart), (int) (to - from))) {
-          throw SegmentManifest.corrupt(
-              object.key(),
-              "file "
-                  + file.name()
-                  + ": checksum of the block at offset "
-                  + from
-                  + " does not match");
-        }
-        from = to;
-      }
+  private static void verifyFile(String key, ByteSource object, long start, FileEntry file) {
+    long end = start + file.tableOffset();
+    byte[] table = object.read(end, Math.toIntExact(file.sizeBytes() - file.tableOffset()));
+    if (ByteSource.of(MemorySegment.ofArray(table)).checksum(0, table.length)
+        != file.tableChecksum()) {
+      throw file.corrupt(key, "checksum of the checksum table does not match");
     }
-  }
-
-  private static long nextBoundary(long offset, long origin, int unitBytes) {
-    return offset + unitBytes - (offset - origin) % unitBytes;
-  }
-
-  private static IntBuffer readTable(Source object, long offset, FileEntry file) {
-    byte[] table = object.read(offset, Math.toIntExact(file.sizeBytes() - file.tableOffset()));
-    if (checksum(table, 0, table.length) != file.checksums()[0]) {
-      throw SegmentManifest.corrupt(
-          object.key(), "file " + file.name() + ": checksum of the checksum table does not match");
+    IntBuffer expected = ByteBuffer.wrap(table).order(ByteOrder.LITTLE_ENDIAN).asIntBuffer();
+    int blocks = 0;
+    // A chunk ends where a block does.
+    for (long from = start, to; from < end; from = to) {
+      to = Math.min(end, from + ByteSource.CHUNK_BYTES - from % ByteSource.CHUNK_BYTES);
+      int first = blocks;
+      BlockChecksums chunk =
+          SegmentFormat.blocksOf(
+              MemorySegment.ofArray(object.read(from, (int) (to - from))),
+              from,
+              block -> expected.get(first + block),
+              block -> file.mismatch(key, first + block));
+      chunk.verify(0, to - from);
+      blocks += chunk.blocks();
     }
-    return ByteBuffer.wrap(table).order(ByteOrder.LITTLE_ENDIAN).asIntBuffer();
-  }
-
-  private static int checksum(byte[] bytes, int offset, int length) {
-    CRC32C crc = new CRC32C();
-    crc.update(bytes, offset, length);
-    return (int) crc.getValue();
   }
 
   private Source open(String key, LongConsumer onRead) {

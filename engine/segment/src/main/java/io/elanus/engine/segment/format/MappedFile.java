@@ -1,5 +1,6 @@
 package io.elanus.engine.segment.format;
 
+import io.elanus.base.memory.Canary;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.memory.BlockChecksums;
@@ -43,51 +44,30 @@ public final class MappedFile {
   /// The checksum table once it is verified.
   private volatile @Nullable MemorySegment table;
 
-  /// A copy of its last entry, which is published with it.
-  private int lastChecksum;
+  /// The last entry of a local table, which is set before `table`.
+  private @Nullable Canary lastEntry;
 
   private volatile boolean hasLoggedMismatch;
 
-  /// Checks the checksum layout of a file that starts at `offset` of its object.
+  /// Creates a file that starts at `offset` of its object.
   private MappedFile(
       String key, StoredFile stored, FileEntry entry, MemorySegment bytes, long offset) {
     this.stored = stored;
     this.key = key;
     this.entry = entry;
     this.bytes = bytes;
-    long tableOffset = entry.tableOffset();
-    if (tableOffset < 0 || tableOffset > bytes.byteSize()) {
-      throw corrupt("the checksum table starts past the end of the file");
-    }
-    IntFunction<DbException> mismatch = this::onMismatch;
     this.checksums =
-        tableOffset == 0
-            ? new BlockChecksums(
-                bytes,
-                SegmentFormat.LEGACY_BLOCK_BYTES,
-                /* skewBytes= */ 0,
-                block -> entry.checksums()[block],
-                mismatch)
-            : new BlockChecksums(
-                bytes.asSlice(0, tableOffset),
-                SegmentFormat.BLOCK_BYTES,
-                (int) (offset % SegmentFormat.BLOCK_BYTES),
-                block -> table().get(INT, 4L * block),
-                mismatch);
-    boolean isComplete =
-        tableOffset == 0
-            ? entry.checksums().length == checksums.blocks()
-            : entry.checksums().length == 1
-                && bytes.byteSize() - tableOffset >= 4L * checksums.blocks();
-    if (!isComplete) {
-      throw corrupt("wrong number of checksums for " + checksums.blocks() + " blocks");
-    }
+        SegmentFormat.blocksOf(
+            bytes.asSlice(0, entry.tableOffset()),
+            offset,
+            block -> table().get(INT, 4L * block),
+            this::onMismatch);
     this.pages = PagedMemory.of(checksums);
   }
 
   /// Logs the first mismatch, because otherwise only the client whose read found it would know.
   private DbException onMismatch(int block) {
-    DbException error = corrupt("checksum of block " + block + " does not match");
+    DbException error = entry.mismatch(key, block);
     if (!hasLoggedMismatch) {
       hasLoggedMismatch = true;
       log.atError().addKeyValue("reason", error.getMessage()).log("segment file is corrupt");
@@ -101,30 +81,34 @@ public final class MappedFile {
   ///   missing, OPERATION_UNSUPPORTED if a newer version wrote it
   public static List<MappedFile> openAll(
       SegmentMemory memory, String path, SegmentManifest manifest) {
+    StoredObject object = manifest.object(path);
+    MemorySegment contents;
+    try {
+      contents = memory.open(object);
+    } catch (DbException e) {
+      throw SegmentObjects.loadFailure(object.key(), e);
+    }
+    object.checkSize(contents.byteSize());
+    try {
+      holdMetadata(contents, manifest.files());
+    } catch (DbException e) {
+      throw e.code() == ErrorCode.IO_KEY_NOT_FOUND || e.code() == ErrorCode.IO_UNEXPECTED_EOF
+          ? SegmentObjects.loadFailure(object.key(), e)
+          : e;
+    }
     List<MappedFile> files = new ArrayList<>();
-    for (StoredObject object : manifest.objects(path)) {
-      MemorySegment contents = SegmentObjects.openOrFail(memory, object);
-      int first = files.size();
-      try {
-        holdMetadata(contents, manifest.files().subList(first, first + object.files().size()));
-      } catch (DbException e) {
-        throw e.code() == ErrorCode.IO_KEY_NOT_FOUND || e.code() == ErrorCode.IO_UNEXPECTED_EOF
-            ? SegmentObjects.loadFailure(object.key(), e)
-            : e;
+    long offset = 0;
+    for (StoredFile stored : object.files()) {
+      MemorySegment bytes =
+          memory.openFile(object, stored, contents.asSlice(offset, stored.sizeBytes()));
+      FileEntry entry = manifest.files().get(files.size());
+      MappedFile file = new MappedFile(object.key(), stored, entry, bytes, offset);
+      file.checkHeader(manifest.rows());
+      if (stored.kind() == StoredFile.Kind.VECTOR && !entry.has(SegmentManifest.OFFSETS)) {
+        memory.adviseRandom(file.pages.unverified());
       }
-      long offset = 0;
-      for (StoredFile stored : object.files()) {
-        MemorySegment bytes =
-            memory.openFile(object, stored, contents.asSlice(offset, stored.sizeBytes()));
-        FileEntry entry = manifest.files().get(files.size());
-        MappedFile file = new MappedFile(object.key(), stored, entry, bytes, offset);
-        file.checkHeader(manifest.rows());
-        if (stored.kind() == StoredFile.Kind.VECTOR && !entry.has(SegmentManifest.OFFSETS)) {
-          memory.adviseRandom(file.pages.unverified());
-        }
-        files.add(file);
-        offset += stored.sizeBytes();
-      }
+      files.add(file);
+      offset += stored.sizeBytes();
     }
     return files;
   }
@@ -147,7 +131,7 @@ public final class MappedFile {
       long tail =
           entry.has(SegmentManifest.ZONES)
               ? entry.offsetOf(SegmentManifest.ZONES)
-              : entry.tableOffset() == 0 ? size : entry.tableOffset();
+              : entry.tableOffset();
       from = offset + Math.clamp(tail, headerBytes, size);
       offset += size;
     }
@@ -202,7 +186,7 @@ public final class MappedFile {
 
   /// Returns a DATA_INTEGRITY error that names this file and its object.
   public DbException corrupt(String detail) {
-    return SegmentManifest.corrupt(key, "file " + entry.name() + ": " + detail);
+    return entry.corrupt(key, detail);
   }
 
   /// Verifies and returns a section, or returns null if the file does not have it. Fails with
@@ -246,7 +230,9 @@ public final class MappedFile {
   /// a remote file, whose pages the block cache watches.
   public void reverify() {
     try {
-      if (!pages.isRemote()) {
+      MemorySegment verified = table;
+      if (verified != null && !PagedMemory.of(bytes).isRemote()) {
+        checkTable(verified);
         checksums.reverify();
       }
     } catch (InternalError e) {
@@ -255,15 +241,9 @@ public final class MappedFile {
   }
 
   /// Returns whether a local file has lost its end since its first use. The rest of a truncated
-  /// page reads as zeros without a fault. Cheap enough for every read; throws [InternalError] if
-  /// the page is gone.
+  /// page reads as zeros without a fault. Cheap enough for every read.
   public boolean isTruncated() {
-    MemorySegment verified = table;
-    return verified != null && !pages.isRemote() && lastEntryOf(verified) != lastChecksum;
-  }
-
-  private int lastEntryOf(MemorySegment checksumTable) {
-    return checksumTable.get(INT, 4L * (checksums.blocks() - 1));
+    return table != null && lastEntry != null && !lastEntry.isIntact();
   }
 
   /// Like [#verify], and keeps a remote file on the local disk for as long as it is open.
@@ -276,13 +256,19 @@ public final class MappedFile {
     MemorySegment verified = table;
     if (verified == null) {
       verified = bytes.asSlice(entry.tableOffset());
-      if (!isTable(verified) && !(PagedMemory.of(verified).invalidate() && isTable(verified))) {
-        throw corrupt("checksum of the checksum table does not match");
+      checkTable(verified);
+      if (!PagedMemory.of(bytes).isRemote()) {
+        lastEntry = Canary.of(verified.asSlice(4L * (checksums.blocks() - 1), Integer.BYTES));
       }
-      lastChecksum = lastEntryOf(verified);
       table = verified;
     }
     return verified;
+  }
+
+  private void checkTable(MemorySegment candidate) {
+    if (!isTable(candidate) && !(PagedMemory.of(candidate).invalidate() && isTable(candidate))) {
+      throw corrupt("checksum of the checksum table does not match");
+    }
   }
 
   private boolean isTable(MemorySegment candidate) {
@@ -290,6 +276,6 @@ public final class MappedFile {
     memory.load(0, candidate.byteSize());
     CRC32C crc = new CRC32C();
     BlockChecksums.update(crc, memory.hold());
-    return (int) crc.getValue() == entry.checksums()[0];
+    return (int) crc.getValue() == entry.tableChecksum();
   }
 }

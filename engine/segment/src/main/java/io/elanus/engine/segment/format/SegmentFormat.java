@@ -1,12 +1,17 @@
 package io.elanus.engine.segment.format;
 
+import java.util.function.IntUnaryOperator;
+import java.util.function.IntFunction;
+import java.lang.foreign.MemorySegment;
+import io.elanus.base.memory.BlockChecksums;
+import io.elanus.base.error.DbException;
 import io.elanus.base.id.FieldId;
 
 /// The file names and constants of the segment format.
 ///
 /// A segment is a directory of two immutable objects: `compound`, the concatenation of its files,
 /// and the [SegmentManifest] that lists them. The manifest is written last, so a directory without
-/// one is incomplete. Before manifest version 3, each file was an object of its own.
+/// one is incomplete.
 ///
 /// | file | content |
 /// | --- | --- |
@@ -42,9 +47,6 @@ public final class SegmentFormat {
   /// this in the object, not in the file, so that verifying one reads a single page.
   static final int BLOCK_BYTES = 4096;
 
-  /// The block size of files without a checksum table, which have their checksums in the manifest.
-  static final int LEGACY_BLOCK_BYTES = 1 << 20;
-
   /// The number of rows that one entry of a [ZoneMap] describes.
   public static final int ZONE_ROWS = 4096;
 
@@ -63,6 +65,13 @@ public final class SegmentFormat {
   static final String TERMS_SUFFIX = ".terms";
 
   private SegmentFormat() {}
+
+  /// Divides bytes of a file, which start at `offset` of its object, into blocks. These are numbered
+  /// from the start of `bytes`.
+  static BlockChecksums blocksOf(
+      MemorySegment bytes, long offset, IntUnaryOperator expected, IntFunction<DbException> mismatch) {
+    return new BlockChecksums(bytes, BLOCK_BYTES, (int) (offset % BLOCK_BYTES), expected, mismatch);
+  }
 
   static String columnName(FieldId field) {
     return "f" + field.value() + ".col";

@@ -1,5 +1,6 @@
 package io.elanus.engine.segment.format;
 
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.bytes.ByteReader;
 import io.elanus.base.bytes.ByteWriter;
 import io.elanus.base.column.ContentSummary;
@@ -17,19 +18,18 @@ import java.util.zip.CRC32C;
 
 /// Lists the files of a sealed segment with their sections and checksums.
 ///
-/// Version 4 is written. Earlier ones lack the table offset, which reads as 0, and versions 1 and 2
-/// lack the compound flag, which reads as false. The layout is:
+/// The layout of version 4, the only supported one, is:
 ///
 /// - Magic `ELSM` i32, version i32, rows varint, schema version varint, minTs i64, maxTs i64, key
-///   field varint, compound flag u8, file count varint.
+///   field varint, the constant 1 u8, file count varint.
 /// - Per file: name string, field varint, type u8, dim varint, size varint, four pairs of section
-///   offset and length varints, table offset varint, checksum count varint, CRC32C i32 each.
-/// - The source time i64, unless it is 0. Earlier builds ignore it.
+///   offset and length varints, table offset varint, the constant 1 u8, the table's CRC32C
+///   i32.
+/// - The source time i64, unless it is 0.
 /// - The CRC32C of all preceding bytes, i32.
 ///
 /// Immutable, provided that the arrays are not modified.
 ///
-/// @param isCompound whether the files are concatenated in one object instead of being one each
 /// @param sourceTimeMs the [CollectionSchema#SOURCE_TIME] of all rows of a replicated import,
 ///   otherwise 0
 public record SegmentManifest(
@@ -38,13 +38,10 @@ public record SegmentManifest(
     HybridTs minTs,
     HybridTs maxTs,
     FieldId keyField,
-    boolean isCompound,
     List<FileEntry> files,
     long sourceTimeMs) {
   private static final int MAGIC = 0x4D534C45; // "ELSM"
   private static final int VERSION = 4;
-  private static final int FIRST_COMPOUND_VERSION = 3;
-  private static final int FIRST_TABLE_VERSION = 4;
 
   /// The section with a column's values. In the key file, it holds the sorted INT64 keys.
   public static final int DATA = 0;
@@ -71,9 +68,8 @@ public record SegmentManifest(
   /// @param dim the vector dimension; for a term file, the analyzer version
   /// @param sections alternating offsets and lengths in bytes; an offset of 0 marks an absent
   ///   section
-  /// @param tableOffset the start of the checksum table, which extends to the end of the file; 0 if
-  ///   the file has none
-  /// @param checksums the CRC32C of the table, or without one, that of each 1 MiB block
+  /// @param tableOffset the start of the checksum table, which extends to the end of the file
+  /// @param tableChecksum the CRC32C of the table
   public record FileEntry(
       String name,
       FieldId field,
@@ -82,7 +78,7 @@ public record SegmentManifest(
       long sizeBytes,
       long[] sections,
       long tableOffset,
-      int[] checksums) {
+      int tableChecksum) {
     public boolean isTerms() {
       return name.endsWith(SegmentFormat.TERMS_SUFFIX);
     }
@@ -97,6 +93,14 @@ public record SegmentManifest(
 
     long lengthOf(int section) {
       return sections[2 * section + 1];
+    }
+
+    DbException corrupt(String key, String detail) {
+      return SegmentManifest.corrupt(key, "file " + name + ": " + detail);
+    }
+
+    DbException mismatch(String key, int block) {
+      return corrupt(key, "checksum of block " + block + " does not match");
     }
   }
 
@@ -132,23 +136,14 @@ public record SegmentManifest(
 
   /// Returns the manifest of the same segment with the timestamp `ts` for every row.
   SegmentManifest withTimestamp(HybridTs ts, long newSourceTimeMs) {
-    // Earlier builds rewrote a separate timestamp column first, so it may not match its checksums.
-    List<FileEntry> kept =
-        files.stream()
-            .filter(file -> isCompound || !file.field.equals(CollectionSchema.TIMESTAMP))
-            .toList();
-    return new SegmentManifest(
-        rows, schemaVersion, ts, ts, keyField, isCompound, kept, newSourceTimeMs);
+    return new SegmentManifest(rows, schemaVersion, ts, ts, keyField, files, newSourceTimeMs);
   }
 
-  /// Returns the objects in the segment directory `path`. Their files are in the order of [#files].
-  public List<StoredObject> objects(String path) {
-    List<StoredFile> stored = files.stream().map(this::describe).toList();
-    return isCompound
-        ? List.of(new StoredObject(SegmentFormat.key(path, SegmentFormat.COMPOUND), stored))
-        : stored.stream()
-            .map(file -> new StoredObject(SegmentFormat.key(path, file.name()), List.of(file)))
-            .toList();
+  /// Returns the object that holds the [#files] of the segment in the directory `path`.
+  public StoredObject object(String path) {
+    return new StoredObject(
+        SegmentFormat.key(path, SegmentFormat.COMPOUND),
+        files.stream().map(this::describe).toList());
   }
 
   private StoredFile describe(FileEntry file) {
@@ -163,28 +158,21 @@ public record SegmentManifest(
 
   /// Returns the total size of the listed files.
   public long sizeBytes() {
-    long total = 0;
-    for (FileEntry file : files) {
-      total += file.sizeBytes;
-    }
-    return total;
+    return files.stream().mapToLong(FileEntry::sizeBytes).sum();
   }
 
   byte[] encode() {
     ByteWriter out = new ByteWriter(1024);
     out.i32(MAGIC).i32(VERSION).varint(rows).varint(schemaVersion);
     out.i64(minTs.value()).i64(maxTs.value()).varint(keyField.value());
-    out.u8(isCompound ? 1 : 0).varint(files.size());
+    out.u8(1).varint(files.size());
     for (FileEntry file : files) {
       out.string(file.name).varint(file.field.value()).u8(file.type).varint(file.dim);
       out.varint(file.sizeBytes);
       for (long value : file.sections) {
         out.varint(value);
       }
-      out.varint(file.tableOffset).varint(file.checksums.length);
-      for (int checksum : file.checksums) {
-        out.i32(checksum);
-      }
+      out.varint(file.tableOffset).u8(1).i32(file.tableChecksum);
     }
     if (sourceTimeMs != 0) {
       out.i64(sourceTimeMs);
@@ -198,7 +186,7 @@ public record SegmentManifest(
   /// Reads the manifest of the segment in the directory `path`. Blocks on the object store.
   ///
   /// @throws DbException SEGMENT_LOAD_FAILED if it is missing, DATA_INTEGRITY if it is corrupt,
-  ///   OPERATION_UNSUPPORTED if a newer version wrote it
+  ///   OPERATION_UNSUPPORTED if it has another format version
   public static SegmentManifest read(ObjectReader store, String path) {
     String key = SegmentFormat.key(path, SegmentFormat.MANIFEST);
     return decode(key, SegmentObjects.getOrFail(store, key));
@@ -216,18 +204,17 @@ public record SegmentManifest(
     if (in.i32() != MAGIC) {
       throw corrupt(key, "not a segment manifest");
     }
-    int version = in.i32();
-    checkVersion(key, version, VERSION);
+    checkVersion(key, in.i32(), VERSION);
     int rows = Math.toIntExact(in.varint());
     int schemaVersion = Math.toIntExact(in.varint());
     HybridTs minTs = new HybridTs(in.i64());
     HybridTs maxTs = new HybridTs(in.i64());
     FieldId keyField = new FieldId(in.varint());
-    boolean isCompound = version >= FIRST_COMPOUND_VERSION && in.u8() != 0;
+    checkCurrent(key, in.u8() == 1);
     int count = Math.toIntExact(in.varint());
     List<FileEntry> files = new ArrayList<>();
-    for (int i = 0; i < count; i++) {
-      files.add(readFile(in, version));
+    for (long offset = 0; files.size() < count; offset += files.getLast().sizeBytes) {
+      files.add(readFile(key, in, offset));
     }
     return new SegmentManifest(
         rows,
@@ -235,12 +222,11 @@ public record SegmentManifest(
         minTs,
         maxTs,
         keyField,
-        isCompound,
         files,
         in.remaining() == 0 ? 0 : in.i64());
   }
 
-  private static FileEntry readFile(ByteReader in, int version) {
+  private static FileEntry readFile(String key, ByteReader in, long offset) {
     String name = in.string();
     FieldId field = new FieldId(in.varint());
     int type = in.u8();
@@ -250,12 +236,27 @@ public record SegmentManifest(
     for (int i = 0; i < sections.length; i++) {
       sections[i] = in.varint();
     }
-    long tableOffset = version >= FIRST_TABLE_VERSION ? in.varint() : 0;
-    int[] checksums = new int[Math.toIntExact(in.varint())];
-    for (int i = 0; i < checksums.length; i++) {
-      checksums[i] = in.i32();
+    long tableOffset = in.varint();
+    checkCurrent(key, tableOffset != 0 && in.u8() == 1);
+    long blocks =
+        Math.ceilDiv(offset % SegmentFormat.BLOCK_BYTES + tableOffset, SegmentFormat.BLOCK_BYTES);
+    if (tableOffset < 0 || sizeBytes - tableOffset < Integer.BYTES * blocks) {
+      throw corrupt(key, "file " + name + " has no room for its checksum table");
     }
-    return new FileEntry(name, field, type, dim, sizeBytes, sections, tableOffset, checksums);
+    return new FileEntry(name, field, type, dim, sizeBytes, sections, tableOffset, in.i32());
+  }
+
+  /// Rejects an intact object in a layout of a development build. Even a manifest of the current
+  /// version can list such files, because an import rewrites only the manifest.
+  private static void checkCurrent(String key, boolean isCurrent) {
+    if (!isCurrent) {
+      throw DbException.withMessageSuffix(
+          ErrorCode.OPERATION_UNSUPPORTED,
+          "object "
+              + key
+              + " has the format of a development build, which this version does not read; export"
+              + " the collection with that build and import it again");
+    }
   }
 
   /// Checks a version number whose checksum has already been verified. Fails as [#read] does.
@@ -266,6 +267,7 @@ public record SegmentManifest(
     if (found < 1) {
       throw corrupt(key, "invalid format version " + found);
     }
+    checkCurrent(key, found == supported);
   }
 
   /// Returns a DATA_INTEGRITY error that names the object `key`.

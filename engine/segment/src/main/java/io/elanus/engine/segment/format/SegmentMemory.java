@@ -39,21 +39,16 @@ public interface SegmentMemory extends AutoCloseable {
   /// this.
   default void repair() {}
 
-  /// Returns a number that changes when files have been modified or lost. Any thread may call this,
-  /// and it does not wait for the object store.
+  /// Returns a number that changes when files turn out to be damaged or lost. Any thread may call
+  /// this, and it makes no system call unless one is.
   default long faults() {
     return 0;
   }
 
-  /// Returns how often [#faults] has found a local data file modified. Any thread may call this.
-  default long modifications() {
-    return 0;
-  }
-
-  /// Checks whether the segment's objects have been modified, and returns the updated
-  /// [#modifications].
-  default long pollModifications() {
-    return 0;
+  /// Returns whether the local object may have been modified since the last call. Cached objects
+  /// are verified instead. Any thread may call this. Blocks.
+  default boolean takeModified() {
+    return false;
   }
 
   /// Returns the budget for the segment's deletes, terms and computed fields.

@@ -19,21 +19,6 @@ public final class SegmentObjects {
     }
   }
 
-  /// Opens an object. Fails with DATA_INTEGRITY if its size differs from that of its files.
-  static MemorySegment openOrFail(SegmentMemory memory, StoredObject object) {
-    MemorySegment bytes;
-    try {
-      bytes = memory.open(object);
-    } catch (DbException e) {
-      throw loadFailure(object.key(), e);
-    }
-    if (bytes.byteSize() != object.sizeBytes()) {
-      throw SegmentManifest.corrupt(
-          object.key(), bytes.byteSize() + " bytes instead of " + object.sizeBytes());
-    }
-    return bytes;
-  }
-
   /// Returns the error for an object that could not be read.
   static DbException loadFailure(String key, DbException cause) {
     if (cause.code() == ErrorCode.MEMORY_LIMIT_EXCEEDED

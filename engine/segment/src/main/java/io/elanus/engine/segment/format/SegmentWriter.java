@@ -168,7 +168,6 @@ public final class SegmentWriter {
             min,
             max,
             schema.primaryKey().id(),
-            /* isCompound= */ true,
             files,
             /* sourceTimeMs= */ 0);
     int manifestBytes = write(store, path, manifest);
@@ -325,8 +324,8 @@ public final class SegmentWriter {
     writer.write(sections);
     sink.align();
     long tableOffset = sink.position();
-    int[] checksums = {sink.writeChecksumTable()};
+    int checksum = sink.writeChecksumTable();
     return new FileEntry(
-        name, field, type, dim, sink.position(), sections.table(), tableOffset, checksums);
+        name, field, type, dim, sink.position(), sections.table(), tableOffset, checksum);
   }
 }

@@ -2,7 +2,7 @@ package io.elanus.engine.segment.format;
 
 import java.util.List;
 
-/// An object of a sealed segment and the files that it consists of, in order and without gaps.
+/// The object of a sealed segment and the files that it consists of, in order and without gaps.
 public record StoredObject(String key, List<StoredFile> files) {
   public StoredObject {
     files = List.copyOf(files);
@@ -10,5 +10,12 @@ public record StoredObject(String key, List<StoredFile> files) {
 
   public long sizeBytes() {
     return files.stream().mapToLong(StoredFile::sizeBytes).sum();
+  }
+
+  /// Throws DATA_INTEGRITY unless the object was found with the size of its files.
+  void checkSize(long foundBytes) {
+    if (foundBytes != sizeBytes()) {
+      throw SegmentManifest.corrupt(key, foundBytes + " bytes instead of " + sizeBytes());
+    }
   }
 }

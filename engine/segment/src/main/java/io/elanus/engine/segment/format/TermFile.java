@@ -92,7 +92,6 @@ public final class TermFile {
                 HybridTs.ZERO,
                 HybridTs.ZERO,
                 field,
-                /* isCompound= */ true,
                 List.of(file),
                 /* sourceTimeMs= */ 0)
             .encode();

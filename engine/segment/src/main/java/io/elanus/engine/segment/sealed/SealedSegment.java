@@ -87,7 +87,7 @@ public final class SealedSegment implements Segment {
   /// Why the segment is quarantined, or null.
   private volatile @Nullable String damage;
 
-  private volatile long verifiedModifications;
+  private volatile boolean wasRead;
 
   private SealedSegment(String path, SegmentManifest manifest, SegmentMemory memory) {
     this.manifest = manifest;
@@ -163,6 +163,24 @@ public final class SealedSegment implements Segment {
     }
   }
 
+  /// Calls [#quarantineIfChanged] if another program may have written to the segment's object.
+  /// Makes a system call, so reads leave this to a timer.
+  public synchronized void verifyIfModified() {
+    if (memory.takeModified() && !detectDamage()) {
+      quarantineIfChanged();
+      isSuspect.compareAndSet(false, damage != null);
+    }
+  }
+
+  /// Returns whether a read has used the segment since the last call.
+  public boolean takeWasRead() {
+    boolean result = wasRead;
+    if (result) {
+      wasRead = false;
+    }
+    return result;
+  }
+
   /// Quarantines the segment after a fault in a mapped page, so that its shard can go on.
   private void onUnreadable() {
     damage = SegmentManifest.corrupt(path, "truncated or unreadable").getMessage();
@@ -171,35 +189,21 @@ public final class SealedSegment implements Segment {
 
   /// Quarantines the segment if a file has been truncated, and returns whether it is quarantined.
   private boolean detectDamage() {
-    try {
-      for (int i = 0; damage == null && i < mappedFiles.size(); i++) {
-        if (mappedFiles.get(i).isTruncated()) {
-          onUnreadable();
-        }
+    for (int i = 0; damage == null && i < mappedFiles.size(); i++) {
+      if (mappedFiles.get(i).isTruncated()) {
+        onUnreadable();
       }
-    } catch (InternalError e) {
-      onUnreadable();
     }
     return damage != null;
   }
 
-  /// Throws DATA_INTEGRITY unless the blocks that earlier reads have verified are still intact.
-  /// Blocks if a file has been modified.
+  /// Throws DATA_INTEGRITY if the segment is truncated or quarantined.
   private void checkIntact() {
-    verifyModifications();
-    checkNotQuarantined();
-  }
-
-  private void verifyModifications() {
-    if (!detectDamage() && memory.modifications() != verifiedModifications) {
-      synchronized (this) {
-        long modifications = memory.modifications();
-        if (modifications != verifiedModifications) {
-          quarantineIfChanged();
-          verifiedModifications = modifications;
-        }
-      }
+    if (!wasRead) {
+      wasRead = true;
     }
+    detectDamage();
+    checkNotQuarantined();
   }
 
   /// Throws DATA_INTEGRITY if the segment is quarantined.
@@ -311,10 +315,10 @@ public final class SealedSegment implements Segment {
     return indexReads;
   }
 
-  /// Returns a number that differs before and after a read if the files that it used have been
-  /// modified or lost meanwhile.
+  /// Returns a number that differs before and after a read if the files that it used have turned
+  /// out to be damaged or lost meanwhile.
   public long faults() {
-    return memory.faults();
+    return memory.faults() + (detectDamage() ? 1 : 0);
   }
 
   /// Lets searches quantize the vectors of fields that are waiting for an index, after which they
@@ -391,14 +395,10 @@ public final class SealedSegment implements Segment {
   @Override
   public void applyDeletes(PrimaryKeys keys, long[] ticks) {
     try {
-      while (!detectDamage()) {
-        long verified = verifiedModifications;
+      // Unlike a wrong read, a wrong delete would outlast the repair of the file.
+      verifyIfModified();
+      if (!detectDamage()) {
         versions().delete(keys, ticks);
-        if (memory.pollModifications() == verified) {
-          return;
-        }
-        // The keys may have been looked up in other bytes.
-        verifyModifications();
       }
     } catch (InternalError | IndexOutOfBoundsException e) {
       onUnreadable();

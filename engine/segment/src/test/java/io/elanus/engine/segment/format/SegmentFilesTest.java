@@ -3,6 +3,7 @@ package io.elanus.engine.segment.format;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elanus.engine.storage.object.ObjectVerifier;
 import io.elanus.base.bytes.ByteWriter;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
@@ -297,18 +298,6 @@ class SegmentFilesTest {
     assertVersionTooNew(() -> SealedSegment.open(store, PATH), PATH + "/manifest", 5, 4);
   }
 
-  /// Earlier builds read the manifest first, and accept versions up to 3.
-  @Test
-  void writesManifestThatEarlierBuildsReportAsNewer() {
-    MemoryObjectStore store = new MemoryObjectStore();
-    write(store, /* stringKeys= */ false, 10);
-    byte[] written = store.get(PATH + "/manifest");
-
-    setVersion(store, PATH + "/manifest", 4);
-
-    assertThat(written).startsWith('E', 'L', 'S', 'M').isEqualTo(store.get(PATH + "/manifest"));
-  }
-
   /// Writes 300 rows, of which row `i` has the timestamp `i + 1`.
   private ColumnBatch writeWithDistinctTimestamps(ObjectStore store) {
     ColumnBatch batch = SegmentFixtures.batch(rows(300), /* stringKeys= */ false);
@@ -325,50 +314,52 @@ class SegmentFilesTest {
     return (int) crc.getValue();
   }
 
-  /// Converts the segment to manifest version 2, which has one object per file.
-  private static void convertToVersion2(ObjectStore store) {
-    SegmentManifest manifest = SegmentManifest.read(store, PATH);
-    ByteWriter out = new ByteWriter(1024).i32(0x4D534C45).i32(2).varint(manifest.rows());
-    out.varint(manifest.schemaVersion()).i64(manifest.minTs().value());
-    out.i64(manifest.maxTs().value()).varint(manifest.keyField().value());
-    out.varint(manifest.files().size());
-    for (SegmentManifest.FileEntry file : manifest.files()) {
-      byte[] bytes =
-          store.getRange(COMPOUND, offsetOf(store, file.name()), (int) file.tableOffset());
-      store.put(PATH + "/" + file.name(), bytes);
-      out.string(file.name()).varint(file.field().value()).u8(file.type()).varint(file.dim());
-      out.varint(bytes.length);
-      Arrays.stream(file.sections()).forEach(out::varint);
-      out.varint(Math.ceilDiv(bytes.length, 1 << 20));
-      for (int from = 0; from < bytes.length; from += 1 << 20) {
-        out.i32(checksum(bytes, from, Math.min(bytes.length, from + (1 << 20))));
-      }
+  @Test
+  void rejectsOlderManifestsWithoutCallingThemCorrupt() {
+    for (int version = 1; version < 4; version++) {
+      MemoryObjectStore store = new MemoryObjectStore();
+      write(store, /* stringKeys= */ false, 10);
+      setVersion(store, PATH + "/manifest", version);
+
+      assertTooOld(store);
     }
-    store.put(PATH + "/manifest", out.i32(0).toArray());
-    setVersion(store, PATH + "/manifest", 2); // Fills in the checksum.
-    store.delete(COMPOUND);
   }
 
+  /// An import rewrote the manifests of such files in the current version.
   @Test
-  void opensAndStampsSegmentWithOneObjectPerFile() {
+  void rejectsFilesWithoutAChecksumTableWithoutCallingThemCorrupt() {
     MemoryObjectStore store = new MemoryObjectStore();
-    ColumnBatch expected = writeWithDistinctTimestamps(store);
-    convertToVersion2(store);
+    write(store, /* stringKeys= */ false, 10);
+    replaceEntry(store, "f102.col", /* tableOffset= */ 0, /* tableChecksum= */ 0);
 
-    SealedSegment segment = SealedSegment.open(store, PATH);
-    segment.verifyAll();
-    assertThat(segment.rowTsAt(299)).isEqualTo(300);
-    for (FieldId id : expected.columns().keySet()) {
-      assertThat(TestColumns.valueAt(segment.column(id), 299))
-          .isEqualTo(TestColumns.valueAt(expected.column(id), 299));
+    assertTooOld(store);
+  }
+
+  private static void assertTooOld(ObjectStore store) {
+    for (ThrowingCallable call :
+        List.<ThrowingCallable>of(
+            () -> SealedSegment.open(store, PATH),
+            () -> new ChecksumVerifier(store).isIntact(ObjectVerifier.Format.SEGMENT, PATH, null))) {
+      assertThatThrownBy(call)
+          .isInstanceOfSatisfying(
+              DbException.class,
+              e -> assertThat(e.code()).isEqualTo(ErrorCode.OPERATION_UNSUPPORTED))
+          .hasMessageContainingAll(PATH + "/manifest", "export the collection");
     }
+  }
 
-    // An earlier build may have been killed between rewriting this column and the manifest.
-    store.put(PATH + "/f1.col", new byte[1]);
-    SegmentWriter.rewriteTimestamps(store, PATH, new HybridTs(999), 0);
-    SealedSegment stamped = SealedSegment.open(store, PATH);
-    stamped.verifyAll();
-    assertThat(stamped.rowTsAt(0)).isEqualTo(999);
+  private static void replaceEntry(
+      ObjectStore store, String name, long tableOffset, int tableChecksum) {
+    SegmentManifest old = SegmentManifest.read(store, PATH);
+    List<SegmentManifest.FileEntry> files = new ArrayList<>(old.files());
+    files.replaceAll(file ->
+        file.name().equals(name)
+            ? new SegmentManifest.FileEntry(
+                name, file.field(), file.type(), file.dim(), file.sizeBytes(), file.sections(), tableOffset, tableChecksum)
+            : file);
+    var manifest =
+        new SegmentManifest(old.rows(), old.schemaVersion(), old.minTs(), old.maxTs(), old.keyField(), files, /* sourceTimeMs= */ 0);
+    store.put(PATH + "/manifest", manifest.encode());
   }
 
   @Test
@@ -414,11 +405,10 @@ class SegmentFilesTest {
           ByteBuffer.wrap(bytes)
               .order(ByteOrder.LITTLE_ENDIAN)
               .putInt(table, checksum(bytes, offset, firstBlockEnd));
-          entry.checksums()[0] = checksum(bytes, table, offset + (int) entry.sizeBytes());
+          replaceEntry(store, name, entry.tableOffset(), checksum(bytes, table, offset + (int) entry.sizeBytes()));
         }
       }
       store.put(COMPOUND, bytes);
-      store.put(PATH + "/manifest", manifest.encode());
 
       assertVersionTooNew(() -> SealedSegment.open(store, PATH).verifyAll(), COMPOUND, 2, 1);
     }

@@ -167,10 +167,6 @@ public final class BlockCache implements AutoCloseable {
     return fetcher;
   }
 
-  long nanoTime() {
-    return clock.nanoTime();
-  }
-
   /// Returns the age of the cache, as of the last maintenance.
   long seconds() {
     return seconds;

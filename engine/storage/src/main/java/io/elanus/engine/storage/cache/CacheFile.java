@@ -3,6 +3,8 @@ package io.elanus.engine.storage.cache;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardOpenOption.READ;
 
+import io.elanus.base.memory.Canary;
+import java.io.File;
 import io.elanus.base.memory.BlockChecksums;
 import io.elanus.base.memory.PageAdvice;
 import java.io.IOException;
@@ -43,19 +45,10 @@ final class CacheFile implements AutoCloseable {
   private static final int VERSION = 1;
   private static final int HEADER_BYTES = 2048;
 
-  /// Every file system can store a multiple of this time.
-  private static final long TIME_STEP_NANOS = 2_000_000_000;
-
-  /// The modification time of a file that its path no longer leads to.
-  private static final long DELETED = Long.MIN_VALUE;
-
-  /// The modification time of a file that is too short.
-  private static final long TRUNCATED = Long.MIN_VALUE + 1;
-
   private static final ValueLayout.OfInt INT =
       ValueLayout.JAVA_INT.withOrder(ByteOrder.LITTLE_ENDIAN);
 
-  private final Path path;
+  private final File path;
   private final RandomAccessFile handle;
   private final FileChannel channel;
   private final Arena arena;
@@ -64,11 +57,11 @@ final class CacheFile implements AutoCloseable {
   private final long dataOffset;
   private final long fileBytes;
   private final int salt;
-  private final @Nullable Object fileKey;
+  private final Canary trailer;
 
-  /// The modification time after the last write of this instance. This and the next two fields are
-  /// guarded by `this`.
-  private long modifiedNanos;
+  /// The modification time after the last write of this instance, or 0 if the file is deleted. This
+  /// and the next two fields are guarded by `this`.
+  private long modifiedMs;
 
   private int writers;
   private boolean hasForeignChange;
@@ -121,19 +114,18 @@ final class CacheFile implements AutoCloseable {
 
   @SuppressWarnings("MustBeClosedChecker") // The arena is closed with the file.
   private CacheFile(Path path, RandomAccessFile handle, Header header) throws IOException {
-    this.path = path;
+    this.path = path.toFile();
     this.handle = handle;
     this.channel = handle.getChannel();
     this.dataOffset = header.dataOffset();
     this.fileBytes = header.fileBytes();
     this.salt = header.encode().getInt(0);
-    this.fileKey = Files.readAttributes(path, BasicFileAttributes.class).fileKey();
     this.arena = Arena.ofShared();
     MemorySegment file = channel.map(FileChannel.MapMode.READ_WRITE, 0, fileBytes, arena);
     this.table = file.asSlice(HEADER_BYTES, 4L * header.pages());
     this.data = file.asSlice(dataOffset, (long) header.pages() * PAGE_BYTES);
-    long modified = readModifiedNanos();
-    this.modifiedNanos = modified == TRUNCATED ? 0 : modified;
+    this.trailer = new Canary(file.asSlice(fileBytes - 1), new byte[1]);
+    this.modifiedMs = this.path.lastModified();
   }
 
   /// Opens a file, and empties it unless it has this header.
@@ -237,8 +229,33 @@ final class CacheFile implements AutoCloseable {
     }
   }
 
+  /// Returns whether a page matches its entry. Like [#readEntries], this cannot fault.
+  boolean matches(int page) {
+    try {
+      ByteBuffer bytes = read(channel, dataOffset + (long) page * PAGE_BYTES, PAGE_BYTES);
+      return checksumOf(page, MemorySegment.ofBuffer(bytes), 0) == readEntries(page, page + 1)[0];
+    } catch (IOException _) {
+      return false;
+    }
+  }
+
+  /// Returns whether the trailer is gone or overwritten. Makes no system call unless it is.
+  boolean isTruncated() {
+    return !trailer.isIntact();
+  }
+
+  /// Gives the file a new trailer, so that accesses to the mapping no longer fault.
+  void restoreLength() {
+    try {
+      handle.setLength(fileBytes - 1);
+      handle.setLength(fileBytes);
+    } catch (IOException _) {
+      // The file still counts as truncated, so the next read tries again.
+    }
+  }
+
   /// Returns whether another program may have written to the file since the last call: its
-  /// modification time has changed, it is too short, or it has been deleted, which hides that time.
+  /// modification time has changed, or it has been deleted, which hides that time.
   synchronized boolean takeForeignChange() {
     detectForeignChange();
     boolean result = hasForeignChange;
@@ -253,57 +270,14 @@ final class CacheFile implements AutoCloseable {
 
   private synchronized void endWrite() {
     if (--writers == 0) {
-      backdate();
-    }
-  }
-
-  /// Records the modification time after moving it into the past. File systems round it, so a
-  /// foreign write right after one of this instance might not change it otherwise.
-  private void backdate() {
-    long actual = readModifiedNanos();
-    if (actual == modifiedNanos || actual == DELETED || actual == TRUNCATED) {
-      return;
-    }
-    modifiedNanos = (actual / TIME_STEP_NANOS - 1) * TIME_STEP_NANOS;
-    try {
-      Files.setLastModifiedTime(path, FileTime.from(modifiedNanos, TimeUnit.NANOSECONDS));
-    } catch (IOException _) {
-      modifiedNanos = actual;
+      modifiedMs = path.lastModified();
     }
   }
 
   private void detectForeignChange() {
-    long actual = readModifiedNanos();
-    if (actual == modifiedNanos || (writers > 0 && actual != TRUNCATED)) {
-      return;
-    }
-    hasForeignChange = true;
-    try {
-      // An access to the mapping beyond the end of a truncated file would fail.
-      handle.setLength(fileBytes);
-      if (actual == DELETED) {
-        modifiedNanos = DELETED;
-      } else {
-        backdate();
-      }
-    } catch (IOException _) {
-      // The next call tries again.
-    }
-  }
-
-  /// Returns [#DELETED] also if another file has taken the name.
-  private long readModifiedNanos() {
-    try {
-      BasicFileAttributes file = Files.readAttributes(path, BasicFileAttributes.class);
-      if (!Objects.equals(file.fileKey(), fileKey)) {
-        return DELETED;
-      }
-      return file.size() < fileBytes ? TRUNCATED : file.lastModifiedTime().to(TimeUnit.NANOSECONDS);
-    } catch (NoSuchFileException _) {
-      return DELETED;
-    } catch (IOException _) {
-      return modifiedNanos;
-    }
+    long actual = writers == 0 ? path.lastModified() : modifiedMs;
+    hasForeignChange |= actual != modifiedMs;
+    modifiedMs = actual;
   }
 
   private static ByteBuffer buffer(int bytes) {

@@ -25,9 +25,6 @@ public final class CacheSession implements ObjectReader {
   /// An object up to this size is fetched whole when it is announced.
   private static final long SMALL_OBJECT_BYTES = 1 << 20;
 
-  /// Lets a burst of deletes share a check, which costs a system call per file.
-  private static final long CHECK_INTERVAL_NANOS = 1_000_000;
-
   private final BlockCache cache;
   private final String identity;
   private final Executor afterReads;
@@ -35,35 +32,29 @@ public final class CacheSession implements ObjectReader {
   private final Map<String, CompletableFuture<Long>> announced = new ConcurrentHashMap<>();
   private final Map<String, Runnable> optional = new ConcurrentHashMap<>();
   private final Set<String> keys = ConcurrentHashMap.newKeySet();
-  private volatile long checkedNanos;
 
   CacheSession(BlockCache cache, String identity, Executor afterReads) {
     this.cache = cache;
-    this.checkedNanos = cache.nanoTime();
     this.identity = identity;
     this.afterReads = afterReads;
   }
 
-  /// Loads the held ranges again if another program has written to a file of the cache. Nearly free
+  /// Loads the held ranges again if a file of the cache has been found damaged. Nearly free
   /// otherwise, and needs no read.
   public void repair() {
-    if (cache.nanoTime() - checkedNanos >= CHECK_INTERVAL_NANOS) {
-      checkFiles();
-    }
     mapped.forEach(CachedObject::repair);
   }
 
-  private void checkFiles() {
-    long now = cache.nanoTime();
-    mapped.forEach(CachedObject::checkFile);
-    checkedNanos = now;
+  /// Compares the pages of the files that another program may have written to with their checksums.
+  /// Costs a system call per file otherwise. Does not wait for the store.
+  public void verifyModified() {
+    mapped.forEach(CachedObject::verifyIfModified);
   }
 
-  /// Checks the files, and returns a number that changes whenever one turns out to be damaged or an
+  /// Returns a number that changes whenever a file is truncated or turns out to be damaged, or an
   /// [optional][#makeOptional] object to be missing. A read is valid if the number is the same
-  /// before and after it. Does not wait for the store.
+  /// before and after it. Nearly free.
   public long faults() {
-    checkFiles();
     long faults = 0;
     for (CachedObject object : mapped) {
       boolean isAbandoned = object.isGone() && optional.containsKey(object.entry().header.key());
@@ -75,7 +66,7 @@ public final class CacheSession implements ObjectReader {
   /// Loads what earlier reads have retained or held, and has been evicted or found damaged since.
   /// Nearly free otherwise.
   public void restore() {
-    mapped.forEach(CachedObject::repair);
+    repair();
     long now = cache.seconds();
     for (CachedObject object : mapped) {
       if (object.entry().usedSeconds != now) {
@@ -129,9 +120,10 @@ public final class CacheSession implements ObjectReader {
     return cache.fetcher().start(key, () -> cache.fetcher().size(key));
   }
 
-  /// Removes the objects of this session from the cache, because they may be corrupt.
-  public void discard() {
-    keys.forEach(key -> cache.discard(key, identity));
+  /// Removes the objects of this session whose key starts with `prefix` from the cache, because
+  /// they may be corrupt.
+  public void discard(String prefix) {
+    keys.stream().filter(key -> key.startsWith(prefix)).forEach(key -> cache.discard(key, identity));
     announced.clear();
   }
 

@@ -74,6 +74,9 @@ final class CachedObject extends RemoteMemory {
   private final CacheFile file;
   private final byte[] flags;
 
+  /// Makes callers of [#verifyIfModified] wait for a running one. Taken before the lock of `this`.
+  private final Object verification = new Object();
+
   /// The task that has the object to itself, if any.
   private final @Nullable Cancellation task;
 
@@ -404,26 +407,52 @@ final class CachedObject extends RemoteMemory {
     }
   }
 
-  /// Distrusts all pages if another program has written to the file.
-  synchronized void checkFile() {
-    if (file.takeForeignChange()) {
-      for (int page = 0; page < flags.length; page++) {
-        update(page, has(page, READABLE) ? DRAINING : 0, VALID | USED | READABLE);
+  /// Distrusts all pages if another program has written to the file and a valid one has changed.
+  void verifyIfModified() {
+    synchronized (verification) {
+      if (!file.takeForeignChange()) {
+        return;
       }
-      evictedChecksums = null;
-      ages.incrementAndGet();
-      damages.incrementAndGet();
+      for (int page = 0; page < flags.length; page++) {
+        if (has(page, VALID) && !file.matches(page)) {
+          synchronized (this) {
+            if (has(page, VALID) && !file.matches(page)) { // It may have been evicted meanwhile.
+              distrust();
+            }
+          }
+        }
+      }
+      synchronized (this) {
+        evictedChecksums = null; // They may stem from overwritten entries.
+      }
     }
   }
 
-  /// Returns how often the file has been found damaged.
+  private synchronized void distrust() {
+    for (int page = 0; page < flags.length; page++) {
+      update(page, has(page, READABLE) ? DRAINING : 0, VALID | USED | READABLE);
+    }
+    evictedChecksums = null;
+    ages.incrementAndGet();
+    damages.incrementAndGet();
+  }
+
+  /// Checks the file for a truncation, and returns how often it has been found damaged.
   long damages() {
+    if (file.isTruncated()) {
+      synchronized (this) {
+        if (file.isTruncated()) {
+          distrust(); // First, so that whoever finds the length intact also finds the new count.
+          file.restoreLength();
+        }
+      }
+    }
     return damages.get();
   }
 
-  /// Makes the held pages readable again after [#checkFile] has distrusted them.
+  /// Makes the held pages readable again after [#distrust].
   void repair() {
-    long damage = damages.get();
+    long damage = damages();
     if (damage != repairedDamage) {
       reload(HELD, Use.HOLD);
       repairedDamage = damage;
@@ -518,7 +547,6 @@ final class CachedObject extends RemoteMemory {
 
   /// Makes the next unmarked pages absent, and keeps fetches away from them as a fetch would.
   private synchronized @Nullable Fetch claimUnmarked(long wantedBytes) {
-    checkFile();
     for (int step = 0; step < flags.length; step++) {
       int first = (hand + step) % flags.length;
       if (!isEvictable(first)) {

@@ -1,5 +1,7 @@
 package io.elanus.engine.storage.object;
 
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.fs.DiskBudget;
@@ -396,12 +398,12 @@ public final class LocalObjectStore implements ObjectStore {
   }
 
   @Override
-  public LongSupplier modificationStamp(String key) {
+  public BooleanSupplier watch(String key) {
     File file = pathOf(key).toFile();
-    long initial = file.lastModified();
+    AtomicLong known = new AtomicLong(file.lastModified());
     return () -> {
       long current = file.lastModified();
-      return current == 0 ? initial : current; // A deletion does not affect mappings.
+      return current != 0 && known.getAndSet(current) != current; // Mappings survive a deletion.
     };
   }
 

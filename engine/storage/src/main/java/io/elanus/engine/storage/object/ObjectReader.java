@@ -1,9 +1,9 @@
 package io.elanus.engine.storage.object;
 
+import java.util.function.BooleanSupplier;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 
 /// Reads immutable objects, either from an [ObjectStore] or through a cache. Methods block, and
 /// throw IO_KEY_NOT_FOUND for a missing object and IO_FAILED if the store fails.
@@ -26,9 +26,9 @@ public interface ObjectReader {
   /// @param closers may receive an action, which the caller must run when it closes `arena`
   MemorySegment mapLazily(String key, long sizeBytes, Arena arena, Consumer<Runnable> closers);
 
-  /// Returns a cheap source of a number that changes when another program writes to an object in
-  /// place, which its mappings would show.
-  default LongSupplier modificationStamp(String key) {
-    return () -> 0;
+  /// Returns a test of whether another program may have written to an object in place, which its
+  /// mappings would show, since this call or the previous test. A test costs a system call.
+  default BooleanSupplier watch(String key) {
+    return () -> false;
   }
 }

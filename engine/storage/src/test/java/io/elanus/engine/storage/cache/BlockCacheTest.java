@@ -3,6 +3,7 @@ package io.elanus.engine.storage.cache;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.nio.file.attribute.FileTime;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -233,7 +234,7 @@ class BlockCacheTest {
     BlockCache cache = open(0);
     CacheSession old = session(cache, "v1");
     PagedMemory.of(old.mapLazily("s/1/a", SIZE, Arena.global(), closers::add)).load(0, 10);
-    old.discard();
+    old.discard("");
     long faults = old.faults();
 
     cache.session("v1", Runnable::run).mapLazily("s/1/a", SIZE, Arena.global(), closers::add);
@@ -290,16 +291,41 @@ class BlockCacheTest {
       file.write(new byte[2 * MIB]);
       file.setLength(isTruncated ? 0 : file.length());
     }
+    touch(files().getFirst());
     if (isDeleted) {
       Files.delete(files().getFirst());
     }
 
+    assertThat(session.faults()).as("without a system call").isEqualTo(isTruncated ? 1 : 0);
+    session.verifyModified();
     assertThat(session.faults()).isOne();
     session.restore();
 
     assertHasContent(memory, 0, MIB);
     assertThat(readAll(memory)).isEqualTo(content);
     assertThat(session.faults()).isOne();
+  }
+
+  @Test
+  void keepsThePagesOfAFileThatIsOnlyTouched() throws IOException {
+    BlockCache cache = open(0);
+    CacheSession session = session(cache, "v1");
+    PagedMemory memory =
+        PagedMemory.of(session.mapLazily("s/1/a", SIZE, Arena.global(), closers::add));
+    memory.load(0, MIB);
+    long requests = cache.stats().requests();
+
+    touch(files().getFirst());
+    session.verifyModified();
+
+    assertThat(session.faults()).isZero();
+    memory.load(0, MIB);
+    assertThat(cache.stats().requests()).isEqualTo(requests);
+  }
+
+  /// Changes the modification time, which a write within one tick of the file system's clock does not.
+  private static void touch(Path file) throws IOException {
+    Files.setLastModifiedTime(file, FileTime.fromMillis(1000));
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.elanus.role.query.load;
 
+import java.util.function.BooleanSupplier;
 import io.elanus.base.memory.MappingBudget;
 import io.elanus.base.memory.PageAdvice;
 import io.elanus.base.memory.PagedMemory;
@@ -11,8 +12,8 @@ import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
-/// Loaded objects that are freed together, with their share of the memory and mapping budgets. An
-/// object is *mapped*, or *resident*: copied into memory.
+/// A loaded object and the copies of its parts, which are freed together, with their share of the
+/// memory and mapping budgets. The object is *mapped*, or *resident*: copied into memory.
 ///
 /// Filled by one thread; any thread may close it afterwards.
 final class FileArena implements AutoCloseable {
@@ -29,13 +30,7 @@ final class FileArena implements AutoCloseable {
   private final LoadedDataMemory memory;
   private final Arena arena = Arena.ofShared();
   private final List<Runnable> closers = new ArrayList<>(0);
-  private volatile List<LongSupplier> stamps = List.of();
-
-  /// The sum of `stamps` when they were last read.
-  private volatile long lastStamp;
-
-  private volatile long modifications;
-
+  private volatile BooleanSupplier watch = () -> false;
   private long residentBytes;
   private long mappedBytes;
   private int mappings;
@@ -45,7 +40,7 @@ final class FileArena implements AutoCloseable {
     this.memory = memory;
   }
 
-  /// Returns the read-only contents of an object. One that should be mapped becomes resident if it
+  /// Returns the read-only contents of the object. If it should be mapped, it becomes resident if it
   /// is small and mappings are scarce, or if none is left.
   ///
   /// @param expectedBytes the size of the object, or -1 if it is not known
@@ -99,37 +94,17 @@ final class FileArena implements AutoCloseable {
 
   private MemorySegment map(String key, long expectedBytes) {
     mappings++;
-    watch(store.modificationStamp(key));
+    watch = store.watch(key);
     MemorySegment bytes = store.mapLazily(key, expectedBytes, arena, closers::add);
     memory.addMapped(bytes.byteSize());
     mappedBytes += bytes.byteSize();
     return bytes;
   }
 
-  private synchronized void watch(LongSupplier stamp) {
-    lastStamp += stamp.getAsLong();
-    stamps = Stream.concat(stamps.stream(), Stream.of(stamp)).toList();
-  }
-
-  /// Checks whether a mapped object has been modified, and returns the updated [#modifications].
+  /// Returns whether the object is mapped and may have been modified since the last call.
   /// Thread-safe.
-  long pollModifications() {
-    long sum = 0;
-    for (LongSupplier stamp : stamps) {
-      sum += stamp.getAsLong();
-    }
-    if (sum != lastStamp) {
-      synchronized (this) {
-        modifications++;
-        lastStamp = sum;
-      }
-    }
-    return modifications;
-  }
-
-  /// Returns how often a poll has found a mapped object modified. Thread-safe.
-  long modifications() {
-    return modifications;
+  boolean takeModified() {
+    return watch.getAsBoolean();
   }
 
   private MemorySegment read(String key, long sizeBytes) {

@@ -1,5 +1,8 @@
 package io.elanus.role.query.load;
 
+import io.elanus.engine.segment.format.ChecksumVerifier;
+import io.elanus.base.memory.Canary;
+import io.elanus.base.bytes.ByteSource;
 import io.elanus.base.column.SegmentStats;
 import io.elanus.base.error.DbException;
 import io.elanus.base.memory.MemoryBudget;
@@ -29,9 +32,11 @@ import java.util.function.Function;
 /// Owns and accounts for the memory of one segment's data and index files, which are mapped or
 /// resident (copied into memory).
 ///
-/// Confined to the segment's loader loop, except that the thread that drops the last reference
-/// closes it.
+/// Confined to the segment's loader loop, except that any thread may check for damage, and that the
+/// thread that drops the last reference closes it.
 final class LoadedFiles implements SegmentMemory {
+  private static final int CANARY_BYTES = 256;
+
   private final ReadEpochs reads = new ReadEpochs();
   private final ObjectReader store;
   private final LoadedDataMemory memory;
@@ -41,12 +46,16 @@ final class LoadedFiles implements SegmentMemory {
   /// The indexes by object key. Each has its own arena so that it can be freed alone.
   private final Map<String, IndexFile> indexes = new TreeMap<>();
 
-  /// The local indexes in use, with the actions that discard them.
-  private final Map<FileArena, Runnable> watchedIndexes = new ConcurrentHashMap<>();
+  /// The local, mapped indexes in use, by object key.
+  private final Map<String, Watch> watches = new ConcurrentHashMap<>();
 
   private final AtomicLong discardedIndexes = new AtomicLong();
 
   private record IndexFile(FileArena arena, MemorySegment bytes) {}
+
+  /// The ends of an index file contain checksums of the rest, so they also tell it from another
+  /// intact file.
+  private record Watch(IndexFile file, Canary head, Canary tail, Consumer<DbException> discard) {}
 
   LoadedFiles(
       ObjectStore source,
@@ -85,22 +94,52 @@ final class LoadedFiles implements SegmentMemory {
     }
   }
 
-  /// Calls `discard` if an opened index turns out to be missing from a remote store, or modified in
+  /// Calls `discard` if an opened index turns out to be missing from a remote store, or damaged in
   /// a local one.
   void onIndexLost(String key, Consumer<DbException> discard) {
+    IndexFile file = Objects.requireNonNull(indexes.get(key));
+    long length = Math.min(CANARY_BYTES, file.bytes.byteSize());
     if (store instanceof CacheSession session) {
       session.makeOptional(key, () -> discard.accept(ObjectKeys.notFound(key)));
-    } else {
-      watchedIndexes.put(
-          Objects.requireNonNull(indexes.get(key)).arena,
-          () -> discard.accept(SegmentManifest.corrupt(key, "modified while it was in use")));
+    } else if (file.bytes.isMapped() && length > 0) {
+      Canary head = Canary.of(file.bytes.asSlice(0, length));
+      Canary tail = Canary.of(file.bytes.asSlice(file.bytes.byteSize() - length));
+      watches.put(key, new Watch(file, head, tail, discard));
     }
   }
 
-  /// Removes the objects from the cache, and returns whether there is one.
-  boolean discardCached() {
+  /// Verifies the local indexes that may have been modified, and discards the damaged ones. Blocks.
+  void verifyModifiedIndexes() {
+    watches.forEach((key, watch) -> {
+      if (watch.file.arena.takeModified()) {
+        discardIfDamaged(key, watch, /* verifiesAll= */ true);
+      }
+    });
+  }
+
+  private void discardIfDamaged(String key, Watch watch, boolean verifiesAll) {
+    try {
+      if (!watch.head.isIntact() || !watch.tail.isIntact()) {
+        throw DbException.corruptObject(key, "it was truncated or overwritten while in use");
+      }
+      if (verifiesAll) {
+        ChecksumVerifier.verifyIndex(key, ByteSource.of(watch.file.bytes));
+      }
+    } catch (RuntimeException | InternalError e) {
+      if (watch.equals(watches.get(key))) { // Otherwise the file may have been freed meanwhile.
+        watch.discard.accept(
+            e instanceof DbException error ? error : SegmentLoader.unreadable(key, e));
+        discardedIndexes.incrementAndGet();
+        watches.remove(key, watch);
+      }
+    }
+  }
+
+  /// Removes the objects whose key starts with `prefix` from the cache, and returns whether there
+  /// is one.
+  boolean discardCached(String prefix) {
     if (store instanceof CacheSession session) {
-      session.discard();
+      session.discard(prefix);
     }
     return store instanceof CacheSession;
   }
@@ -136,24 +175,16 @@ final class LoadedFiles implements SegmentMemory {
     if (store instanceof CacheSession session) {
       return session.faults();
     }
-    watchedIndexes.forEach((arena, discard) -> {
-      if (arena.pollModifications() != 0) {
-        discard.run();
-        discardedIndexes.incrementAndGet();
-        watchedIndexes.remove(arena);
-      }
-    });
-    return data.pollModifications() + discardedIndexes.get();
+    watches.forEach((key, watch) -> discardIfDamaged(key, watch, /* verifiesAll= */ false));
+    return discardedIndexes.get();
   }
 
   @Override
-  public long modifications() {
-    return data.modifications();
-  }
-
-  @Override
-  public long pollModifications() {
-    return data.pollModifications();
+  public boolean takeModified() {
+    if (store instanceof CacheSession session) {
+      session.verifyModified();
+    }
+    return data.takeModified();
   }
 
   /// Also starts fetching the files that the load will read.
@@ -217,7 +248,7 @@ final class LoadedFiles implements SegmentMemory {
     if (index == null) {
       return () -> {};
     }
-    watchedIndexes.remove(index.arena);
+    watches.remove(key);
     return index.arena::close;
   }
 

@@ -1,5 +1,6 @@
 package io.elanus.role.query.load;
 
+import io.elanus.base.time.Timers;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PartitionId;
@@ -56,6 +57,8 @@ final class SealedSegmentManager implements AutoCloseable {
   private final Clock clock;
   private final List<Loop> loops = new ArrayList<>();
   private final WorkPool warmups;
+  private final Loop watchLoop;
+  private final Timers.Cancellable watchTimer;
   private final Map<SegmentId, LoadedSegment> segments = new ConcurrentHashMap<>();
 
   /// The number of queued or running loads and releases of each segment. Guarded by `this`.
@@ -72,6 +75,12 @@ final class SealedSegmentManager implements AutoCloseable {
       loops.add(threads.blockingLoop("query/load/" + i, LOADER_MAILBOX));
     }
     this.warmups = threads.pool("query/warmup", 1, LOADER_MAILBOX);
+    this.watchLoop = threads.blockingLoop("query/watch", LOADER_MAILBOX);
+    FileWatcher watcher = new FileWatcher(segments.values());
+    this.watchTimer =
+        loader.mapsFiles()
+            ? threads.timers().every(FileWatcher.INTERVAL, watchLoop, watcher)
+            : () -> {};
   }
 
   /// Loads a segment, or refreshes its indexes and deletes if it is already loaded.
@@ -265,7 +274,6 @@ final class SealedSegmentManager implements AutoCloseable {
       return;
     }
     try (var _ = segment.segment().indexReads().pin()) {
-      segment.files.repair();
       segment.files.restore();
       read.run();
     } catch (DbException | InternalError e) {
@@ -297,6 +305,8 @@ final class SealedSegmentManager implements AutoCloseable {
   /// Releases all segments and stops the loader threads. Idempotent.
   @Override
   public void close() {
+    watchTimer.cancel();
+    watchLoop.close();
     warmups.cancel();
     List.copyOf(segments.keySet()).forEach(this::releaseNow);
     warmups.close();

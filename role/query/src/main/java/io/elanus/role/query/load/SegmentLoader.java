@@ -1,5 +1,6 @@
 package io.elanus.role.query.load;
 
+import io.elanus.engine.storage.object.LocalObjectStore;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.elanus.base.column.Column;
@@ -82,7 +83,7 @@ public final class SegmentLoader {
       try {
         return open(request, files);
       } catch (DbException e) {
-        if (isCorruption(e) && files.discardCached()) {
+        if (discardCached(files, request, e)) {
           return open(request, filesOf(request));
         }
         throw e;
@@ -94,18 +95,31 @@ public final class SegmentLoader {
     }
   }
 
+  /// Removes the objects that `error` blames from the cache, and returns whether they can be
+  /// fetched again. A segment's objects go together, because each is checked against the other.
+  private static boolean discardCached(LoadedFiles files, LoadSegment request, DbException error) {
+    String key = Objects.requireNonNullElse(error.objectKey(), "");
+    String path = request.segment().path();
+    return isCorruption(error) && files.discardCached(key.startsWith(path) ? path : key);
+  }
+
   /// Returns whether the error may be due to bytes that were damaged before they were cached.
   private static boolean isCorruption(DbException error) {
     return error.code() == ErrorCode.DATA_INTEGRITY || error.code() == ErrorCode.IO_UNEXPECTED_EOF;
   }
 
-  private static DbException unreadable(String path, InternalError fault) {
+  static DbException unreadable(String path, Throwable fault) {
     return DbException.corruptObject(path, "it is truncated or unreadable").causedBy(fault);
   }
 
   /// Returns whether loads wait for a remote store.
   boolean isRemote() {
     return store instanceof CachedObjectStore;
+  }
+
+  /// Returns whether loaded segments map files, which other programs can modify.
+  boolean mapsFiles() {
+    return isRemote() || store instanceof LocalObjectStore;
   }
 
   private LoadedFiles filesOf(LoadSegment request) {
@@ -159,9 +173,7 @@ public final class SegmentLoader {
     try (var _ = loaded.files.reads().pin()) {
       update(loaded, request);
     } catch (DbException e) {
-      if (isCorruption(e)) {
-        loaded.files.discardCached();
-      }
+      discardCached(loaded.files, request, e);
       throw loadFailed(request, e);
     }
   }
@@ -336,13 +348,18 @@ public final class SegmentLoader {
         : new LazyIndex<>(opener, onFailure);
   }
 
-  /// Blames errors on the index at `path`, so that the coordinator discards it. Opening an index
-  /// can also find its column corrupt, which is not the index's fault.
+  /// Blames corruption on the index at `path`, so that the coordinator discards it. Opening an
+  /// index can also find its column corrupt, or fail for a reason that says nothing about the file,
+  /// such as an unsupported format version.
   private static <T> T withPathInErrors(String path, Supplier<T> open) {
     try {
       return open.get();
     } catch (DbException e) {
-      throw e.objectKey() != null ? e : e.inContext("object " + path).withObjectKey(path);
+      if (e.objectKey() != null) {
+        throw e;
+      }
+      DbException named = e.inContext("object " + path);
+      throw isCorruption(e) ? named.withObjectKey(path) : named;
     } catch (InternalError e) {
       throw unreadable(path, e);
     }
@@ -371,7 +388,7 @@ public final class SegmentLoader {
       return read(session, meta);
     } catch (DbException e) {
       if (isCorruption(e)) {
-        session.discard();
+        session.discard(meta.path());
       }
       throw e;
     }

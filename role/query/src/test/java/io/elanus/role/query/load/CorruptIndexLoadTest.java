@@ -10,6 +10,9 @@ import static io.elanus.role.query.load.QueryNodeFixture.VECTOR_FIELD_B;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.zip.CRC32C;
+import java.nio.ByteOrder;
+import java.nio.ByteBuffer;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.engine.index.vector.BuildParams;
@@ -29,6 +32,10 @@ import org.junit.jupiter.api.Test;
 /// indexes: A holds `(key, 0)` and B holds `(1500 - key, 0)`. The memory limit can be 0 because all
 /// files are mapped.
 class CorruptIndexLoadTest {
+  private static final int VERSION_OFFSET = 8;
+  private static final int SECTIONS_OFFSET = 52;
+  private static final int SECTION_BYTES = 24;
+
   private final QueryNodeFixture fixture = new QueryNodeFixture(/* memoryLimitBytes= */ 0);
 
   private void assertLoadFailsWithIndexPath(SegmentMeta segment, String corruption) {
@@ -86,6 +93,21 @@ class CorruptIndexLoadTest {
           fixture.threads.await(
               fixture.node.release(CONTEXT, new ReleaseSegments(List.of(SEGMENT), /* epoch= */ 0)));
         });
+  }
+
+  @Test
+  void doesNotBlameAnIntactIndexOfANewerVersion() {
+    SegmentMeta segment = fixture.writeSegment();
+    ByteBuffer file = ByteBuffer.wrap(fixture.store.get(INDEX_B.path())).order(ByteOrder.LITTLE_ENDIAN);
+    file.putInt(VERSION_OFFSET, 1000);
+    int checksumOffset = SECTIONS_OFFSET + Integer.BYTES + SECTION_BYTES * file.getInt(SECTIONS_OFFSET);
+    CRC32C crc = new CRC32C();
+    crc.update(file.array(), 0, checksumOffset);
+    put(file.putInt(checksumOffset, (int) crc.getValue()).array());
+
+    assertThatThrownBy(() -> fixture.load(segment, INDEX_A, INDEX_B))
+        .hasMessageContainingAll(INDEX_B.path(), "format version 1000")
+        .isInstanceOfSatisfying(DbException.class, e -> assertThat(e.objectKey()).isNull());
   }
 
   @Test
