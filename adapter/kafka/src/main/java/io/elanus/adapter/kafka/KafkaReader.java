@@ -98,11 +98,6 @@ final class KafkaReader implements WalReader {
   }
 
   @Override
-  public MessageId position() {
-    return new MessageId(position);
-  }
-
-  @Override
   public void close() {
     if (!closed) {
       closed = true;

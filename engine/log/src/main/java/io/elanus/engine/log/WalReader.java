@@ -21,10 +21,6 @@ public interface WalReader extends AutoCloseable {
   ///   I/O error
   List<WalRecord> readBatch(int maxBytes);
 
-  /// Returns a lower bound on the id of the next record. A new reader opened at this position
-  /// continues where this one stopped.
-  MessageId position();
-
   /// Releases the reader's file or connection. Records already returned remain valid.
   @Override
   void close();

@@ -136,7 +136,6 @@ public abstract class WalBackendContract {
 
       assertThat(records).extracting(WalRecord::id).isEqualTo(ids);
       assertThat(records.get(1).view()).isEqualTo(ByteBuffer.wrap(bytes("b")));
-      assertThat(reader.position().isAfter(ids.getLast())).isTrue();
     }
   }
 

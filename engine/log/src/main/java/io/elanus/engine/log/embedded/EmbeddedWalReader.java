@@ -24,14 +24,11 @@ final class EmbeddedWalReader implements WalReader {
   private static final int MIN_CHUNK_BYTES = 64 << 10;
 
   private final SegmentedLog log;
-  private final CRC32C crc = new CRC32C();
   private final long from;
 
-  /// The sequence of the record at `offset` in the current file. It may precede `from`, because the
-  /// index is sparse.
-  private long sequence;
+  /// The place in the current file. It may precede `from`, because the index is sparse.
+  private RecordScanner scanner;
 
-  private long offset;
   private @Nullable LogSegment segment;
   private @Nullable FileHandle file;
   private boolean closed;
@@ -39,8 +36,7 @@ final class EmbeddedWalReader implements WalReader {
   EmbeddedWalReader(SegmentedLog log, MessageId from) {
     this.log = log;
     this.from = from.isNone() ? log.firstBase() : from.value();
-    this.sequence = this.from;
-    openSegment(floorSegment(this.from));
+    this.scanner = openSegment(floorSegment(this.from), this.from);
   }
 
   private LogSegment floorSegment(long target) {
@@ -51,7 +47,7 @@ final class EmbeddedWalReader implements WalReader {
     return found.getValue();
   }
 
-  private void openSegment(LogSegment next) {
+  private RecordScanner openSegment(LogSegment next, long sequence) {
     closeFile();
     Map.Entry<Long, Long> indexEntry = next.floor(from);
     try {
@@ -63,14 +59,12 @@ final class EmbeddedWalReader implements WalReader {
       throw WalErrors.ioFailed(log.pchannel(), "opening " + log.pathOf(next), e);
     }
     segment = next;
-    sequence = indexEntry.getKey();
-    offset = indexEntry.getValue();
+    return new RecordScanner(next.header().salt(), indexEntry.getValue(), indexEntry.getKey());
   }
 
   @Override
   public List<WalRecord> readBatch(int maxBytes) {
-    List<WalRecord> records = new ArrayList<>();
-    int chunkBytes = Math.max(MIN_CHUNK_BYTES, maxBytes);
+    List<WalRecord> records = List.of();
     while (records.isEmpty()) {
       LogSegment current = segment;
       FileHandle handle = file;
@@ -79,8 +73,8 @@ final class EmbeddedWalReader implements WalReader {
       }
       boolean active = !current.isClosed(); // Read first: a closed segment's end is final.
       long end = current.durableEnd();
-      if (offset < end) {
-        chunkBytes = readChunk(current, handle, end, chunkBytes, records);
+      if (scanner.offset() < end) {
+        records = readChunk(current, handle, end, Math.max(MIN_CHUNK_BYTES, maxBytes));
       } else if (active || !openNextSegment(current)) {
         break;
       }
@@ -91,7 +85,7 @@ final class EmbeddedWalReader implements WalReader {
   /// Moves to the segment after `current`, checking that no record is missing. Returns false if
   /// there is none yet.
   private boolean openNextSegment(LogSegment current) {
-    long expected = sequence;
+    long expected = scanner.sequence();
     Map.Entry<Long, LogSegment> next = log.segments().higherEntry(current.base());
     if (next == null) {
       return false; // The writer is about to publish the next segment.
@@ -102,71 +96,28 @@ final class EmbeddedWalReader implements WalReader {
       }
       throw WalErrors.corrupt(
           log.pathOf(current),
-          offset,
+          scanner.offset(),
           "the segment ends before record "
               + expected
               + ", but the next segment starts at "
               + next.getKey());
     }
-    openSegment(next.getValue());
+    scanner = openSegment(next.getValue(), expected);
     return true;
   }
 
-  /// Parses one chunk into `records` and returns the size of the next chunk, which is larger if a
-  /// record did not fit.
-  private int readChunk(
-      LogSegment current, FileHandle handle, long end, int bytes, List<WalRecord> records) {
-    byte[] chunk = new byte[(int) Math.min(bytes, end - offset)];
-    int bytesRead;
+  private List<WalRecord> readChunk(LogSegment current, FileHandle handle, long end, int bytes) {
     try {
-      bytesRead = FileReads.readFully(handle, ByteBuffer.wrap(chunk), offset);
+      List<WalRecord> records = scanner.read(handle, current, end, bytes);
+      if (records.isEmpty()) {
+        String problem = "record " + scanner.sequence() + " is corrupt or truncated";
+        throw WalErrors.corrupt(log.pathOf(current), scanner.offset(), problem);
+      }
+      records.removeIf(record -> record.id().value() < from);
+      return records;
     } catch (IOException e) {
       throw WalErrors.ioFailed(log.pchannel(), "reading " + log.pathOf(current), e);
     }
-    if (bytesRead < chunk.length) {
-      throw WalErrors.corrupt(
-          log.pathOf(current), offset + bytesRead, "the file is shorter than its records");
-    }
-    ByteBuffer in = RecordFrame.littleEndian(chunk);
-    int position = 0;
-    int next = bytes;
-    while (bytesRead - position >= RecordFrame.HEADER_BYTES) {
-      int length = RecordFrame.length(in, position);
-      boolean beyondEnd = length < 0 || offset + position + RecordFrame.HEADER_BYTES + length > end;
-      if (beyondEnd || RecordFrame.sequence(in, position) != sequence) {
-        throw corruptRecord(current, offset + position);
-      }
-      if (length > bytesRead - position - RecordFrame.HEADER_BYTES) {
-        next = Math.max(bytes, RecordFrame.HEADER_BYTES + length);
-        break;
-      }
-      if (!RecordFrame.isIntact(chunk, position, current.header().salt(), crc)) {
-        throw corruptRecord(current, offset + position);
-      }
-      current.maybeIndex(sequence, offset + position);
-      if (sequence >= from) {
-        records.add(
-            new WalRecord(
-                new MessageId(sequence), chunk, position + RecordFrame.HEADER_BYTES, length));
-      }
-      sequence++;
-      position += RecordFrame.HEADER_BYTES + length;
-    }
-    // No record was parsed and a larger chunk would not help: the segment ends within a header.
-    if (position == 0 && next == bytes) {
-      throw corruptRecord(current, offset);
-    }
-    offset += position;
-    return next;
-  }
-
-  private DbException corruptRecord(LogSegment current, long fileOffset) {
-    return WalErrors.corrupt(log.pathOf(current), fileOffset, "record " + sequence + " is corrupt");
-  }
-
-  @Override
-  public MessageId position() {
-    return new MessageId(Math.max(sequence, from));
   }
 
   private void closeFile() {

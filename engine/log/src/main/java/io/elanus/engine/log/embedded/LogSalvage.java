@@ -65,7 +65,7 @@ public final class LogSalvage {
     List<ByteBuffer> finish();
   }
 
-  private record Extent(Path file, int salt, int from, int to) {}
+  private record Extent(Path file, int salt, long firstSequence, long from, long to) {}
 
   private LogSalvage(Path directory, PChannel pchannel, long highWater) {
     this.directory = directory;
@@ -224,37 +224,19 @@ public final class LogSalvage {
   }
 
   private void scanRecords(Path path, byte[] bytes, LogSegmentHeader header) {
-    ByteBuffer in = RecordFrame.littleEndian(bytes);
-    CRC32C crc = new CRC32C();
-    int from = header.bytes();
-    int to = from;
-    // Record boundaries are unknown after an invalid record, so every byte offset is tried.
-    for (int offset = from; offset <= bytes.length - RecordFrame.HEADER_BYTES; ) {
-      long sequence = RecordFrame.sequence(in, offset);
-      int length = RecordFrame.length(in, offset);
-      boolean isNext = sequence == next && offset == to;
-      boolean followsGap =
-          sequence > next
-              && sequence <= next + (offset - to) / RecordFrame.HEADER_BYTES
-              && (isEndUnknown || next <= lastDurable || RecordFrame.groupStart(in, offset) > next);
-      if (!(isNext || followsGap)
-          || length < 0
-          || length > bytes.length - offset - RecordFrame.HEADER_BYTES
-          || !RecordFrame.isIntact(bytes, offset, header.salt(), crc)) {
-        offset++;
-        continue;
+    RecordScanner scanner = new RecordScanner(header.salt(), header.bytes(), next);
+    while (true) {
+      long from = scanner.offset();
+      scanner.scan(bytes, /* origin= */ 0, bytes.length);
+      long to = scanner.offset();
+      extents.add(new Extent(path, header.salt(), next, from, to));
+      next = scanner.sequence();
+      if (!scanner.skipDamage(bytes, /* origin= */ 0, isEndUnknown || next <= lastDurable)) {
+        return;
       }
-      if (followsGap) {
-        problems.add("%s is corrupt at offset %d: %s".formatted(path, to, lostUpTo(sequence)));
-        extents.add(new Extent(path, header.salt(), from, to));
-        skipTo(sequence);
-        from = offset;
-      }
-      next++;
-      offset += RecordFrame.HEADER_BYTES + length;
-      to = offset;
+      problems.add("%s is corrupt at offset %d: %s".formatted(path, to, lostUpTo(scanner.sequence())));
+      skipTo(scanner.sequence());
     }
-    extents.add(new Extent(path, header.salt(), from, to));
   }
 
   /// Reports that the records from [#next] to `end`, exclusive, are in no file.
@@ -304,23 +286,14 @@ public final class LogSalvage {
             origin);
     try {
       for (Extent extent : extents) {
-        byte[] bytes = read(extent.file(), () -> {});
-        ByteBuffer in = RecordFrame.littleEndian(bytes);
-        List<WalRecord> records = new ArrayList<>();
-        CRC32C crc = new CRC32C();
-        for (int offset = extent.from(); offset < extent.to(); ) {
-          // The copy gets new checksums, which must not cover up a read that differs from the
-          // first.
-          if (!RecordFrame.isIntact(bytes, offset, extent.salt(), crc)) {
-            throw new IOException(extent.file() + " has changed since it was verified");
-          }
-          int length = RecordFrame.length(in, offset);
-          MessageId id = new MessageId(RecordFrame.sequence(in, offset));
-          if (id.value() >= origin) {
-            records.add(new WalRecord(id, bytes, offset + RecordFrame.HEADER_BYTES, length));
-          }
-          offset += RecordFrame.HEADER_BYTES + length;
+        RecordScanner scanner = new RecordScanner(extent.salt(), extent.from(), extent.firstSequence());
+        List<WalRecord> records =
+            scanner.scan(read(extent.file(), () -> {}), /* origin= */ 0, extent.to());
+        // The copy gets new checksums, which must not cover up a read that differs from the first.
+        if (scanner.offset() != extent.to()) {
+          throw new IOException(extent.file() + " has changed since it was verified");
         }
+        records.removeIf(record -> record.id().value() < origin);
         log.append(editor.edit(records));
       }
       log.append(editor.finish());

@@ -265,13 +265,12 @@ final class SegmentedLog {
     DurableMark.State state = mark.state();
     long lastDurable = Math.max(Math.max(state.lastDurable(), highWater), active.base() - 1);
     String name = directory.pathOf(active.name());
-    RecoveryScan.End end =
-        new RecoveryScan(activeFile, name, active, options.maxRecordBytes()).run(lastDurable);
+    RecordScanner end = RecordScanner.recover(activeFile, name, active, lastDurable);
     if (end.offset() < activeFile.size()) {
       activeFile.truncate(end.offset());
     }
     activeFile.force(); // Also persists intact records of an unacknowledged append.
-    long last = end.nextSequence() - 1;
+    long last = end.sequence() - 1;
     active.advance(end.offset());
     lastSequence = last;
     mark.write(last, state.firstBase(), state.term());

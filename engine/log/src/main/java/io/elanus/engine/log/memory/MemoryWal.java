@@ -287,11 +287,6 @@ public final class MemoryWal implements WalBackend {
     }
 
     @Override
-    public MessageId position() {
-      return new MessageId(next);
-    }
-
-    @Override
     public void close() {
       closed = true;
     }
