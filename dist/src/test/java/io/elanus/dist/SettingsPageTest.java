@@ -2,6 +2,7 @@ package io.elanus.dist;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.regex.Pattern;
 import io.elanus.server.config.SettingsPage;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,5 +18,14 @@ class SettingsPageTest {
     assertThat(Files.readString(page))
         .as("regenerate the page: bin/elanus settings > docs/reference/settings.md")
         .isEqualTo(SettingsPage.render(UserSettings.declared(ClusterStorage.CONFIG_TYPES)));
+  }
+
+  @Test
+  void frequentlyUsedSettingsHaveEntries() {
+    String page = SettingsPage.render(UserSettings.declared(ClusterStorage.CONFIG_TYPES));
+
+    assertThat(Pattern.compile("\\[(`.+?`)]").matcher(page).results())
+        .isNotEmpty()
+        .allSatisfy(link -> assertThat(page).contains("\n### " + link.group(1) + "\n"));
   }
 }

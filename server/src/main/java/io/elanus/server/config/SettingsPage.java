@@ -1,5 +1,7 @@
 package io.elanus.server.config;
 
+import java.util.stream.Stream;
+import java.util.Locale;
 import io.elanus.base.config.ConfigBinder.Setting;
 import io.elanus.base.config.Key;
 import java.util.ArrayList;
@@ -23,19 +25,40 @@ public final class SettingsPage {
 
       Durations accept the suffixes `ms`, `s`, `m`, `h` and `d`. A number without a suffix has the
       unit listed for the setting.
+
+      ## Frequently used settings
+
+      Most deployments need only these.
+
+      | Topic | Settings |
+      | --- | --- |
       """;
+
+  private static final List<String> FREQUENT =
+      List.of(
+          "Network: proxy.bind proxy.port elanus.management.bind common.http.managementPort",
+          "Logins: common.security.authorizationEnabled common.security.defaultRootPassword",
+          "TLS: common.security.tlsMode tls.serverPemPath tls.serverKeyPath",
+          "Resources: elanus.memory.budgetMb elanus.disk.minFreeMb elanus.cache.maxBytes",
+          "Data: elanus.import.folder elanus.drop.retention.seconds elanus.idle.timeout",
+          "Models: elanus.model.folder elanus.model.allowedEndpoints",
+          "Cluster: etcd.endpoints kafka.brokerList elanus.cluster.address elanus.cluster.secret",
+          "S3: minio.address minio.bucketName minio.accessKeyID minio.secretAccessKey");
 
   private SettingsPage() {}
 
-  /// Returns a Markdown page with one entry per key, sorted and grouped by the key's first segment.
+  /// Returns a Markdown page with one entry per documented key, sorted and grouped by the key's first segment.
   ///
   /// @throws IllegalStateException if two records declare a key with different constraints
   public static String render(List<Setting> settings) {
     Map<String, List<Setting>> byKey = new TreeMap<>();
     for (Setting setting : settings) {
-      byKey.computeIfAbsent(setting.key().value(), _ -> new ArrayList<>()).add(setting);
+      if (!setting.key().doc().equals(Key.INTERNAL)) {
+        byKey.computeIfAbsent(setting.key().value(), _ -> new ArrayList<>()).add(setting);
+      }
     }
     StringBuilder page = new StringBuilder(INTRODUCTION);
+    FREQUENT.forEach(topic -> page.append(row(topic.split(":? "))));
     String section = "";
     for (Map.Entry<String, List<Setting>> entry : byKey.entrySet()) {
       String prefix = entry.getKey().split("\\.", 2)[0];
@@ -46,6 +69,14 @@ public final class SettingsPage {
       page.append(entry(entry.getKey(), entry.getValue()));
     }
     return page.toString();
+  }
+
+  /// Formats a topic and its keys as links to their entries.
+  private static String row(String[] words) {
+    return Stream.of(words)
+        .skip(1)
+        .map(key -> "[`%s`](#%s)".formatted(key, key.replace(".", "").toLowerCase(Locale.ROOT)))
+        .collect(Collectors.joining(", ", "| " + words[0] + " | ", " |\n"));
   }
 
   private static String entry(String key, List<Setting> declarations) {

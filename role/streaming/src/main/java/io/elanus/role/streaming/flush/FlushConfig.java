@@ -33,19 +33,6 @@ public record FlushConfig(
                 "Interval at which shard checkpoints are reported if they advanced without a flush.")
         Duration checkpointInterval,
     @Key(
-            value = "elanus.streaming.flushRetryMax",
-            unit = "s",
-            defaultValue = "10s",
-            doc = "Maximum backoff, before jitter, between retries of a failed flush.")
-        Duration retryMax,
-    @Key(
-            value = "elanus.streaming.reportTimeout",
-            unit = "s",
-            defaultValue = "30s",
-            doc =
-                "Timeout of a flusher's call to the coordinator, after which the call is retried.")
-        Duration reportTimeout,
-    @Key(
             value = "elanus.idle.timeout",
             unit = "s",
             min = "0",

@@ -26,25 +26,23 @@ import org.slf4j.LoggerFactory;
 /// access the flusher's state.
 final class FlushRetrier {
   private static final Logger log = LoggerFactory.getLogger(FlushRetrier.class);
-  private static final Duration INITIAL_BACKOFF = Duration.ofMillis(50);
+  private static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
+  private static final ExponentialBackoff BACKOFF =
+      new ExponentialBackoff(Duration.ofMillis(50), Duration.ofSeconds(10));
 
   private final String name;
   private final Scheduler scheduler;
   private final Clock clock;
-  private final Duration callTimeout;
   private final Rng rng;
-  private final ExponentialBackoff backoff;
   private final FlushMetrics metrics;
   private boolean stopped;
 
   FlushRetrier(
-      String name, Loop loop, Threads threads, Rng rng, FlushConfig config, FlushMetrics metrics) {
+      String name, Loop loop, Threads threads, Rng rng, FlushMetrics metrics) {
     this.name = name;
     this.scheduler = Scheduler.on(threads, task -> runOrPost(loop, threads.timers(), task));
     this.clock = threads.clock();
-    this.callTimeout = config.reportTimeout();
     this.rng = rng;
-    this.backoff = new ExponentialBackoff(INITIAL_BACKOFF, config.retryMax());
     this.metrics = metrics;
   }
 
@@ -87,13 +85,13 @@ final class FlushRetrier {
     return call(
         operation,
         isPermanent,
-        () -> attempt.apply(new CallContext(Deadline.after(clock, callTimeout), name)));
+        () -> attempt.apply(new CallContext(Deadline.after(clock, CALL_TIMEOUT), name)));
   }
 
   /// Records a retry and returns its delay: the backoff plus up to 50% of jitter.
   private Duration onRetry(String operation, Throwable cause, int retries) {
     metrics.recordRetry();
-    Duration delay = backoff.delay(retries);
+    Duration delay = BACKOFF.delay(retries);
     Duration jittered = delay.plusMillis(rng.nextInt((int) Math.max(1, delay.toMillis() / 2)));
     log.atWarn()
         .addKeyValue("component", name)

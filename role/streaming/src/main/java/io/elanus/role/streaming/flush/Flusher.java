@@ -148,7 +148,7 @@ public final class Flusher {
     this.loop = services.threads().blockingLoop(name, MAILBOX_CAPACITY);
     this.retry =
         new FlushRetrier(
-            name, loop, services.threads(), services.rng().split(name), config, metrics);
+            name, loop, services.threads(), services.rng().split(name), metrics);
     this.uploader = new SegmentUploader(services, retry, tail);
     MessageId from = recovered.position().next();
     for (ShardState shard : recovered.shards()) {

@@ -1,5 +1,6 @@
 package io.elanus.role.streaming.pchannel;
 
+import java.time.Duration;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.FaultHandler;
@@ -59,6 +60,11 @@ import org.jspecify.annotations.Nullable;
 /// Confined to its own event loop; the public methods are thread-safe.
 public final class PChannelSequencer {
   private static final int MAILBOX_CAPACITY = 1 << 16;
+  private static final int MAX_IN_FLIGHT_BATCHES = 8;
+  private static final Duration TSO_TIMEOUT = Duration.ofSeconds(5);
+
+  /// The size at which a batch is closed. Its last request may exceed it.
+  private static final long MAX_BATCH_BYTES = 16 << 20;
 
   /// Maximum timestamps per grant, unless a single append needs more.
   private static final int MAX_GRANT = 1 << 14;
@@ -150,11 +156,11 @@ public final class PChannelSequencer {
             services.tso(),
             new ChannelTerm(log.pchannel(), log.term()),
             purpose ->
-                new CallContext(Deadline.after(clock, config.tsoTimeout()), name + "/" + purpose),
+                new CallContext(Deadline.after(clock, TSO_TIMEOUT), name + "/" + purpose),
             this::runOnLoop,
             this::onTsoResponse);
     this.inFlight =
-        new InFlightBatches(config.maxInFlightBatches(), this::confirm, this::onBatchFailed);
+        new InFlightBatches(MAX_IN_FLIGHT_BATCHES, this::confirm, this::onBatchFailed);
     this.gauges = metrics.registerGauges(log.pchannel(), ticks, window);
     this.sealTimer = timers.every(config.sealCheckInterval(), loop, guarded(this::checkSeals));
   }
@@ -423,7 +429,7 @@ public final class PChannelSequencer {
     int count = sealDue ? sealer.segmentsToSeal(working).size() : 0;
     for (PendingAppend append : queue.all()) {
       int need = BatchStamper.maxTicksFor(append, working);
-      if (count > 0 && (count + need > MAX_GRANT || bytes > config.maxBatchBytes())) {
+      if (count > 0 && (count + need > MAX_GRANT || bytes > MAX_BATCH_BYTES)) {
         break;
       }
       count += need;
@@ -479,7 +485,7 @@ public final class PChannelSequencer {
   private void stampQueued(BatchStamper stamper) {
     AppendBatch batch = stamper.batch();
     for (PendingAppend head = queue.peek(); head != null; head = queue.peek()) {
-      if (batch.bytes() > config.maxBatchBytes()
+      if (batch.bytes() > MAX_BATCH_BYTES
           || batch.excludes(head.vchannel())
           || duplicatesInFlight(head)
           || BatchStamper.maxTicksFor(head, working) > stamper.ticksLeft()) {

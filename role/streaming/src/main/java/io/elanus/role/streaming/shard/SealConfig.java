@@ -4,20 +4,17 @@ import io.elanus.base.config.Key;
 import java.time.Duration;
 
 /// The thresholds at which growing segments are sealed automatically.
+///
+/// @param sealSizeMb the size at which a segment is sealed, unless the memory budget is small
+/// @param maxReplayMb the data inserted into a PChannel after a segment's creation at which it is sealed, which bounds WAL replay
 public record SealConfig(
     @Key(
             value = "dataCoord.segment.maxSize",
             defaultValue = "1024",
             unit = "MB",
-            doc = "Upper limit on elanus.streaming.sealSizeMb.")
+            doc = "Growing segments are sealed at this size or at 64 MB, whichever is smaller.")
         long maxSizeMb,
-    @Key(
-            value = "elanus.streaming.sealSizeMb",
-            defaultValue = "64",
-            unit = "MB",
-            doc =
-                "Growing segments are sealed at this size, or earlier if the memory budget is"
-                    + " small. Compaction then merges them up to dataCoord.segment.maxSize.")
+    @Key(value = "elanus.streaming.sealSizeMb", defaultValue = "64", doc = Key.INTERNAL)
         long sealSizeMb,
     @Key(
             value = "dataCoord.segment.maxIdleTime",
@@ -45,13 +42,7 @@ public record SealConfig(
             unit = "MB",
             doc = "Total size of a shard's growing segments at which the largest one is sealed.")
         long shardGrowingMb,
-    @Key(
-            value = "elanus.streaming.maxReplayMb",
-            defaultValue = "2048",
-            unit = "MB",
-            doc =
-                "Amount of data inserted into a PChannel after a growing segment's creation"
-                    + " at which the segment is sealed. Bounds WAL replay.")
+    @Key(value = "elanus.streaming.maxReplayMb", defaultValue = "2048", doc = Key.INTERNAL)
         long maxReplayMb,
     @Key(
             value = "elanus.idle.timeout",

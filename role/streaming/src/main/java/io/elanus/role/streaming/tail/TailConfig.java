@@ -5,6 +5,8 @@ import io.elanus.base.error.DbException;
 import java.util.Locale;
 
 /// Size limits of a [ChannelTail].
+///
+/// @param readChunkKb the size of each WAL read by a reader that is catching up
 public record TailConfig(
     @Key(
             value = "streaming.walWriteAheadBuffer.capacity",
@@ -13,12 +15,7 @@ public record TailConfig(
                 "Maximum size of confirmed messages cached per PChannel for lagging readers,"
                     + " subject to the memory budget.")
         String capacity,
-    @Key(
-            value = "elanus.streaming.readChunkKb",
-            max = "1048576",
-            defaultValue = "1024",
-            unit = "KB",
-            doc = "Size of each WAL read by a reader that is catching up.")
+    @Key(value = "elanus.streaming.readChunkKb", max = "1048576", defaultValue = "1024", doc = Key.INTERNAL)
         int readChunkKb) {
   public TailConfig {
     // Rejects a malformed size when the settings are bound.

@@ -51,7 +51,6 @@ final class FlushCheckpointerTest {
             loop,
             threads,
             new Rng(1),
-            StreamingConfig.defaults().flush(),
             new FlushMetrics(new SimpleMeterRegistry(), memory));
     ShardFlushState shard = ShardFlushState.created(VCHANNEL, START, COLLECTION, memory);
     checkpointer =
