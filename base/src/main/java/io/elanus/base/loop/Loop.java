@@ -13,9 +13,6 @@ import java.util.function.Supplier;
 ///
 /// Thread-safe.
 public interface Loop extends Executor, AutoCloseable {
-  /// Returns the name used in logs and fault reports.
-  String name();
-
   /// Returns whether the calling thread is running a task of this loop.
   boolean isCurrent();
 

@@ -53,11 +53,6 @@ final class MailboxLoop implements Loop {
   }
 
   @Override
-  public String name() {
-    return name;
-  }
-
-  @Override
   public boolean isCurrent() {
     return owner == Thread.currentThread();
   }

@@ -36,6 +36,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Checks that an import with an inferred schema either keeps a value or rejects its row.
 class ImportedValuesTest {
+  private static final ReadOptions DETECTED = new ReadOptions(null, null, null, null, null);
+
   private static final String STRAY_QUOTES =
       "vec\tx\n[1,2]\t\"Hello\n[1,2]\tmiddle\n[1,2]\tsize 5\"\n";
 
@@ -64,7 +66,7 @@ class ImportedValuesTest {
   }
 
   private Imported read(String name, byte[] content) throws IOException {
-    return read(Files.write(directory.resolve(name), content), ReadOptions.DETECTED, Map.of());
+    return read(Files.write(directory.resolve(name), content), DETECTED, Map.of());
   }
 
   private Imported read(Path file, ReadOptions options, Map<String, DataType> types) {
@@ -91,7 +93,7 @@ class ImportedValuesTest {
   }
 
   private Imported read(String name, String content) throws IOException {
-    return read(name, content, ReadOptions.DETECTED, Map.of());
+    return read(name, content, DETECTED, Map.of());
   }
 
   private static String csv(Stream<String> values) {
@@ -160,7 +162,7 @@ class ImportedValuesTest {
   @Test
   void convertsToADeclaredType() throws IOException {
     Imported imported =
-        read("a.csv", csv(Stream.of("007")), ReadOptions.DETECTED, Map.of("x", DataType.INT64));
+        read("a.csv", csv(Stream.of("007")), DETECTED, Map.of("x", DataType.INT64));
 
     assertThat(imported.column("x").longAt(0)).isEqualTo(7);
   }
@@ -171,7 +173,7 @@ class ImportedValuesTest {
         read(
             "a.jsonl",
             "{\"vec\": [1, 2], \"x\": 18446744073709551615}",
-            ReadOptions.DETECTED,
+            DETECTED,
             Map.of("x", DataType.VARCHAR));
 
     assertThat(imported.column("x").stringAt(0)).isEqualTo("18446744073709551615");
@@ -383,7 +385,7 @@ class ImportedValuesTest {
       })
   void skipsNoLineThatMayBeAHeaderOrARow(String lines) throws IOException {
     Path file = Files.writeString(directory.resolve("a.csv"), lines.replace('/', '\n'));
-    try (Input.Cursor cursor = Input.of(file, ReadOptions.DETECTED, notes::add).open()) {
+    try (Input.Cursor cursor = Input.of(file, DETECTED, notes::add).open()) {
       assertThat(cursor.next()).isNotNull();
     }
 

@@ -82,11 +82,6 @@ public final class RestHandler implements HttpHandler.Admitting {
   private final Function<Object, Executor> offloadExecutors;
   private final boolean int64AsNumber;
 
-  /// Creates a handler that has no access log and returns INT64 values as JSON numbers by default.
-  public RestHandler(ProxyApi proxy, Tracer tracer, Clock clock, Executor offloadExecutor) {
-    this(proxy, tracer, clock, _ -> offloadExecutor, AccessLog.DISABLED, /* int64AsNumber= */ true);
-  }
-
   /// Creates a handler.
   ///
   /// @param offloadExecutors returns an identity's executor for requests that are too large for an

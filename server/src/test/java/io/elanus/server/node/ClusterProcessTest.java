@@ -283,11 +283,6 @@ final class ClusterProcessTest {
 
   private record NotifyingWatch(Watch watch, Runnable onClose) implements Watch {
     @Override
-    public long startRevision() {
-      return watch.startRevision();
-    }
-
-    @Override
     public void close() {
       watch.close();
       onClose.run();

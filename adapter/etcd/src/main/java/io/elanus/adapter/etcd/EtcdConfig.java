@@ -87,23 +87,6 @@ public record EtcdConfig(
         ErrorCode.PARAMETER_INVALID, "setting " + key + ": " + problem);
   }
 
-  /// Returns a copy with different endpoints and root path.
-  public EtcdConfig withLocation(String otherEndpoints, String otherRoot) {
-    return new EtcdConfig(
-        otherEndpoints,
-        otherRoot,
-        metaSubPath,
-        requestTimeout,
-        authEnabled,
-        userName,
-        password,
-        sslEnabled,
-        sslAuthorities,
-        sslCertificate,
-        sslKey,
-        sslMinVersion);
-  }
-
   List<URI> uris() {
     return Arrays.stream(endpoints.split(","))
         .map(String::strip)

@@ -26,7 +26,6 @@ final class EtcdWatch implements Watch {
   private final CompletableFuture<Void> closing = new CompletableFuture<>();
   private volatile io.etcd.jetcd.Watch.@Nullable Watcher watcher;
   private volatile @Nullable Attempt current;
-  private volatile long startRevision;
   private volatile boolean closed;
   private long seenRevision;
 
@@ -98,8 +97,7 @@ final class EtcdWatch implements Watch {
 
   private void onResponse(WatchResponse response) {
     if (response.isCreatedNotify() && !started.isDone()) {
-      startRevision = response.getHeader().getRevision();
-      seenRevision = startRevision;
+      seenRevision = response.getHeader().getRevision();
       started.complete(this);
     }
     List<WatchEvent> events = new ArrayList<>();
@@ -141,11 +139,6 @@ final class EtcdWatch implements Watch {
     if (!closed) {
       queue.fail(reason);
     }
-  }
-
-  @Override
-  public long startRevision() {
-    return startRevision;
   }
 
   @Override

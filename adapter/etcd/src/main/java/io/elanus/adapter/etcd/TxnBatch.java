@@ -126,22 +126,13 @@ final class TxnBatch {
     switch (compare) {
       case Compare.Absent(String key) ->
           compares.add(new Cmp(keys.encode(key), Cmp.Op.EQUAL, CmpTarget.version(0)));
-      case Compare.Exists(String key) -> compares.add(exists(key));
       case Compare.ModRevision(String key, long revision) -> {
-        compares.add(exists(key));
+        compares.add(new Cmp(keys.encode(key), Cmp.Op.GREATER, CmpTarget.version(0)));
         compares.add(new Cmp(keys.encode(key), Cmp.Op.EQUAL, CmpTarget.modRevision(revision)));
-      }
-      case Compare.CreateRevision(String key, long revision) -> {
-        compares.add(exists(key));
-        compares.add(new Cmp(keys.encode(key), Cmp.Op.EQUAL, CmpTarget.createRevision(revision)));
       }
       case Compare.Value(String key, byte[] value) ->
           compares.add(
               new Cmp(keys.encode(key), Cmp.Op.EQUAL, CmpTarget.value(EtcdKeys.bytes(value))));
     }
-  }
-
-  private Cmp exists(String key) {
-    return new Cmp(keys.encode(key), Cmp.Op.GREATER, CmpTarget.version(0));
   }
 }

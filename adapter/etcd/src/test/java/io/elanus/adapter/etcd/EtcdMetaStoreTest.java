@@ -87,8 +87,7 @@ class EtcdMetaStoreTest extends PersistentMetaStoreContract {
   private MetaStore open(String requestTimeout) {
     EtcdConfig config =
         ConfigBinder.bind(
-                EtcdConfig.class, Settings.of(Map.of("etcd.requestTimeout", requestTimeout)))
-            .withLocation(server().endpoint(), root);
+                EtcdConfig.class, Settings.of(Map.of("etcd.requestTimeout", requestTimeout, "etcd.endpoints", server().endpoint(), "etcd.rootPath", root)));
     SystemThreads threads = Objects.requireNonNull(systemThreads);
     return EtcdMetaStore.open(config, threads, new Rng(threads.clock().nanoTime()));
   }
@@ -318,8 +317,7 @@ class EtcdMetaStoreTest extends PersistentMetaStoreContract {
     try (Relay first = new Relay(system.blocking("relay"));
         Relay second = new Relay(system.blocking("relay"))) {
       EtcdConfig config =
-          ConfigBinder.bind(EtcdConfig.class, Settings.of(Map.of("etcd.requestTimeout", "8s")))
-              .withLocation(first.endpoint() + "," + second.endpoint(), root);
+          ConfigBinder.bind(EtcdConfig.class, Settings.of(Map.of("etcd.requestTimeout", "8s", "etcd.endpoints", first.endpoint() + "," + second.endpoint(), "etcd.rootPath", root)));
       try (MetaStore client = EtcdMetaStore.open(config, system, new Rng(1))) {
         ConcurrentListener seen = new ConcurrentListener();
         await(client.watch("w/", system.loop("watcher", 100), seen));
@@ -344,8 +342,7 @@ class EtcdMetaStoreTest extends PersistentMetaStoreContract {
   @Test
   void timesOutWhenServerIsUnreachable() {
     EtcdConfig unreachable =
-        ConfigBinder.bind(EtcdConfig.class, Settings.of(Map.of("etcd.requestTimeout", "300ms")))
-            .withLocation("127.0.0.1:1", root);
+        ConfigBinder.bind(EtcdConfig.class, Settings.of(Map.of("etcd.requestTimeout", "300ms", "etcd.endpoints", "127.0.0.1:1", "etcd.rootPath", root)));
     try (MetaStore store =
         EtcdMetaStore.open(unreachable, Objects.requireNonNull(systemThreads), new Rng(1))) {
       assertThatThrownBy(() -> await(store.get("a")))

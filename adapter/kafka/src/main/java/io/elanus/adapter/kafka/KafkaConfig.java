@@ -97,24 +97,6 @@ public record KafkaConfig(
     return maxMessageBytes() - RECORD_OVERHEAD_BYTES;
   }
 
-  /// Returns a copy with different bootstrap brokers.
-  public KafkaConfig withBrokers(String otherBrokers) {
-    return new KafkaConfig(
-        otherBrokers,
-        securityProtocol,
-        saslMechanism,
-        saslUsername,
-        saslPassword,
-        tlsEnabled,
-        tlsCaCert,
-        tlsCert,
-        tlsKey,
-        tlsKeyPassword,
-        replicationFactor,
-        maxRecordMb,
-        requestTimeout);
-  }
-
   /// Describes the connection without revealing credentials.
   @Override
   public String toString() {

@@ -88,8 +88,7 @@ class KafkaWalTest extends PersistentWalBackendContract {
                     "elanus.kafka.requestTimeout",
                     "20s",
                     "elanus.kafka.maxRecordMb",
-                    Integer.toString(maxRecordMb))))
-        .withBrokers(Objects.requireNonNull(broker).address());
+                    Integer.toString(maxRecordMb), "kafka.brokerList", Objects.requireNonNull(broker).address())));
   }
 
   @Override

@@ -90,19 +90,6 @@ public final class IndexParams {
     }
   }
 
-  /// Parses the parameters of a search for `k` hits and applies their defaults.
-  ///
-  /// @param params the client's parameters as JSON values, plus those that the server adds:
-  ///   `bm25_k1`, `bm25_b` and `bm25_avgdl` for BM25, and `mh_lsh_band` and `mh_element_bit_width`
-  ///   for MHJACCARD
-  /// @throws DbException UNEXPECTED if a value is malformed or out of range, or `ef < k`; SEGCORE
-  ///   if the range bounds are inverted or `radius` is missing. Both are attributed to the client's
-  ///   input.
-  public static SearchParams parseSearch(
-      IndexType type, MetricType metric, int k, Map<String, String> params) {
-    return parseSearch(type, metric, k, k, params);
-  }
-
   /// Parses search parameters, but accepts an `ef` as low as `minEf` even if that is below `k`.
   public static SearchParams parseSearch(
       IndexType type, MetricType metric, int k, int minEf, Map<String, String> params) {

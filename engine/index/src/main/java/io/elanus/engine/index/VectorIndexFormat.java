@@ -28,16 +28,6 @@ public final class VectorIndexFormat {
     return encode(index).sizeBytes();
   }
 
-  /// Writes the index of a vector column and leaves the stream open.
-  public static void write(VectorIndex index, OutputStream out) throws IOException {
-    write(index, Channels.newChannel(out));
-  }
-
-  /// Writes the index of a vector column and leaves the channel open.
-  public static void write(VectorIndex index, WritableByteChannel out) throws IOException {
-    write(index, /* isEmbeddingList= */ false, out);
-  }
-
   /// Writes an index at the channel's position and leaves the channel open.
   ///
   /// @param isEmbeddingList whether the vectors are the elements of an ARRAY_OF_VECTOR column

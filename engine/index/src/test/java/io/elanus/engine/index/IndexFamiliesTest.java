@@ -3,6 +3,7 @@ package io.elanus.engine.index;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.nio.channels.Channels;
 import io.elanus.base.column.Column;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -91,7 +92,7 @@ class IndexFamiliesTest {
           vectors,
           /* query= */ 0,
           /* k= */ 1,
-          SearchParams.ofEf(2),
+          SearchParams.DEFAULT.withEf(2),
           /* filter= */ null,
           new TopK());
       counts = WorkScope.counts();
@@ -174,7 +175,7 @@ class IndexFamiliesTest {
   private static float bestScore(VectorIndex index, Column queries) {
     TopK out = new TopK();
     index.search(
-        queries, /* query= */ 0, /* k= */ 1, SearchParams.ofEf(2), /* filter= */ null, out);
+        queries, /* query= */ 0, /* k= */ 1, SearchParams.DEFAULT.withEf(2), /* filter= */ null, out);
     return out.scoreAt(0);
   }
 
@@ -222,7 +223,7 @@ class IndexFamiliesTest {
 
   private static byte[] serialize(VectorIndex index) throws IOException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    VectorIndexFormat.write(index, out);
+    VectorIndexFormat.write(index, /* isEmbeddingList= */ false, Channels.newChannel(out));
     return out.toByteArray();
   }
 }

@@ -36,7 +36,7 @@ class IndexParamsTest {
   /// 65535 is UNEXPECTED.
   private static String searchError(IndexType type, int k, String key, String value) {
     try {
-      IndexParams.parseSearch(type, MetricType.L2, k, Map.of(key, value));
+      IndexParams.parseSearch(type, MetricType.L2, k, k, Map.of(key, value));
       return "";
     } catch (DbException e) {
       assertThat(e.type()).isEqualTo(ErrorType.INPUT);
@@ -119,14 +119,14 @@ class IndexParamsTest {
   @Test
   void appliesSearchDefaultsAndBounds() {
     // 0 leaves the default to each segment's index.
-    assertThat(IndexParams.parseSearch(IndexType.HNSW, MetricType.L2, /* k= */ 10, Map.of()).ef())
+    assertThat(IndexParams.parseSearch(IndexType.HNSW, MetricType.L2, /* k= */ 10, 10, Map.of()).ef())
         .isZero();
     assertThat(
-            IndexParams.parseSearch(IndexType.AUTOINDEX, MetricType.L2, 10, Map.of("ef", "64"))
+            IndexParams.parseSearch(IndexType.AUTOINDEX, MetricType.L2, 10, 10, Map.of("ef", "64"))
                 .ef())
         .isEqualTo(64);
     assertThat(
-            IndexParams.parseSearch(IndexType.IVF_FLAT, MetricType.L2, /* k= */ 100, Map.of())
+            IndexParams.parseSearch(IndexType.IVF_FLAT, MetricType.L2, /* k= */ 100, 100, Map.of())
                 .nprobe())
         .isEqualTo(8);
     assertThat(searchError(IndexType.HNSW, 10, "ef", "10")).isEmpty();
@@ -155,32 +155,19 @@ class IndexParamsTest {
   void rejectsInvertedRangeBounds() {
     assertThatExceptionOfType(DbException.class)
         .isThrownBy(() ->
-            IndexParams.parseSearch(
-                IndexType.FLAT,
-                MetricType.L2,
-                /* k= */ 1,
-                Map.of("radius", "1", "range_filter", "2")))
+            IndexParams.parseSearch(IndexType.FLAT, MetricType.L2, /* k= */ 1, 1, Map.of("radius", "1", "range_filter", "2")))
         .withMessage("metric type (L2), range_filter(2.000000) must be less than radius(1.000000)")
         .matches(e -> e.code() == ErrorCode.SEGCORE);
     assertThatExceptionOfType(DbException.class)
         .isThrownBy(() ->
-            IndexParams.parseSearch(
-                IndexType.HNSW,
-                MetricType.IP,
-                /* k= */ 1,
-                Map.of("radius", "1", "range_filter", "0.5")))
+            IndexParams.parseSearch(IndexType.HNSW, MetricType.IP, /* k= */ 1, 1, Map.of("radius", "1", "range_filter", "0.5")))
         .withMessage(
             "metric type (IP), range_filter(0.500000) must be greater than radius(1.000000)");
     assertThatExceptionOfType(DbException.class)
         .isThrownBy(() ->
-            IndexParams.parseSearch(
-                IndexType.FLAT, MetricType.L2, /* k= */ 1, Map.of("range_filter", "2")));
+            IndexParams.parseSearch(IndexType.FLAT, MetricType.L2, /* k= */ 1, 1, Map.of("range_filter", "2")));
     assertThatCode(() ->
-            IndexParams.parseSearch(
-                IndexType.FLAT,
-                MetricType.L2,
-                /* k= */ 1,
-                Map.of("radius", "2", "range_filter", "1")))
+            IndexParams.parseSearch(IndexType.FLAT, MetricType.L2, /* k= */ 1, 1, Map.of("radius", "2", "range_filter", "1")))
         .doesNotThrowAnyException();
   }
 

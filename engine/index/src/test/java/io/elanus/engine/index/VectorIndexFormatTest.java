@@ -77,7 +77,7 @@ class VectorIndexFormatTest {
         VectorIndexBuilder.build(
             buildParams, metric, base.column(), BuildContext.singleThreaded(/* seed= */ 5));
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    VectorIndexFormat.write(index, out);
+    VectorIndexFormat.write(index, /* isEmbeddingList= */ false, Channels.newChannel(out));
     assertThat(VectorIndexFormat.sizeBytes(index)).isEqualTo(out.size());
     return out.toByteArray();
   }
@@ -98,7 +98,7 @@ class VectorIndexFormatTest {
         Files.write(columnFile, base.column().data().toArray(ValueLayout.JAVA_BYTE));
         try (FileChannel channel =
             FileChannel.open(indexFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-          VectorIndexFormat.write(built, channel);
+          VectorIndexFormat.write(built, /* isEmbeddingList= */ false, channel);
         }
 
         try (Arena arena = Arena.ofShared();

@@ -97,12 +97,6 @@ public interface Segment {
   /// `ticks[i]`. Idempotent.
   void applyDeletes(PrimaryKeys keys, long[] ticks);
 
-  /// Returns the number of rows that are deleted at any timestamp.
-  int deletedRows();
-
-  /// Returns the earliest delete timestamp of a row, or 0 if it is not deleted.
-  long deleteTickAt(int row);
-
   /// Provides random access to the values of one field.
   interface FieldReader {
     /// Appends the value of `row` to `to`.

@@ -2,6 +2,7 @@ package io.elanus.engine.segment;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elanus.engine.segment.sealed.LazyIndex;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
@@ -104,9 +105,7 @@ class EmbeddingListIndexTest {
 
   /// Builds an index and attaches it after a round trip through the file format.
   private static void attach(SealedSegment segment, BuildParams params, MetricType metric) {
-    segment.attachIndex(
-        LISTS,
-        column -> {
+    segment.attachIndex(LISTS, LazyIndex.of(segment.openIndex(LISTS, column -> {
           VectorIndex built =
               VectorIndexBuilder.build(
                   params,
@@ -120,7 +119,7 @@ class EmbeddingListIndexTest {
             throw new UncheckedIOException(e);
           }
           return VectorIndexFormat.open("i", MemorySegment.ofArray(file.toByteArray()), column);
-        });
+        }), _ -> {}));
   }
 
   private static List<Set<Integer>> search(

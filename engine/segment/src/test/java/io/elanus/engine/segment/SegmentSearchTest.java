@@ -3,6 +3,7 @@ package io.elanus.engine.segment;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elanus.engine.segment.sealed.LazyIndex;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
@@ -84,11 +85,9 @@ class SegmentSearchTest {
     BuildParams params =
         IndexParams.parseBuild(
             IndexType.valueOf(type), Map.of("M", "2", "efConstruction", "8", "nlist", "32"));
-    segment.attachIndex(
-        SegmentFixtures.VECTOR,
-        vectors ->
+    segment.attachIndex(SegmentFixtures.VECTOR, LazyIndex.of(segment.openIndex(SegmentFixtures.VECTOR, vectors ->
             VectorIndexBuilder.build(
-                params, MetricType.L2, vectors, BuildContext.singleThreaded(/* seed= */ 1)));
+                params, MetricType.L2, vectors, BuildContext.singleThreaded(/* seed= */ 1))), _ -> {}));
   }
 
   private static SearchSpec spec(int k) {

@@ -3,6 +3,7 @@ package io.elanus.engine.segment;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import io.elanus.engine.segment.sealed.LazyIndex;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
@@ -252,11 +253,9 @@ class VectorTypesTest {
             isSparse
                 ? BuildParams.sparse()
                 : BuildParams.hnsw(/* m= */ 8, /* efConstruction= */ 20);
-        sealed.attachIndex(
-            VECTOR,
-            vectors ->
+        sealed.attachIndex(VECTOR, LazyIndex.of(sealed.openIndex(VECTOR, vectors ->
                 VectorIndexBuilder.build(
-                    params, MetricType.IP, vectors, BuildContext.singleThreaded(/* seed= */ 1)));
+                    params, MetricType.IP, vectors, BuildContext.singleThreaded(/* seed= */ 1))), _ -> {}));
         assertBest(sealed, MetricType.IP, rows, queries);
       }
       growing.release();

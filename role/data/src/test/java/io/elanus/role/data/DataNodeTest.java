@@ -141,7 +141,7 @@ class DataNodeTest {
     try (Arena arena = Arena.ofConfined()) {
       Column vectors = segment.column(SegmentFixture.VECTOR);
       VectorIndex index = VectorIndexFormat.open(INDEX_PATH, store.map(INDEX_PATH, arena), vectors);
-      SearchParams params = SearchParams.ofEf(64);
+      SearchParams params = SearchParams.DEFAULT.withEf(64);
       TopK top = new TopK();
       int found = 0;
       for (int row = 0; row < meta.stats().rows(); row++) {

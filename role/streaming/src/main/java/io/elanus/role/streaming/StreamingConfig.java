@@ -37,8 +37,4 @@ public record StreamingConfig(
         ConfigBinder.bind(RecoveryConfig.class, settings),
         ConfigBinder.bind(IdempotencyWindow.Config.class, settings));
   }
-
-  public static StreamingConfig defaults() {
-    return bind(Settings.EMPTY);
-  }
 }

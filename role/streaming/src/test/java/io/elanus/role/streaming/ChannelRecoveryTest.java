@@ -10,6 +10,7 @@ import static io.elanus.role.streaming.StreamingFixtures.withWriteHeader;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.MessageId;
@@ -272,7 +273,7 @@ final class ChannelRecoveryTest {
                     (_, _) -> {},
                     new SimpleMeterRegistry(),
                     new GrowingRowStore(MemoryBudget.unlimited())),
-                StreamingConfig.defaults()));
+                StreamingConfig.bind(Settings.EMPTY)));
 
     assertThatThrownBy(() ->
             harness.threads.await(

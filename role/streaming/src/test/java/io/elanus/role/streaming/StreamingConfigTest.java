@@ -44,7 +44,7 @@ final class StreamingConfigTest {
 
   @Test
   void sizesAndDurationsAreReadInTheirUnits() {
-    StreamingConfig config = StreamingConfig.defaults();
+    StreamingConfig config = StreamingConfig.bind(Settings.EMPTY);
 
     assertThat(config.tail().capacityBytes()).isEqualTo(64L << 20);
     assertThat(config.seal().maxSizeMb()).isEqualTo(1024);

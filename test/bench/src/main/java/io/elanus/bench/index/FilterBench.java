@@ -1,5 +1,6 @@
 package io.elanus.bench.index;
 
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
@@ -162,8 +163,7 @@ public final class FilterBench {
       FieldSchema field = benchCase.field;
       long before = System.nanoTime();
       var index =
-          ScalarIndexBuilder.build(
-              field, Objects.requireNonNull(segment.column(field.id())), benchCase.params);
+          ScalarIndexBuilder.build(field, Objects.requireNonNull(segment.column(field.id())), benchCase.params, Workspace.UNTRACKED);
       long buildNanos = System.nanoTime() - before;
       for (int permille : PERMILLE) {
         String filter = benchCase.filter.apply(permille);
@@ -171,7 +171,7 @@ public final class FilterBench {
         long scanNanos = Long.MAX_VALUE;
         String plan = "";
         for (int round = 0; round < ROUNDS; round++) {
-          segment.attachScalarIndex("index", field.id(), LazyIndex.of(index));
+          segment.attachScalarIndex("index", field.id(), LazyIndex.of(index, _ -> {}));
           plan = "" + segment.plan(compile(filter, schema));
           indexNanos = Math.min(indexNanos, timeSelect(segment, compile(filter, schema)));
           segment.detachScalarIndex("index", () -> {});

@@ -1,5 +1,6 @@
 package io.elanus.bench.index;
 
+import java.nio.channels.Channels;
 import com.sun.management.OperatingSystemMXBean;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
@@ -205,7 +206,7 @@ public final class VectorIndexBench {
     if (!Files.exists(file)) {
       VectorIndex built = build();
       try (OutputStream out = Files.newOutputStream(file)) {
-        VectorIndexFormat.write(built, out);
+        VectorIndexFormat.write(built, /* isEmbeddingList= */ false, Channels.newChannel(out));
       }
     }
     try (FileChannel channel = FileChannel.open(file)) {

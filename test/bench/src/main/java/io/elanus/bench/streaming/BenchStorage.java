@@ -1,5 +1,6 @@
 package io.elanus.bench.streaming;
 
+import java.util.Map;
 import io.elanus.adapter.etcd.EtcdConfig;
 import io.elanus.adapter.etcd.EtcdMetaStore;
 import io.elanus.adapter.kafka.KafkaConfig;
@@ -55,9 +56,9 @@ record BenchStorage(OpenStorageBackends backends, List<Closeable> servers)
     EtcdServer etcd = EtcdServer.start(directory);
     KafkaBroker kafka = KafkaBroker.start(Files.createDirectories(directory.resolve("kafka")));
     EtcdConfig meta =
-        ConfigBinder.bind(EtcdConfig.class, Settings.EMPTY).withLocation(etcd.endpoint(), "bench");
+        ConfigBinder.bind(EtcdConfig.class, Settings.of(Map.of("etcd.endpoints", etcd.endpoint(), "etcd.rootPath", "bench")));
     KafkaConfig log =
-        ConfigBinder.bind(KafkaConfig.class, Settings.EMPTY).withBrokers(kafka.address());
+        ConfigBinder.bind(KafkaConfig.class, Settings.of(Map.of("kafka.brokerList", kafka.address())));
     return new BenchStorage(
         new OpenStorageBackends(
             EtcdMetaStore.open(meta, threads, new Rng(1)),

@@ -1,5 +1,6 @@
 package io.elanus.it.crash;
 
+import java.util.Map;
 import io.elanus.adapter.etcd.EtcdConfig;
 import io.elanus.adapter.etcd.EtcdMetaStore;
 import io.elanus.adapter.kafka.KafkaConfig;
@@ -49,12 +50,11 @@ final class ClusterCrashPointIT extends CrashPointSuite {
     storage =
         new OpenStorageBackends(
             EtcdMetaStore.open(
-                ConfigBinder.bind(EtcdConfig.class, Settings.EMPTY)
-                    .withLocation(meta.endpoint(), "crash"),
+                ConfigBinder.bind(EtcdConfig.class, Settings.of(Map.of("etcd.endpoints", meta.endpoint(), "etcd.rootPath", "crash"))),
                 storeThreads,
                 new Rng(1)),
             new KafkaWal(
-                ConfigBinder.bind(KafkaConfig.class, Settings.EMPTY).withBrokers(log.address()),
+                ConfigBinder.bind(KafkaConfig.class, Settings.of(Map.of("kafka.brokerList", log.address()))),
                 storeThreads),
             new LocalObjectStore(directory.resolve("objects")));
   }

@@ -31,11 +31,6 @@ import java.util.Map;
 public final class ScalarIndexBuilder {
   private ScalarIndexBuilder() {}
 
-  /// Builds an index without memory accounting.
-  public static ScalarIndex build(FieldSchema field, Column column, Map<String, String> params) {
-    return build(field, column, params, Workspace.UNTRACKED);
-  }
-
   /// Builds an index that is valid while `workspace` is open.
   ///
   /// @param params the already validated parameters of CreateIndex

@@ -2,6 +2,7 @@ package io.elanus.engine.expr.eval;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.column.ArrayRows;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.id.FieldId;
@@ -32,8 +33,7 @@ final class IndexedFilterTest {
       all.put(
           field.id(),
           List.of(
-              ScalarIndexBuilder.build(
-                  field, Objects.requireNonNull(batch.column(field.id())), Map.of())));
+              ScalarIndexBuilder.build(field, Objects.requireNonNull(batch.column(field.id())), Map.of(), Workspace.UNTRACKED)));
     }
     return new IndexedSource(batch, all);
   }

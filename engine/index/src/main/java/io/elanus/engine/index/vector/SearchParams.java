@@ -57,26 +57,6 @@ public record SearchParams(
     this(ef, nprobe, radius, rangeFilter, 1, SparseParams.DEFAULT, MinHashParams.DEFAULT);
   }
 
-  /// Returns the parameters of a top-k search on sparse vectors.
-  public static SearchParams ofSparse(SparseParams sparse) {
-    return new SearchParams(
-        /* ef= */ 0,
-        /* nprobe= */ 0,
-        Float.NaN,
-        Float.NaN,
-        /* refineK= */ 1,
-        sparse,
-        MinHashParams.DEFAULT);
-  }
-
-  public static SearchParams ofEf(int ef) {
-    return new SearchParams(ef, /* nprobe= */ 0, Float.NaN, Float.NaN);
-  }
-
-  public static SearchParams ofNprobe(int nprobe) {
-    return new SearchParams(/* ef= */ 0, nprobe, Float.NaN, Float.NaN);
-  }
-
   public SearchParams withRange(float newRadius, float newRangeFilter) {
     return new SearchParams(
         ef, nprobe, newRadius, newRangeFilter, refineK, sparse, minHash, reproducible, pageSize);

@@ -3,6 +3,7 @@ package io.elanus.engine.index.vector;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import java.nio.channels.Channels;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.schema.DataType;
@@ -92,13 +93,11 @@ class ExtremeVectorsTest {
             "refine",
             "true");
     ByteArrayOutputStream file = new ByteArrayOutputStream();
-    VectorIndexFormat.write(
-        VectorIndexBuilder.build(
+    VectorIndexFormat.write(VectorIndexBuilder.build(
             IndexParams.parseBuild(type, params),
             metric,
             vectors,
-            BuildContext.singleThreaded(/* seed= */ 1)),
-        file);
+            BuildContext.singleThreaded(/* seed= */ 1)), /* isEmbeddingList= */ false, Channels.newChannel(file));
     return VectorIndexFormat.open("index", MemorySegment.ofArray(file.toByteArray()), vectors);
   }
 

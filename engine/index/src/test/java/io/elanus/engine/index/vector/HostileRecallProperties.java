@@ -76,7 +76,7 @@ class HostileRecallProperties {
     VectorIndex index = build(IndexType.AUTOINDEX, metric, data);
     assertRecall(data, index, SearchParams.DEFAULT, 0.95);
     if (metric != MetricType.IP) {
-      assertRowsFindThemselves(index, SearchParams.ofEf(64));
+      assertRowsFindThemselves(index, SearchParams.DEFAULT.withEf(64));
     }
   }
 
@@ -87,7 +87,7 @@ class HostileRecallProperties {
     HostileVectors data = HostileVectors.families(SEED, LARGE_ROWS, radius);
     VectorIndex index = build(IndexType.AUTOINDEX, MetricType.COSINE, data);
     assertRecall(data, index, SearchParams.DEFAULT, 0.95);
-    assertThat(data.recall(index, /* k= */ 100, SearchParams.ofEf(100), null).values())
+    assertThat(data.recall(index, /* k= */ 100, SearchParams.DEFAULT.withEf(100), null).values())
         .allMatch(recall -> recall >= 0.95);
   }
 
@@ -97,13 +97,13 @@ class HostileRecallProperties {
   void hnsw(MetricType metric) {
     HostileVectors data = HostileVectors.mixed(SEED, 20_000);
     VectorIndex index = build(IndexType.HNSW, metric, data);
-    Map<String, Double> recalls = data.recall(index, /* k= */ 10, SearchParams.ofEf(64), null);
+    Map<String, Double> recalls = data.recall(index, /* k= */ 10, SearchParams.DEFAULT.withEf(64), null);
     // These queries have hundreds of almost equally good hits, which a fixed ef cannot all visit.
     // Their recall varies with the seed, which the long tier draws anew.
     assertThat(List.of(recalls.remove("nested"), recalls.remove("outliers")))
         .allMatch(r -> r > (SEED == 1 ? 0.6 : 0.4));
     assertThat(recalls.entrySet()).as("seed %d: %s", SEED, recalls).allMatch(r -> reaches(r, 0.95));
-    assertRowsFindThemselves(index, SearchParams.ofEf(64));
+    assertRowsFindThemselves(index, SearchParams.DEFAULT.withEf(64));
   }
 
   @ParameterizedTest
@@ -112,7 +112,7 @@ class HostileRecallProperties {
   void graphOfFamilies(IndexType type) {
     for (double radius : new double[] {0, 0.02}) {
       HostileVectors data = HostileVectors.families(SEED, 6000, radius);
-      assertRecall(data, build(type, MetricType.L2, data), SearchParams.ofEf(32), 0.95);
+      assertRecall(data, build(type, MetricType.L2, data), SearchParams.DEFAULT.withEf(32), 0.95);
     }
   }
 }

@@ -72,7 +72,7 @@ class IvfPagingTest {
         0,
         QUERIES,
         k,
-        IndexParams.parseSearch(index.type(), index.metric(), k, params),
+        IndexParams.parseSearch(index.type(), index.metric(), k, k, params),
         filter,
         outs);
     return outs;

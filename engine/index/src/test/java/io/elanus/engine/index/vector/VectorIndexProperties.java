@@ -125,7 +125,7 @@ class VectorIndexProperties {
         TopK out = new TopK();
         for (float[] query : all.slice(20_000, 20_020).rows) {
           index.search(
-              TestVectors.column(query), 0, /* k= */ 10, SearchParams.ofEf(16), filter, out);
+              TestVectors.column(query), 0, /* k= */ 10, SearchParams.DEFAULT.withEf(16), filter, out);
           assertThat(TestVectors.rowsOf(out)).allMatch(filter::contains).doesNotHaveDuplicates();
           assertThat(out.size())
               .as("%s fraction %s", buildParams.type(), selectivity)
@@ -155,7 +155,7 @@ class VectorIndexProperties {
       filters.forEach((name, filter) -> {
         double recall =
             TestVectors.recall(
-                index, base, all.slice(40_000, 40_030), /* k= */ 10, SearchParams.ofEf(64), filter);
+                index, base, all.slice(40_000, 40_030), /* k= */ 10, SearchParams.DEFAULT.withEf(64), filter);
         assertThat(recall).as("%s, %s", buildParams.type(), name).isGreaterThan(0.95);
       });
     }
@@ -289,7 +289,7 @@ class VectorIndexProperties {
     VectorIndex index =
         build(BuildParams.ivfFlat(/* nlist= */ 32), MetricType.L2, TestVectors.of(vectors));
     Column query = TestVectors.column(new float[] {0, 0});
-    SearchParams params = SearchParams.ofNprobe(8);
+    SearchParams params = new SearchParams(/* ef= */ 0, /* nprobe= */ 8, Float.NaN, Float.NaN);
     TopK out = new TopK();
 
     index.search(query, 0, /* k= */ 10, params.withRange(Float.MAX_VALUE, 95 * 95), null, out);
@@ -316,7 +316,7 @@ class VectorIndexProperties {
         outs[i] = new TopK();
       }
       TopK single = new TopK();
-      for (SearchParams params : List.of(highRecallParams(), SearchParams.ofNprobe(2))) {
+      for (SearchParams params : List.of(highRecallParams(), new SearchParams(/* ef= */ 0, /* nprobe= */ 2, Float.NaN, Float.NaN))) {
         for (RowSet accepted : new RowSet[] {null, filter}) {
           index.searchAll(queries, 0, 100, 10, params, accepted, outs);
           for (int i = 0; i < outs.length; i++) {

@@ -3,6 +3,7 @@ package io.elanus.engine.index.vector;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import java.nio.channels.Channels;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.schema.DataType;
@@ -168,7 +169,7 @@ class VectorTypesProperties {
                 BuildParams.auto())) {
           VectorIndex built = build(buildParams, metric, rows);
           ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-          VectorIndexFormat.write(built, bytes);
+          VectorIndexFormat.write(built, /* isEmbeddingList= */ false, Channels.newChannel(bytes));
           assertThat(bytes.size()).isEqualTo((int) VectorIndexFormat.sizeBytes(built));
           VectorIndex opened =
               VectorIndexFormat.open("index", MemorySegment.ofArray(bytes.toByteArray()), rows);

@@ -239,16 +239,6 @@ public final class GrowingSegment implements Segment {
   }
 
   @Override
-  public int deletedRows() {
-    return deletes.count();
-  }
-
-  @Override
-  public long deleteTickAt(int row) {
-    return deletes.deleteTs(row);
-  }
-
-  @Override
   public long rowTsAt(int row) {
     return chunks.rowTsAt(row);
   }

@@ -26,11 +26,6 @@ public final class LazyIndex<T> {
     this.onFailure = onFailure;
   }
 
-  /// Wraps an index that is already open.
-  public static <T> LazyIndex<T> of(T index) {
-    return of(index, _ -> {});
-  }
-
   /// Wraps an index that is already open, and may be discarded.
   public static <T> LazyIndex<T> of(T index, Consumer<DbException> onFailure) {
     LazyIndex<T> open = new LazyIndex<>(() -> index, onFailure);

@@ -232,10 +232,6 @@ public final class SealedSegment implements Segment {
     return manifest.schemaVersion();
   }
 
-  public HybridTs minTs() {
-    return manifest.minTs();
-  }
-
   @Override
   public boolean retain() {
     return refCount.retain();
@@ -289,11 +285,6 @@ public final class SealedSegment implements Segment {
           "index of field " + field, index.rows() + " rows instead of " + count);
     }
     return index;
-  }
-
-  /// Opens a vector index eagerly and attaches it.
-  public void attachIndex(FieldId field, Function<Column, VectorIndex> opener) {
-    attachIndex(field, LazyIndex.of(openIndex(field, opener)));
   }
 
   /// Attaches or replaces the vector index of a field. Searches in flight keep the previous one.
@@ -416,13 +407,13 @@ public final class SealedSegment implements Segment {
     return new KeyVersions(columns.keyIndex(), columns::rowTsAt, deletes);
   }
 
-  @Override
+  /// Returns the number of rows that are deleted at any timestamp.
   public int deletedRows() {
     checkNotQuarantined();
     return deletes.count();
   }
 
-  @Override
+  /// Returns the earliest delete timestamp of a row, or 0 if it is not deleted.
   public long deleteTickAt(int row) {
     checkNotQuarantined();
     return deletes.deleteTs(row);

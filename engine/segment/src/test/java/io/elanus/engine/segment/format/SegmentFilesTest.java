@@ -79,7 +79,7 @@ class SegmentFilesTest {
     segment.verifyAll();
 
     assertThat(segment.rows()).isEqualTo(5000);
-    assertThat(segment.minTs()).isEqualTo(new HybridTs(77));
+    assertThat(SegmentManifest.read(store, PATH).minTs()).isEqualTo(new HybridTs(77));
     var expected = SegmentFixtures.batch(rows, /* stringKeys= */ true);
     for (int row = 0; row < rows.size(); row += 37) {
       for (var id : expected.columns().keySet()) {
@@ -138,7 +138,7 @@ class SegmentFilesTest {
 
     assertThat(sizeBytes(store)).isEqualTo(size);
     SealedSegment segment = SealedSegment.open(store, PATH);
-    assertThat(segment.minTs()).isEqualTo(new HybridTs(99));
+    assertThat(SegmentManifest.read(store, PATH).minTs()).isEqualTo(new HybridTs(99));
     segment.verifyAll();
     assertThat(segment.rows()).isEqualTo(3000);
     assertThat(segment.rowTsAt(2999)).isEqualTo(99);

@@ -121,7 +121,7 @@ class FunctionBackfillTest {
     assertThat(statistics.docFreqs()).containsExactly(WITH_TERM);
 
     int[] subset = {4, 4993};
-    ColumnBatch complete = new TextFunctions(NEW).complete(rows()).take(subset);
+    ColumnBatch complete = new TextFunctions(NEW).complete(rows(), _ -> {}).take(subset);
     ColumnBatch read = segment.fetch(subset, List.of(SIGNATURE));
     assertThat(signatures(read)).isEqualTo(signatures(complete));
     segment.release();

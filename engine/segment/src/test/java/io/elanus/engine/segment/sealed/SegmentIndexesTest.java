@@ -43,7 +43,7 @@ class SegmentIndexesTest {
   @Test
   void usesAttachedIndexOnlyForItsMetric() {
     VectorIndex attached = VectorIndexBuilder.exact(vectors, MetricType.L2);
-    indexes.attachVector(FIELD, LazyIndex.of(attached));
+    indexes.attachVector(FIELD, LazyIndex.of(attached, _ -> {}));
 
     VectorIndex fallback = indexes.forSearch(FIELD, MetricType.IP, vectors, arena);
 

@@ -2,6 +2,7 @@ package io.elanus.engine.segment.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elanus.engine.segment.sealed.LazyIndex;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
@@ -223,14 +224,12 @@ class GroupSearchProperties {
       rows.add(new SegmentFixtures.Row(i, vector, group, "", 0, null));
     }
     SealedSegment sealed = seal(rows);
-    sealed.attachIndex(
-        SegmentFixtures.VECTOR,
-        vectors ->
+    sealed.attachIndex(SegmentFixtures.VECTOR, LazyIndex.of(sealed.openIndex(SegmentFixtures.VECTOR, vectors ->
             VectorIndexBuilder.build(
                 BuildParams.hnsw(/* m= */ 8, /* efConstruction= */ 60),
                 MetricType.L2,
                 vectors,
-                BuildContext.singleThreaded(/* seed= */ 1)));
+                BuildContext.singleThreaded(/* seed= */ 1))), _ -> {}));
     SearchSpec spec =
         new SearchSpec(
                 SegmentFixtures.VECTOR,

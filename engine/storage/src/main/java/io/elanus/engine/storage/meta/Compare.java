@@ -11,15 +11,8 @@ public sealed interface Compare {
   /// Holds if the key does not exist.
   record Absent(String key) implements Compare {}
 
-  /// Holds if the key exists.
-  record Exists(String key) implements Compare {}
-
   /// Holds if the key exists and was last modified at `revision`.
   record ModRevision(String key, long revision) implements Compare {}
-
-  /// Holds if the key exists and was created at `revision`. An elected leader can fence its writes
-  /// by applying this to its election key.
-  record CreateRevision(String key, long revision) implements Compare {}
 
   /// Holds if the key exists and its value equals `value`.
   record Value(String key, byte[] value) implements Compare {}

@@ -22,11 +22,6 @@ public record KeyRange(String from, @Nullable String to) {
     return new KeyRange(prefix, MetaStoreKeys.prefixEnd(prefix));
   }
 
-  /// Returns the range from `from`, inclusive, to `to`, exclusive.
-  public static KeyRange between(String from, String to) {
-    return new KeyRange(from, to);
-  }
-
   /// Returns the part of this range after `key`. Pass the last key of a page to read the next page.
   public KeyRange after(String key) {
     return new KeyRange(key + '\0', to);

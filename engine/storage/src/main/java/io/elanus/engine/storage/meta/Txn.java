@@ -73,20 +73,8 @@ public record Txn(List<Compare> compares, List<Put> puts, List<Delete> deletes) 
       return when(new Compare.Absent(key));
     }
 
-    public Builder ifExists(String key) {
-      return when(new Compare.Exists(key));
-    }
-
     public Builder ifModRevision(String key, long revision) {
       return when(new Compare.ModRevision(key, revision));
-    }
-
-    public Builder ifCreateRevision(String key, long revision) {
-      return when(new Compare.CreateRevision(key, revision));
-    }
-
-    public Builder ifValue(String key, byte[] value) {
-      return when(new Compare.Value(key, value));
     }
 
     /// Sets `key`, detaching it from any lease. The array is not copied.

@@ -7,10 +7,6 @@ package io.elanus.engine.storage.meta;
 ///
 /// Thread-safe.
 public interface Watch extends AutoCloseable {
-  /// Returns the store revision at which the watch was established. All later changes are
-  /// delivered.
-  long startRevision();
-
   /// Cancels the watch. A delivery in progress may still reach the listener. Idempotent.
   @Override
   void close();

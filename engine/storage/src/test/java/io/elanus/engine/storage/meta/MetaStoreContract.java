@@ -198,7 +198,7 @@ public abstract class MetaStoreContract {
         await(
             store.txn(
                 Txn.builder()
-                    .ifExists("a")
+                    .when(new Compare.Value("a", bytes("1")))
                     .ifAbsent("doomed")
                     .put("a", bytes("2"))
                     .put("new", bytes("2"))
@@ -215,18 +215,14 @@ public abstract class MetaStoreContract {
     TxnResult created = put("a", "1");
     TxnResult changed = put("a", "2");
 
-    assertThat(holds(Txn.builder().ifExists("a"))).isTrue();
-    assertThat(holds(Txn.builder().ifExists("b"))).isFalse();
     assertThat(holds(Txn.builder().ifAbsent("b"))).isTrue();
     assertThat(holds(Txn.builder().ifAbsent("a"))).isFalse();
     assertThat(holds(Txn.builder().ifModRevision("a", changed.revision()))).isTrue();
     assertThat(holds(Txn.builder().ifModRevision("a", created.revision()))).isFalse();
     assertThat(holds(Txn.builder().ifModRevision("b", 0))).isFalse();
-    assertThat(holds(Txn.builder().ifCreateRevision("a", created.revision()))).isTrue();
-    assertThat(holds(Txn.builder().ifCreateRevision("a", changed.revision()))).isFalse();
-    assertThat(holds(Txn.builder().ifValue("a", bytes("2")))).isTrue();
-    assertThat(holds(Txn.builder().ifValue("a", bytes("1")))).isFalse();
-    assertThat(holds(Txn.builder().ifValue("b", bytes("")))).isFalse();
+    assertThat(holds(Txn.builder().when(new Compare.Value("a", bytes("2"))))).isTrue();
+    assertThat(holds(Txn.builder().when(new Compare.Value("a", bytes("1"))))).isFalse();
+    assertThat(holds(Txn.builder().when(new Compare.Value("b", bytes(""))))).isFalse();
   }
 
   private boolean holds(Txn.Builder builder) {
@@ -234,24 +230,10 @@ public abstract class MetaStoreContract {
   }
 
   @Test
-  void recreatedKeyHasANewCreateRevision() {
-    long first = put("leader", "x").revision();
-    await(store.txn(Txn.delete("leader")));
-    put("leader", "y");
-
-    TxnResult fenced =
-        await(
-            store.txn(
-                Txn.builder().ifCreateRevision("leader", first).put("a", bytes("1")).build()));
-
-    assertThat(fenced.succeeded()).isFalse();
-  }
-
-  @Test
   void transactionsInFlightSeeThoseBeforeThem() {
     var first = store.txn(Txn.builder().ifAbsent("a").put("a", bytes("1")).build());
     var second = store.txn(Txn.builder().ifAbsent("a").put("a", bytes("2")).build());
-    var third = store.txn(Txn.builder().ifValue("a", bytes("1")).delete("a").build());
+    var third = store.txn(Txn.builder().when(new Compare.Value("a", bytes("1"))).delete("a").build());
     var fourth = store.txn(Txn.builder().ifAbsent("a").put("a", bytes("4")).build());
 
     assertThat(await(first).succeeded()).isTrue();
@@ -324,7 +306,7 @@ public abstract class MetaStoreContract {
     assertThat(keys(KeyRange.prefix("a"))).containsExactly("a", "a\0", "a\u0001", "aa");
     assertThat(keys(KeyRange.prefix("\uD7FF"))).containsExactly("\uD7FF");
     assertThat(keys(KeyRange.prefix("\uDBFF\uDFFF"))).containsExactly("\uDBFF\uDFFF");
-    assertThat(keys(KeyRange.between("aa", "\uE000")))
+    assertThat(keys(new KeyRange("aa", "\uE000")))
         .containsExactly("aa", "b", "\u00E9", "\uD7FF");
     assertThat(keys(KeyRange.single("a"))).containsExactly("a");
   }
@@ -362,7 +344,7 @@ public abstract class MetaStoreContract {
   void watchDeliversLaterChangesUnderItsPrefixInOrder() {
     put("w/old", "1");
     RecordingListener listener = new RecordingListener();
-    long before = put("w/old", "2").revision();
+    put("w/old", "2");
     Watch watch = watch("w/", listener);
 
     put("w/b", "1");
@@ -372,7 +354,6 @@ public abstract class MetaStoreContract {
             Txn.builder().put("w/c", bytes("2")).put("w/a", bytes("2")).delete("w/b").build()));
     settle("w/", listener);
 
-    assertThat(watch.startRevision()).isEqualTo(before);
     assertThat(listener.descriptions().getFirst()).isEqualTo("w/b=1");
     assertThat(listener.descriptions())
         .containsExactlyInAnyOrder("w/b=1", "w/b deleted", "w/a=2", "w/c=2");

@@ -118,14 +118,6 @@ public final class TextFunctions {
     return null;
   }
 
-  /// Returns `rows` with the missing function outputs added. Existing values are kept.
-  ///
-  /// @throws io.elanus.base.error.DbException `PARAMETER_TOO_LARGE` if a value exceeds its
-  ///   analyzer's expansion limit
-  public ColumnBatch complete(ColumnBatch rows) {
-    return complete(rows, _ -> {});
-  }
-
   /// Like [#complete(ColumnBatch)], for outputs whose size is unknown in advance.
   ///
   /// @param reserve receives the additional heap bytes needed after every few rows, and may throw

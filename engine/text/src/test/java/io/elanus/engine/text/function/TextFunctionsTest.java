@@ -71,9 +71,8 @@ class TextFunctionsTest {
 
   private static Column computed(TextFunctions functions, Column languages, Column texts) {
     ColumnBatch rows =
-        functions.complete(
-            new ColumnBatch(
-                texts.rows(), Map.of(LANGUAGE.id(), languages, new FieldId(101), texts)));
+        functions.complete(new ColumnBatch(
+                texts.rows(), Map.of(LANGUAGE.id(), languages, new FieldId(101), texts)), _ -> {});
     return Objects.requireNonNull(rows.column(TERMS.id()));
   }
 

@@ -27,12 +27,6 @@ public record BroadcastMessage(
     properties = Map.copyOf(properties);
   }
 
-  /// Returns a copy with the idempotency key, unless that is [IdempotencyKey#NONE].
-  public BroadcastMessage withIdempotencyKey(IdempotencyKey key) {
-    return withProperties(
-        key.isNone() ? Map.of() : Map.of(MessageHeader.IDEMPOTENCY_KEY, key.encoded()));
-  }
-
   /// Returns a copy with additional header properties.
   public BroadcastMessage withProperties(Map<String, String> added) {
     Map<String, String> merged = new TreeMap<>(properties);

@@ -6,6 +6,8 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elanus.wire.message.MessageHeader;
+import java.util.Map;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.role.coord.context.CoordConfig;
@@ -56,7 +58,7 @@ class ReplicatedBroadcastTest {
   }
 
   private static BroadcastMessage keyed(String name, String key) {
-    return message(name).withIdempotencyKey(IdempotencyKey.inCluster(key));
+    return message(name).withProperties(Map.of(MessageHeader.IDEMPOTENCY_KEY, IdempotencyKey.inCluster(key).encoded()));
   }
 
   @Test

@@ -119,12 +119,6 @@ public final class Fusion {
     }
   }
 
-  /// Fuses `searches` without grouping.
-  public static RankedRows fuse(
-      List<Input> searches, Scorer scorer, int nq, int offset, int limit) {
-    return fuse(searches, scorer, nq, new Page(offset, limit, /* grouping= */ null));
-  }
-
   /// Fuses `searches`, each of which has `nq` queries. The fields of a hit come from the first
   /// search that found it.
   ///

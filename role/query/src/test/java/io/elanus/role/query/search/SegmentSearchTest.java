@@ -2,6 +2,7 @@ package io.elanus.role.query.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elanus.engine.segment.sealed.LazyIndex;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.column.PrimaryKeys;
@@ -112,9 +113,7 @@ class SegmentSearchTest {
       segment.applyDeletes(PrimaryKeys.of(new long[] {3, 500, 901}), new long[] {2, 2, 2});
       if (id < 3) {
         BuildContext context = BuildContext.singleThreaded(/* seed= */ 1);
-        segment.attachIndex(
-            VECTOR,
-            column -> VectorIndexBuilder.build(BuildParams.auto(), MetricType.L2, column, context));
+        segment.attachIndex(VECTOR, LazyIndex.of(segment.openIndex(VECTOR, column -> VectorIndexBuilder.build(BuildParams.auto(), MetricType.L2, column, context)), _ -> {}));
       }
       targets.add(new SegmentTarget(new SegmentId(id + 1), segment, ReadPoint.at(new HybridTs(3))));
     }

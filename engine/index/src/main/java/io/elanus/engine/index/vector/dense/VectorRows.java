@@ -180,10 +180,6 @@ public final class VectorRows {
     return metric;
   }
 
-  public DataType type() {
-    return column.type();
-  }
-
   public boolean isL2() {
     return metric == MetricType.L2;
   }

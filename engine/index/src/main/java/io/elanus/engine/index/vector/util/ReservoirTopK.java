@@ -23,11 +23,6 @@ public final class ReservoirTopK {
     worst = Long.MAX_VALUE;
   }
 
-  /// Returns whether at least `k` keys have been offered.
-  public boolean isFull() {
-    return size >= k;
-  }
-
   /// Returns the current admission threshold, initially `Long.MAX_VALUE`.
   public long worst() {
     return worst;

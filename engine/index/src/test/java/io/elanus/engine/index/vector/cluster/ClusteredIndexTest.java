@@ -3,6 +3,7 @@ package io.elanus.engine.index.vector.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.nio.channels.Channels;
 import io.elanus.base.column.Column;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -148,9 +149,9 @@ class ClusteredIndexTest {
   void searchOfManyRemoteListsFetchesTheRestAtOnce(@TempDir Path directory) throws IOException {
     Path path = directory.resolve("index");
     try (OutputStream out = Files.newOutputStream(path)) {
-      VectorIndexFormat.write(LARGE, out);
+      VectorIndexFormat.write(LARGE, /* isEmbeddingList= */ false, Channels.newChannel(out));
     }
-    SearchParams allLists = SearchParams.ofEf(32_768);
+    SearchParams allLists = SearchParams.DEFAULT.withEf(32_768);
     try (FileChannel channel = FileChannel.open(path);
         RemoteFile remote =
             new RemoteFile(channel.map(MapMode.READ_ONLY, 0, channel.size(), Arena.ofAuto()))) {
@@ -168,13 +169,13 @@ class ClusteredIndexTest {
   @Test
   void reopenedIndexReturnsSameHits() throws IOException {
     ByteArrayOutputStream file = new ByteArrayOutputStream();
-    VectorIndexFormat.write(LARGE, file);
+    VectorIndexFormat.write(LARGE, /* isEmbeddingList= */ false, Channels.newChannel(file));
     VectorIndex opened =
         VectorIndexFormat.open("index", MemorySegment.ofArray(file.toByteArray()), LARGE.vectors());
 
     for (int row = 0; row < 100; row++) {
-      assertThat(search(opened, row, 70, SearchParams.ofEf(70), null))
-          .isEqualTo(search(LARGE, row, 70, SearchParams.ofEf(70), null));
+      assertThat(search(opened, row, 70, SearchParams.DEFAULT.withEf(70), null))
+          .isEqualTo(search(LARGE, row, 70, SearchParams.DEFAULT.withEf(70), null));
     }
   }
 
@@ -378,7 +379,7 @@ class ClusteredIndexTest {
   @Test
   void opensStoredIndex() throws IOException {
     // With a larger ef, so few rows would be scanned and the codes never read.
-    assertThat(recall(openStored(13), 5, SearchParams.ofEf(8), null)).isGreaterThan(0.8);
+    assertThat(recall(openStored(13), 5, SearchParams.DEFAULT.withEf(8), null)).isGreaterThan(0.8);
   }
 
   /// AUTOINDEX used to build a graph with product quantization codes (kind 4), and then one with

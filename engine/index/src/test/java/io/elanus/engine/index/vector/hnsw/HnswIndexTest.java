@@ -61,7 +61,7 @@ class HnswIndexTest {
     long found = 0;
     for (int row = 0; row < 100; row++) {
       List<Integer> expected = search(index.exhaustive(), row, 10, SearchParams.DEFAULT);
-      List<Integer> actual = search(index, row, 10, SearchParams.ofEf(32));
+      List<Integer> actual = search(index, row, 10, SearchParams.DEFAULT.withEf(32));
       found += actual.stream().filter(expected::contains).count();
     }
     assertThat(found).isGreaterThan(900);

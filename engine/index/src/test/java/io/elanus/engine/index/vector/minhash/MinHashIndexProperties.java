@@ -3,6 +3,7 @@ package io.elanus.engine.index.vector.minhash;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import java.nio.channels.Channels;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.error.DbException;
@@ -126,7 +127,7 @@ class MinHashIndexProperties {
     VectorIndex built =
         build(rows, new MinHashParams(bandCount, elementBytes, /* scoreByJaccard= */ false));
     ByteArrayOutputStream file = new ByteArrayOutputStream();
-    VectorIndexFormat.write(built, file);
+    VectorIndexFormat.write(built, /* isEmbeddingList= */ false, Channels.newChannel(file));
     VectorIndex opened =
         VectorIndexFormat.open("key", MemorySegment.ofArray(file.toByteArray()), rows);
     VectorIndex exact = VectorIndexBuilder.exact(rows, MetricType.MHJACCARD);
@@ -200,12 +201,10 @@ class MinHashIndexProperties {
   void detectsEveryCorruptByte() throws IOException {
     Column rows = signatures(9, 100);
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    VectorIndexFormat.write(
-        build(
+    VectorIndexFormat.write(build(
             rows,
             new MinHashParams(
-                /* bandCount= */ 2, /* elementBytes= */ 4, /* scoreByJaccard= */ false)),
-        out);
+                /* bandCount= */ 2, /* elementBytes= */ 4, /* scoreByJaccard= */ false)), /* isEmbeddingList= */ false, Channels.newChannel(out));
     byte[] file = out.toByteArray();
     for (int offset = 0; offset < file.length; offset++) {
       boolean isPadding = offset >= HEADER_BYTES && offset < FIRST_SECTION_OFFSET;
@@ -229,19 +228,14 @@ class MinHashIndexProperties {
             new MinHashParams(
                 /* bandCount= */ 8, /* elementBytes= */ 4, /* scoreByJaccard= */ false));
     assertThat(
-            IndexParams.parseSearch(
-                    IndexType.MINHASH_LSH,
-                    MetricType.MHJACCARD,
-                    /* k= */ 10,
-                    Map.of("mh_search_with_jaccard", "\"True\""))
+            IndexParams.parseSearch(IndexType.MINHASH_LSH, MetricType.MHJACCARD, /* k= */ 10, 10, Map.of("mh_search_with_jaccard", "\"True\""))
                 .minHash())
         .isEqualTo(
             new MinHashParams(
                 /* bandCount= */ 1, /* elementBytes= */ 1, /* scoreByJaccard= */ true));
     assertThatExceptionOfType(DbException.class)
         .isThrownBy(() ->
-            IndexParams.parseSearch(
-                IndexType.FLAT, MetricType.MHJACCARD, /* k= */ 10, Map.of("radius", "0.5")))
+            IndexParams.parseSearch(IndexType.FLAT, MetricType.MHJACCARD, /* k= */ 10, 10, Map.of("radius", "0.5")))
         .withMessageContaining("minhash not support range search");
     assertThatExceptionOfType(DbException.class)
         .isThrownBy(() ->

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
+import java.nio.channels.Channels;
+import io.elanus.engine.index.vector.MinHashParams;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.schema.DataType;
@@ -46,7 +48,7 @@ class SparseIndexProperties {
           /* averageLength= */ 30);
 
   private static SearchParams params(SparseParams sparse) {
-    return SearchParams.ofSparse(sparse);
+    return new SearchParams(/* ef= */ 0, /* nprobe= */ 0, Float.NaN, Float.NaN, /* refineK= */ 1, sparse, MinHashParams.DEFAULT);
   }
 
   private static VectorIndex build(Column rows, MetricType metric) {
@@ -272,7 +274,7 @@ class SparseIndexProperties {
             /* integerValues= */ true);
     VectorIndex built = build(rows, MetricType.BM25);
     ByteArrayOutputStream written = new ByteArrayOutputStream();
-    VectorIndexFormat.write(built, written);
+    VectorIndexFormat.write(built, /* isEmbeddingList= */ false, Channels.newChannel(written));
     byte[] old = written.toByteArray();
     ByteBuffer header = ByteBuffer.wrap(old).order(ByteOrder.LITTLE_ENDIAN);
     header.putInt(VERSION_OFFSET, 1);
@@ -308,7 +310,7 @@ class SparseIndexProperties {
                 /* integerValues= */ false);
         VectorIndex built = build(rows, metric);
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        VectorIndexFormat.write(built, bytes);
+        VectorIndexFormat.write(built, /* isEmbeddingList= */ false, Channels.newChannel(bytes));
         assertThat(bytes.size()).isEqualTo((int) VectorIndexFormat.sizeBytes(built));
         VectorIndex opened =
             VectorIndexFormat.open("index", MemorySegment.ofArray(bytes.toByteArray()), rows);

@@ -99,9 +99,7 @@ final class CommitGroup {
     KeyValue entry = get(compare.key());
     return switch (compare) {
       case Compare.Absent _ -> entry == null;
-      case Compare.Exists _ -> entry != null;
       case Compare.ModRevision c -> entry != null && entry.modRevision() == c.revision();
-      case Compare.CreateRevision c -> entry != null && entry.createRevision() == c.revision();
       case Compare.Value c -> entry != null && Arrays.equals(entry.value(), c.value());
     };
   }

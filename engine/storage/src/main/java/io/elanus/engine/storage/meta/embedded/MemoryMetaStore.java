@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 public final class MemoryMetaStore implements MetaStore {
   private final Object lock = new Object();
   private final LeaseTable leases;
-  private final WatchRegistry watches = new WatchRegistry(/* revision= */ 0);
+  private final WatchRegistry watches = new WatchRegistry();
 
   @GuardedBy("lock")
   private final TreeMap<String, KeyValue> entries = new TreeMap<>(MetaStoreKeys::compare);

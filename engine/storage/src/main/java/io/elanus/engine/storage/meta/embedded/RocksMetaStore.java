@@ -81,7 +81,7 @@ public final class RocksMetaStore implements MetaStore {
     this.maxPending = options.maxPendingTxns();
     this.leases = new LeaseTable(threads.clock(), threads.timers(), this::revokeLease);
     long revision = entries.revision();
-    this.watches = new WatchRegistry(revision);
+    this.watches = new WatchRegistry();
     this.txnCommitter =
         new TxnCommitter(
             new CachingEntryStore(entries, CachingEntryStore.MAX_BYTES), leases, watches, revision);

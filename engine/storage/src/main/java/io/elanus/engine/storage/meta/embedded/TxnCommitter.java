@@ -102,7 +102,7 @@ final class TxnCommitter {
     failure = null;
     unwritten = null;
     revision = group.revision();
-    watches.publish(group.events(), group.revision());
+    watches.publish(group.events());
   }
 
   private static Runnable apply(CommitGroup group, Op op) {

@@ -19,28 +19,20 @@ final class WatchRegistry {
   @GuardedBy("lock")
   private final List<Watcher> watchers = new ArrayList<>();
 
-  @GuardedBy("lock")
-  private long publishedRevision;
-
-  WatchRegistry(long revision) {
-    this.publishedRevision = revision;
-  }
-
   Watch add(String prefix, Executor executor, WatchListener listener) {
     synchronized (lock) {
       Watcher watcher =
           new Watcher(
-              KeyRange.prefix(prefix), new WatchQueue(executor, listener), publishedRevision);
+              KeyRange.prefix(prefix), new WatchQueue(executor, listener));
       watchers.add(watcher);
       return watcher;
     }
   }
 
-  /// Queues the events of complete transactions, up to `revision`, for the matching watches.
-  void publish(List<WatchEvent> events, long revision) {
+  /// Queues the events of complete transactions for the matching watches.
+  void publish(List<WatchEvent> events) {
     List<Watcher> woken = new ArrayList<>();
     synchronized (lock) {
-      publishedRevision = revision;
       for (Watcher watcher : watchers) {
         List<WatchEvent> matching = new ArrayList<>();
         for (WatchEvent event : events) {
@@ -60,17 +52,10 @@ final class WatchRegistry {
   private final class Watcher implements Watch {
     private final KeyRange range;
     private final WatchQueue queue;
-    private final long startRevision;
 
-    Watcher(KeyRange range, WatchQueue queue, long startRevision) {
+    Watcher(KeyRange range, WatchQueue queue) {
       this.range = range;
       this.queue = queue;
-      this.startRevision = startRevision;
-    }
-
-    @Override
-    public long startRevision() {
-      return startRevision;
     }
 
     @Override

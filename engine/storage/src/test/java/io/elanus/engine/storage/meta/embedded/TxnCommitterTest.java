@@ -63,7 +63,7 @@ class TxnCommitterTest {
   }
 
   private final FailingStore store = new FailingStore();
-  private final WatchRegistry watches = new WatchRegistry(0);
+  private final WatchRegistry watches = new WatchRegistry();
   private final TxnCommitter committer =
       new TxnCommitter(
           store, new LeaseTable(SystemClock.INSTANCE, (_, _, _) -> () -> {}, _ -> {}), watches, 0);
