@@ -65,28 +65,16 @@ final class AckTracker {
       task = BroadcastTask.replicated(message);
       tasks.add(task);
     }
-    return recordAck(task, message.vchannel(), position, message.timeTick());
-  }
-
-  /// Records an acknowledgement that carries no message, and hence no position or time tick.
-  ///
-  /// @throws IllegalArgumentException if the broadcast does not target `vchannel`
-  CompletableFuture<Done> legacyAck(BroadcastId id, VChannel vchannel) {
-    return recordAck(tasks.get(id), vchannel, MessageId.NONE, HybridTs.ZERO);
-  }
-
-  private CompletableFuture<Done> recordAck(
-      @Nullable BroadcastTask task, VChannel vchannel, MessageId position, HybridTs tick) {
     if (task == null || !(task.header().ackSyncUp() || task.isReplicated())) {
       return confirmTerm();
     }
-    BroadcastTask.Copy copy = task.copy(vchannel);
+    BroadcastTask.Copy copy = task.copy(message.vchannel());
     if (copy.acked) {
       return confirmTerm();
     }
     if (!copy.appended && !position.equals(MessageId.NONE)) {
       copy.position = position;
-      copy.tick = tick;
+      copy.tick = message.timeTick();
       copy.appended = true;
     }
     copy.ackReceived = true;

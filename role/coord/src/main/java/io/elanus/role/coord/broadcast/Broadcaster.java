@@ -305,12 +305,6 @@ public final class Broadcaster implements AutoCloseable {
     return submitAck(() -> acks.ack(header.id(), message, position));
   }
 
-  /// Acknowledges a copy by broadcast id alone, as Milvus 2.6.0 does for import messages (rule
-  /// B-01). Behaves like [#ack], but cannot create a replicated task or supply a WAL position.
-  public CompletableFuture<Done> legacyAck(CallContext context, BroadcastId id, VChannel vchannel) {
-    return submitAck(() -> acks.legacyAck(id, vchannel));
-  }
-
   private CompletableFuture<Done> submitAck(Supplier<CompletableFuture<Done>> ack) {
     return submit(() -> {
       // Before recovery the task would look finished, and the acknowledgement would be lost.
