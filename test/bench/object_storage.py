@@ -303,8 +303,7 @@ def tenants(args, cluster, corpus):
             hits.result()
             corrupt(cluster.node_files, random)
         report("zipf during corruption",
-               changed_results=sum(hit_ids(hits.result()) != ids for (*_, hits), ids in zip(pending, expected)),
-               recall=float(np.mean([check(corpus, tenant, query, hits.result()) for tenant, query, hits in pending])))
+               changed_results=sum(hit_ids(hits.result()) != ids for (*_, hits), ids in zip(pending, expected)))
         pending = [pool.submit(search, request) for request in requests(200)]
         pending[100].result()
         cluster.kill_node()

@@ -2,11 +2,11 @@ package io.elanus.dist;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.regex.Pattern;
 import io.elanus.server.config.SettingsPage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /// Checks that docs/reference/settings.md matches the configuration records.

@@ -11,7 +11,11 @@ import org.jspecify.annotations.Nullable;
 /// @param hasHeader whether the first row names the columns
 /// @param skippedLines the number of lines before the first row
 public record ReadOptions(
-
+    @Nullable Character delimiter,
+    @Nullable Boolean quoted,
+    @Nullable Boolean hasHeader,
+    @Nullable Charset encoding,
+    @Nullable Integer skippedLines) {
   boolean needsCsv() {
     return delimiter != null || quoted != null || hasHeader != null || skippedLines != null;
   }

@@ -161,8 +161,7 @@ class ImportedValuesTest {
 
   @Test
   void convertsToADeclaredType() throws IOException {
-    Imported imported =
-        read("a.csv", csv(Stream.of("007")), DETECTED, Map.of("x", DataType.INT64));
+    Imported imported = read("a.csv", csv(Stream.of("007")), DETECTED, Map.of("x", DataType.INT64));
 
     assertThat(imported.column("x").longAt(0)).isEqualTo(7);
   }

@@ -2,10 +2,10 @@ package io.elanus.frontend.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elanus.frontend.accesslog.AccessLog;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.trace.Tracer;
+import io.elanus.frontend.accesslog.AccessLog;
 import io.elanus.frontend.rest.convert.RestJson;
 import io.elanus.frontend.rest.route.RestRoute;
 import io.elanus.role.proxy.api.Authenticator;
@@ -31,7 +31,13 @@ class OpenApiTest {
   private static final String PREFIX = "/v2/vectordb";
 
   private final RestHandler handler =
-      new RestHandler(emptyProxy(), Tracer.NONE, new TestThreads().clock(), _ -> Runnable::run, AccessLog.DISABLED, /* int64AsNumber= */ true);
+      new RestHandler(
+          emptyProxy(),
+          Tracer.NONE,
+          new TestThreads().clock(),
+          _ -> Runnable::run,
+          AccessLog.DISABLED,
+          /* int64AsNumber= */ true);
 
   /// Returns a proxy without authentication whose operations all fail with COLLECTION_NOT_FOUND.
   private static ProxyApi emptyProxy() {

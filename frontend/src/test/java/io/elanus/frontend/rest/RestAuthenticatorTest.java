@@ -2,8 +2,8 @@ package io.elanus.frontend.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elanus.frontend.accesslog.AccessLog;
 import io.elanus.base.trace.Tracer;
+import io.elanus.frontend.accesslog.AccessLog;
 import io.elanus.frontend.rest.route.RestRoute;
 import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.PermissionDenied;
@@ -50,7 +50,13 @@ class RestAuthenticatorTest {
               });
 
   private final RestHandler handler =
-      new RestHandler(proxy, Tracer.NONE, new TestThreads().clock(), _ -> Runnable::run, AccessLog.DISABLED, /* int64AsNumber= */ true);
+      new RestHandler(
+          proxy,
+          Tracer.NONE,
+          new TestThreads().clock(),
+          _ -> Runnable::run,
+          AccessLog.DISABLED,
+          /* int64AsNumber= */ true);
 
   static <T> T stub(Class<T> type, BiFunction<String, Object[], Object> behavior) {
     return type.cast(

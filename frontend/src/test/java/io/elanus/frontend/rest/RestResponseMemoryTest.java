@@ -3,12 +3,12 @@ package io.elanus.frontend.rest;
 import static io.elanus.frontend.rest.RestAuthenticatorTest.stub;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elanus.frontend.accesslog.AccessLog;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.MemoryPool;
 import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.trace.Tracer;
+import io.elanus.frontend.accesslog.AccessLog;
 import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.testkit.TestThreads;
@@ -36,7 +36,13 @@ class RestResponseMemoryTest {
                   : CompletableFuture.completedFuture(
                       new DatabaseList(Collections.nCopies(1000, database))));
   private final RestHandler handler =
-      new RestHandler(proxy, Tracer.NONE, new TestThreads().clock(), _ -> Runnable::run, AccessLog.DISABLED, /* int64AsNumber= */ true);
+      new RestHandler(
+          proxy,
+          Tracer.NONE,
+          new TestThreads().clock(),
+          _ -> Runnable::run,
+          AccessLog.DISABLED,
+          /* int64AsNumber= */ true);
 
   /// Returns the first chunk of the response, and leaves the rest unread.
   private String listDatabases() {

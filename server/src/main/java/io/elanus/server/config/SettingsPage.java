@@ -1,14 +1,14 @@
 package io.elanus.server.config;
 
-import java.util.stream.Stream;
-import java.util.Locale;
 import io.elanus.base.config.ConfigBinder.Setting;
 import io.elanus.base.config.Key;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Generates the settings reference from the configuration records.
 public final class SettingsPage {
@@ -47,7 +47,8 @@ public final class SettingsPage {
 
   private SettingsPage() {}
 
-  /// Returns a Markdown page with one entry per documented key, sorted and grouped by the key's first segment.
+  /// Returns a Markdown page with one entry per documented key, sorted and grouped by the key's
+  /// first segment.
   ///
   /// @throws IllegalStateException if two records declare a key with different constraints
   public static String render(List<Setting> settings) {

@@ -87,7 +87,15 @@ class EtcdMetaStoreTest extends PersistentMetaStoreContract {
   private MetaStore open(String requestTimeout) {
     EtcdConfig config =
         ConfigBinder.bind(
-                EtcdConfig.class, Settings.of(Map.of("etcd.requestTimeout", requestTimeout, "etcd.endpoints", server().endpoint(), "etcd.rootPath", root)));
+            EtcdConfig.class,
+            Settings.of(
+                Map.of(
+                    "etcd.requestTimeout",
+                    requestTimeout,
+                    "etcd.endpoints",
+                    server().endpoint(),
+                    "etcd.rootPath",
+                    root)));
     SystemThreads threads = Objects.requireNonNull(systemThreads);
     return EtcdMetaStore.open(config, threads, new Rng(threads.clock().nanoTime()));
   }
@@ -317,7 +325,16 @@ class EtcdMetaStoreTest extends PersistentMetaStoreContract {
     try (Relay first = new Relay(system.blocking("relay"));
         Relay second = new Relay(system.blocking("relay"))) {
       EtcdConfig config =
-          ConfigBinder.bind(EtcdConfig.class, Settings.of(Map.of("etcd.requestTimeout", "8s", "etcd.endpoints", first.endpoint() + "," + second.endpoint(), "etcd.rootPath", root)));
+          ConfigBinder.bind(
+              EtcdConfig.class,
+              Settings.of(
+                  Map.of(
+                      "etcd.requestTimeout",
+                      "8s",
+                      "etcd.endpoints",
+                      first.endpoint() + "," + second.endpoint(),
+                      "etcd.rootPath",
+                      root)));
       try (MetaStore client = EtcdMetaStore.open(config, system, new Rng(1))) {
         ConcurrentListener seen = new ConcurrentListener();
         await(client.watch("w/", system.loop("watcher", 100), seen));
@@ -342,7 +359,16 @@ class EtcdMetaStoreTest extends PersistentMetaStoreContract {
   @Test
   void timesOutWhenServerIsUnreachable() {
     EtcdConfig unreachable =
-        ConfigBinder.bind(EtcdConfig.class, Settings.of(Map.of("etcd.requestTimeout", "300ms", "etcd.endpoints", "127.0.0.1:1", "etcd.rootPath", root)));
+        ConfigBinder.bind(
+            EtcdConfig.class,
+            Settings.of(
+                Map.of(
+                    "etcd.requestTimeout",
+                    "300ms",
+                    "etcd.endpoints",
+                    "127.0.0.1:1",
+                    "etcd.rootPath",
+                    root)));
     try (MetaStore store =
         EtcdMetaStore.open(unreachable, Objects.requireNonNull(systemThreads), new Rng(1))) {
       assertThatThrownBy(() -> await(store.get("a")))

@@ -82,13 +82,15 @@ class KafkaWalTest extends PersistentWalBackendContract {
 
   private static KafkaConfig config(int maxRecordMb) {
     return ConfigBinder.bind(
-            KafkaConfig.class,
-            Settings.of(
-                Map.of(
-                    "elanus.kafka.requestTimeout",
-                    "20s",
-                    "elanus.kafka.maxRecordMb",
-                    Integer.toString(maxRecordMb), "kafka.brokerList", Objects.requireNonNull(broker).address())));
+        KafkaConfig.class,
+        Settings.of(
+            Map.of(
+                "elanus.kafka.requestTimeout",
+                "20s",
+                "elanus.kafka.maxRecordMb",
+                Integer.toString(maxRecordMb),
+                "kafka.brokerList",
+                Objects.requireNonNull(broker).address())));
   }
 
   @Override

@@ -3,7 +3,6 @@ package io.elanus.engine.index;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.nio.channels.Channels;
 import io.elanus.base.column.Column;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -30,6 +29,7 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.channels.Channels;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -175,7 +175,12 @@ class IndexFamiliesTest {
   private static float bestScore(VectorIndex index, Column queries) {
     TopK out = new TopK();
     index.search(
-        queries, /* query= */ 0, /* k= */ 1, SearchParams.DEFAULT.withEf(2), /* filter= */ null, out);
+        queries,
+        /* query= */ 0,
+        /* k= */ 1,
+        SearchParams.DEFAULT.withEf(2),
+        /* filter= */ null,
+        out);
     return out.scoreAt(0);
   }
 

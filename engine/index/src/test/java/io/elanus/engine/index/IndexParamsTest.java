@@ -119,7 +119,8 @@ class IndexParamsTest {
   @Test
   void appliesSearchDefaultsAndBounds() {
     // 0 leaves the default to each segment's index.
-    assertThat(IndexParams.parseSearch(IndexType.HNSW, MetricType.L2, /* k= */ 10, 10, Map.of()).ef())
+    assertThat(
+            IndexParams.parseSearch(IndexType.HNSW, MetricType.L2, /* k= */ 10, 10, Map.of()).ef())
         .isZero();
     assertThat(
             IndexParams.parseSearch(IndexType.AUTOINDEX, MetricType.L2, 10, 10, Map.of("ef", "64"))
@@ -155,19 +156,35 @@ class IndexParamsTest {
   void rejectsInvertedRangeBounds() {
     assertThatExceptionOfType(DbException.class)
         .isThrownBy(() ->
-            IndexParams.parseSearch(IndexType.FLAT, MetricType.L2, /* k= */ 1, 1, Map.of("radius", "1", "range_filter", "2")))
+            IndexParams.parseSearch(
+                IndexType.FLAT,
+                MetricType.L2,
+                /* k= */ 1,
+                1,
+                Map.of("radius", "1", "range_filter", "2")))
         .withMessage("metric type (L2), range_filter(2.000000) must be less than radius(1.000000)")
         .matches(e -> e.code() == ErrorCode.SEGCORE);
     assertThatExceptionOfType(DbException.class)
         .isThrownBy(() ->
-            IndexParams.parseSearch(IndexType.HNSW, MetricType.IP, /* k= */ 1, 1, Map.of("radius", "1", "range_filter", "0.5")))
+            IndexParams.parseSearch(
+                IndexType.HNSW,
+                MetricType.IP,
+                /* k= */ 1,
+                1,
+                Map.of("radius", "1", "range_filter", "0.5")))
         .withMessage(
             "metric type (IP), range_filter(0.500000) must be greater than radius(1.000000)");
     assertThatExceptionOfType(DbException.class)
         .isThrownBy(() ->
-            IndexParams.parseSearch(IndexType.FLAT, MetricType.L2, /* k= */ 1, 1, Map.of("range_filter", "2")));
+            IndexParams.parseSearch(
+                IndexType.FLAT, MetricType.L2, /* k= */ 1, 1, Map.of("range_filter", "2")));
     assertThatCode(() ->
-            IndexParams.parseSearch(IndexType.FLAT, MetricType.L2, /* k= */ 1, 1, Map.of("radius", "2", "range_filter", "1")))
+            IndexParams.parseSearch(
+                IndexType.FLAT,
+                MetricType.L2,
+                /* k= */ 1,
+                1,
+                Map.of("radius", "2", "range_filter", "1")))
         .doesNotThrowAnyException();
   }
 

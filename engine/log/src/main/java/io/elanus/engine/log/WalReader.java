@@ -1,6 +1,5 @@
 package io.elanus.engine.log;
 
-import io.elanus.base.id.MessageId;
 import java.util.List;
 
 /// A forward-only cursor over the durable records of a log. Obtained from [WalLog#read].

@@ -2,7 +2,6 @@ package io.elanus.engine.segment;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elanus.engine.segment.sealed.LazyIndex;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
@@ -19,6 +18,7 @@ import io.elanus.engine.index.vector.BuildParams;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.segment.format.SegmentWriter;
+import io.elanus.engine.segment.sealed.LazyIndex;
 import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import java.io.ByteArrayOutputStream;
@@ -105,21 +105,29 @@ class EmbeddingListIndexTest {
 
   /// Builds an index and attaches it after a round trip through the file format.
   private static void attach(SealedSegment segment, BuildParams params, MetricType metric) {
-    segment.attachIndex(LISTS, LazyIndex.of(segment.openIndex(LISTS, column -> {
-          VectorIndex built =
-              VectorIndexBuilder.build(
-                  params,
-                  metric.elementMetric(),
-                  column.elements(DataType.FLOAT_VECTOR),
-                  BuildContext.singleThreaded(/* seed= */ 7));
-          ByteArrayOutputStream file = new ByteArrayOutputStream();
-          try {
-            VectorIndexFormat.write(built, /* isEmbeddingList= */ true, Channels.newChannel(file));
-          } catch (IOException e) {
-            throw new UncheckedIOException(e);
-          }
-          return VectorIndexFormat.open("i", MemorySegment.ofArray(file.toByteArray()), column);
-        }), _ -> {}));
+    segment.attachIndex(
+        LISTS,
+        LazyIndex.of(
+            segment.openIndex(
+                LISTS,
+                column -> {
+                  VectorIndex built =
+                      VectorIndexBuilder.build(
+                          params,
+                          metric.elementMetric(),
+                          column.elements(DataType.FLOAT_VECTOR),
+                          BuildContext.singleThreaded(/* seed= */ 7));
+                  ByteArrayOutputStream file = new ByteArrayOutputStream();
+                  try {
+                    VectorIndexFormat.write(
+                        built, /* isEmbeddingList= */ true, Channels.newChannel(file));
+                  } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                  }
+                  return VectorIndexFormat.open(
+                      "i", MemorySegment.ofArray(file.toByteArray()), column);
+                }),
+            _ -> {}));
   }
 
   private static List<Set<Integer>> search(

@@ -2,11 +2,11 @@ package io.elanus.engine.segment;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elanus.base.memory.Workspace;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.id.FieldId;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
@@ -177,7 +177,8 @@ class SegmentProperties {
       for (FieldSchema field : schema.fields()) {
         Column column = sealed.column(field.id());
         if (column != null && INDEXED.contains(field.id()) && rng.nextInt(2) == 0) {
-          ScalarIndex index = ScalarIndexBuilder.build(field, column, Map.of(), Workspace.UNTRACKED);
+          ScalarIndex index =
+              ScalarIndexBuilder.build(field, column, Map.of(), Workspace.UNTRACKED);
           sealed.attachScalarIndex("of " + field.name(), field.id(), LazyIndex.of(index, _ -> {}));
         }
       }

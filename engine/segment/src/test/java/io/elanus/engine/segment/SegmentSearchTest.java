@@ -3,7 +3,6 @@ package io.elanus.engine.segment;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.elanus.engine.segment.sealed.LazyIndex;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
@@ -27,6 +26,7 @@ import io.elanus.engine.index.vector.BuildParams;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.segment.format.SegmentWriter;
+import io.elanus.engine.segment.sealed.LazyIndex;
 import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.engine.segment.search.DistinctSearch;
 import io.elanus.engine.segment.search.GroupSearch;
@@ -85,9 +85,18 @@ class SegmentSearchTest {
     BuildParams params =
         IndexParams.parseBuild(
             IndexType.valueOf(type), Map.of("M", "2", "efConstruction", "8", "nlist", "32"));
-    segment.attachIndex(SegmentFixtures.VECTOR, LazyIndex.of(segment.openIndex(SegmentFixtures.VECTOR, vectors ->
-            VectorIndexBuilder.build(
-                params, MetricType.L2, vectors, BuildContext.singleThreaded(/* seed= */ 1))), _ -> {}));
+    segment.attachIndex(
+        SegmentFixtures.VECTOR,
+        LazyIndex.of(
+            segment.openIndex(
+                SegmentFixtures.VECTOR,
+                vectors ->
+                    VectorIndexBuilder.build(
+                        params,
+                        MetricType.L2,
+                        vectors,
+                        BuildContext.singleThreaded(/* seed= */ 1))),
+            _ -> {}));
   }
 
   private static SearchSpec spec(int k) {

@@ -3,7 +3,6 @@ package io.elanus.engine.segment;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import io.elanus.engine.segment.sealed.LazyIndex;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
@@ -20,6 +19,7 @@ import io.elanus.engine.index.vector.BuildParams;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.segment.format.SegmentWriter;
 import io.elanus.engine.segment.growing.GrowingSegment;
+import io.elanus.engine.segment.sealed.LazyIndex;
 import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import java.lang.foreign.ValueLayout;
@@ -253,9 +253,18 @@ class VectorTypesTest {
             isSparse
                 ? BuildParams.sparse()
                 : BuildParams.hnsw(/* m= */ 8, /* efConstruction= */ 20);
-        sealed.attachIndex(VECTOR, LazyIndex.of(sealed.openIndex(VECTOR, vectors ->
-                VectorIndexBuilder.build(
-                    params, MetricType.IP, vectors, BuildContext.singleThreaded(/* seed= */ 1))), _ -> {}));
+        sealed.attachIndex(
+            VECTOR,
+            LazyIndex.of(
+                sealed.openIndex(
+                    VECTOR,
+                    vectors ->
+                        VectorIndexBuilder.build(
+                            params,
+                            MetricType.IP,
+                            vectors,
+                            BuildContext.singleThreaded(/* seed= */ 1))),
+                _ -> {}));
         assertBest(sealed, MetricType.IP, rows, queries);
       }
       growing.release();

@@ -1,10 +1,10 @@
 package io.elanus.bench.index;
 
-import io.elanus.base.memory.Workspace;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.id.FieldId;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
@@ -163,7 +163,11 @@ public final class FilterBench {
       FieldSchema field = benchCase.field;
       long before = System.nanoTime();
       var index =
-          ScalarIndexBuilder.build(field, Objects.requireNonNull(segment.column(field.id())), benchCase.params, Workspace.UNTRACKED);
+          ScalarIndexBuilder.build(
+              field,
+              Objects.requireNonNull(segment.column(field.id())),
+              benchCase.params,
+              Workspace.UNTRACKED);
       long buildNanos = System.nanoTime() - before;
       for (int permille : PERMILLE) {
         String filter = benchCase.filter.apply(permille);

@@ -1,6 +1,5 @@
 package io.elanus.bench.index;
 
-import java.nio.channels.Channels;
 import com.sun.management.OperatingSystemMXBean;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
@@ -22,6 +21,7 @@ import java.io.OutputStream;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.management.ManagementFactory;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;

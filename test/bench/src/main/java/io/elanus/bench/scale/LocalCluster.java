@@ -114,7 +114,9 @@ final class LocalCluster implements AutoCloseable {
 
   static MetaStore open(String etcd, Threads threads) {
     return EtcdMetaStore.open(
-        ConfigBinder.bind(EtcdConfig.class, Settings.of(Map.of("etcd.endpoints", etcd, "etcd.rootPath", "bench"))),
+        ConfigBinder.bind(
+            EtcdConfig.class,
+            Settings.of(Map.of("etcd.endpoints", etcd, "etcd.rootPath", "bench"))),
         threads,
         new Rng(System.nanoTime()));
   }

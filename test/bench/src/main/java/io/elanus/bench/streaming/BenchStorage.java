@@ -1,6 +1,5 @@
 package io.elanus.bench.streaming;
 
-import java.util.Map;
 import io.elanus.adapter.etcd.EtcdConfig;
 import io.elanus.adapter.etcd.EtcdMetaStore;
 import io.elanus.adapter.kafka.KafkaConfig;
@@ -21,6 +20,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 
 /// The storage backends of a benchmark run and the external servers started for them. Closing it
 /// also stops the servers.
@@ -56,9 +56,12 @@ record BenchStorage(OpenStorageBackends backends, List<Closeable> servers)
     EtcdServer etcd = EtcdServer.start(directory);
     KafkaBroker kafka = KafkaBroker.start(Files.createDirectories(directory.resolve("kafka")));
     EtcdConfig meta =
-        ConfigBinder.bind(EtcdConfig.class, Settings.of(Map.of("etcd.endpoints", etcd.endpoint(), "etcd.rootPath", "bench")));
+        ConfigBinder.bind(
+            EtcdConfig.class,
+            Settings.of(Map.of("etcd.endpoints", etcd.endpoint(), "etcd.rootPath", "bench")));
     KafkaConfig log =
-        ConfigBinder.bind(KafkaConfig.class, Settings.of(Map.of("kafka.brokerList", kafka.address())));
+        ConfigBinder.bind(
+            KafkaConfig.class, Settings.of(Map.of("kafka.brokerList", kafka.address())));
     return new BenchStorage(
         new OpenStorageBackends(
             EtcdMetaStore.open(meta, threads, new Rng(1)),

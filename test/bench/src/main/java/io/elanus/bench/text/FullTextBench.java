@@ -1,6 +1,5 @@
 package io.elanus.bench.text;
 
-import io.elanus.engine.index.vector.MinHashParams;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
@@ -13,6 +12,7 @@ import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.VectorIndexBuilder;
 import io.elanus.engine.index.vector.BuildContext;
 import io.elanus.engine.index.vector.BuildParams;
+import io.elanus.engine.index.vector.MinHashParams;
 import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.SparseParams;
 import io.elanus.engine.index.vector.TopK;
@@ -73,7 +73,8 @@ public final class FullTextBench {
     corpus.documents().forEach(column::addString);
     ColumnBatch rows =
         new ColumnBatch(corpus.documents().size(), Map.of(text.id(), column.build()));
-    Column termFrequencies = Objects.requireNonNull(functions.complete(rows, _ -> {}).column(terms.id()));
+    Column termFrequencies =
+        Objects.requireNonNull(functions.complete(rows, _ -> {}).column(terms.id()));
     index =
         VectorIndexBuilder.build(
             BuildParams.sparse(), MetricType.BM25, termFrequencies, BuildContext.singleThreaded(1));
@@ -176,7 +177,19 @@ public final class FullTextBench {
             (float) statistics.averageLength());
     TopK out = new TopK();
     index.search(
-        statistics.applyIdf(termFrequencies), 0, K, new SearchParams(/* ef= */ 0, /* nprobe= */ 0, Float.NaN, Float.NaN, /* refineK= */ 1, scoring, MinHashParams.DEFAULT), null, out);
+        statistics.applyIdf(termFrequencies),
+        0,
+        K,
+        new SearchParams(
+            /* ef= */ 0,
+            /* nprobe= */ 0,
+            Float.NaN,
+            Float.NaN,
+            /* refineK= */ 1,
+            scoring,
+            MinHashParams.DEFAULT),
+        null,
+        out);
     return out;
   }
 

@@ -1,6 +1,5 @@
 package io.elanus.it.crash;
 
-import java.util.Map;
 import io.elanus.adapter.etcd.EtcdConfig;
 import io.elanus.adapter.etcd.EtcdMetaStore;
 import io.elanus.adapter.kafka.KafkaConfig;
@@ -17,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.EnumSet;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -50,11 +50,15 @@ final class ClusterCrashPointIT extends CrashPointSuite {
     storage =
         new OpenStorageBackends(
             EtcdMetaStore.open(
-                ConfigBinder.bind(EtcdConfig.class, Settings.of(Map.of("etcd.endpoints", meta.endpoint(), "etcd.rootPath", "crash"))),
+                ConfigBinder.bind(
+                    EtcdConfig.class,
+                    Settings.of(
+                        Map.of("etcd.endpoints", meta.endpoint(), "etcd.rootPath", "crash"))),
                 storeThreads,
                 new Rng(1)),
             new KafkaWal(
-                ConfigBinder.bind(KafkaConfig.class, Settings.of(Map.of("kafka.brokerList", log.address()))),
+                ConfigBinder.bind(
+                    KafkaConfig.class, Settings.of(Map.of("kafka.brokerList", log.address()))),
                 storeThreads),
             new LocalObjectStore(directory.resolve("objects")));
   }

@@ -75,8 +75,10 @@ public final class FilterCompiler {
   private FilterNode node(Expr expr) {
     return switch (expr) {
       case Expr.Constant(boolean value) -> new LogicNodes.Constant(value);
-      case Expr.And(List<Expr> operands) -> new LogicNodes.And(nodes(operands));
-      case Expr.Or(List<Expr> operands) -> new LogicNodes.Or(nodes(operands));
+      case Expr.And(List<Expr> operands) ->
+          new LogicNodes.Junction(/* isAnd= */ true, nodes(operands));
+      case Expr.Or(List<Expr> operands) ->
+          new LogicNodes.Junction(/* isAnd= */ false, nodes(operands));
       case Expr.Not(Expr operand) -> not(operand);
       case Expr.Compare e ->
           e.field().isJson()

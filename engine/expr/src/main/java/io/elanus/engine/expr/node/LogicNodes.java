@@ -101,11 +101,14 @@ public final class LogicNodes {
     }
   }
 
-  /// Conjunction. Each operand is evaluated only for rows that are not yet false.
-  public static final class And extends FilterNode {
+  /// A conjunction or disjunction. Each operand is evaluated only for the rows that the earlier
+  /// ones have not decided.
+  public static final class Junction extends FilterNode {
+    private final boolean isAnd;
     private final List<FilterNode> operands;
 
-    public And(List<FilterNode> operands) {
+    public Junction(boolean isAnd, List<FilterNode> operands) {
+      this.isAnd = isAnd;
       this.operands = operands;
     }
 
@@ -119,7 +122,7 @@ public final class LogicNodes {
       for (int i = 1; i < operands.size(); i++) {
         long undecided = 0;
         for (int w = 0; w < words; w++) {
-          nextMask[w] = mask[w] & trueOrUnknown[w];
+          nextMask[w] = mask[w] & (isAnd ? trueOrUnknown[w] : ~trueRows[w]);
           undecided |= nextMask[w];
         }
         if (undecided == 0) {
@@ -128,8 +131,9 @@ public final class LogicNodes {
         chunk.checkCancelled();
         operands.get(i).eval(chunk, nextMask, operandTrue, operandTrueOrUnknown);
         for (int w = 0; w < words; w++) {
-          trueRows[w] &= operandTrue[w];
-          trueOrUnknown[w] &= operandTrueOrUnknown[w];
+          // Bits outside nextMask are arbitrary, but cannot change a row that is decided.
+          trueRows[w] = combine(trueRows[w], operandTrue[w]);
+          trueOrUnknown[w] = combine(trueOrUnknown[w], operandTrueOrUnknown[w]);
         }
       }
       chunk.recycle(nextMask);
@@ -137,61 +141,15 @@ public final class LogicNodes {
       chunk.recycle(operandTrueOrUnknown);
     }
 
-    @Override
-    public @Nullable AccessPath plan(IndexPlanner planner, boolean truth) {
-      return truth
-          ? intersection(operands, planner, /* truth= */ true)
-          : union(operands, planner, /* truth= */ false);
-    }
-
-    @Override
-    public int cost() {
-      return totalCost(operands);
-    }
-  }
-
-  /// Disjunction. Each operand is evaluated only for rows that are not yet true.
-  public static final class Or extends FilterNode {
-    private final List<FilterNode> operands;
-
-    public Or(List<FilterNode> operands) {
-      this.operands = operands;
-    }
-
-    @Override
-    public void eval(ChunkCursor chunk, long[] mask, long[] trueRows, long[] trueOrUnknown) {
-      int words = chunk.words();
-      operands.get(0).eval(chunk, mask, trueRows, trueOrUnknown);
-      long[] nextMask = chunk.borrowBitSet();
-      long[] operandTrue = chunk.borrowBitSet();
-      long[] operandTrueOrUnknown = chunk.borrowBitSet();
-      for (int i = 1; i < operands.size(); i++) {
-        long undecided = 0;
-        for (int w = 0; w < words; w++) {
-          nextMask[w] = mask[w] & ~trueRows[w];
-          undecided |= nextMask[w];
-        }
-        if (undecided == 0) {
-          break;
-        }
-        chunk.checkCancelled();
-        operands.get(i).eval(chunk, nextMask, operandTrue, operandTrueOrUnknown);
-        for (int w = 0; w < words; w++) {
-          // Bits outside nextMask are arbitrary, but those rows are already true.
-          trueRows[w] |= operandTrue[w];
-          trueOrUnknown[w] |= operandTrueOrUnknown[w];
-        }
-      }
-      chunk.recycle(nextMask);
-      chunk.recycle(operandTrue);
-      chunk.recycle(operandTrueOrUnknown);
+    private long combine(long left, long right) {
+      return isAnd ? left & right : left | right;
     }
 
     @Override
     public @Nullable AccessPath plan(IndexPlanner planner, boolean truth) {
-      return truth
-          ? union(operands, planner, /* truth= */ true)
-          : intersection(operands, planner, /* truth= */ false);
+      return truth == isAnd
+          ? intersection(operands, planner, truth)
+          : union(operands, planner, truth);
     }
 
     @Override

@@ -46,8 +46,14 @@ public final class ScalarNodes {
             op.holds(Boolean.compare(true, expected)));
       }
       case INT8, INT16, INT32, INT64 -> compareLong(slot, op, longValue(value));
-      case FLOAT32 -> compareFloat(slot, op, (float) value.asDouble());
-      case FLOAT64 -> compareDouble(slot, op, value.asDouble());
+      case FLOAT32 -> {
+        float real = (float) value.asDouble();
+        yield compareReal(slot, op, Math.nextDown(real), real, Math.nextUp(real));
+      }
+      case FLOAT64 -> {
+        double real = value.asDouble();
+        yield compareReal(slot, op, Math.nextDown(real), real, Math.nextUp(real));
+      }
       default -> compareString(slot, op, utf8(value));
     };
   }
@@ -75,37 +81,17 @@ public final class ScalarNodes {
     return new NumberNodes.LongInterval(slot, low, high, inverted);
   }
 
-  private static FilterNode compareDouble(int slot, CompareOp op, double value) {
+  /// Creates the node for a `value` whose neighbors in the column's type are `below` and `above`.
+  private static FilterNode compareReal(
+      int slot, CompareOp op, double below, double value, double above) {
     double infinity = Double.POSITIVE_INFINITY;
     if ((op == CompareOp.LT && value == -infinity) || (op == CompareOp.GT && value == infinity)) {
       return new NumberNodes.RealInterval(slot, infinity, -infinity, /* inverted= */ false);
     }
     return switch (op) {
-      case LT ->
-          new NumberNodes.RealInterval(
-              slot, -infinity, Math.nextDown(value), /* inverted= */ false);
+      case LT -> new NumberNodes.RealInterval(slot, -infinity, below, /* inverted= */ false);
       case LE -> new NumberNodes.RealInterval(slot, -infinity, value, /* inverted= */ false);
-      case GT ->
-          new NumberNodes.RealInterval(slot, Math.nextUp(value), infinity, /* inverted= */ false);
-      case GE -> new NumberNodes.RealInterval(slot, value, infinity, /* inverted= */ false);
-      case EQ -> new NumberNodes.RealInterval(slot, value, value, /* inverted= */ false);
-      case NE -> new NumberNodes.RealInterval(slot, value, value, /* inverted= */ true);
-    };
-  }
-
-  /// Reads like [#compareDouble], but `nextUp` and `nextDown` step to the adjacent float.
-  private static FilterNode compareFloat(int slot, CompareOp op, float value) {
-    double infinity = Double.POSITIVE_INFINITY;
-    if ((op == CompareOp.LT && value == -infinity) || (op == CompareOp.GT && value == infinity)) {
-      return new NumberNodes.RealInterval(slot, infinity, -infinity, /* inverted= */ false);
-    }
-    return switch (op) {
-      case LT ->
-          new NumberNodes.RealInterval(
-              slot, -infinity, Math.nextDown(value), /* inverted= */ false);
-      case LE -> new NumberNodes.RealInterval(slot, -infinity, value, /* inverted= */ false);
-      case GT ->
-          new NumberNodes.RealInterval(slot, Math.nextUp(value), infinity, /* inverted= */ false);
+      case GT -> new NumberNodes.RealInterval(slot, above, infinity, /* inverted= */ false);
       case GE -> new NumberNodes.RealInterval(slot, value, infinity, /* inverted= */ false);
       case EQ -> new NumberNodes.RealInterval(slot, value, value, /* inverted= */ false);
       case NE -> new NumberNodes.RealInterval(slot, value, value, /* inverted= */ true);
@@ -149,7 +135,8 @@ public final class ScalarNodes {
               /* inverted= */ false);
     }
     if (type.isFloating()) {
-      return new LogicNodes.And(
+      return new LogicNodes.Junction(
+          /* isAnd= */ true,
           List.of(
               compare(slot, type, e.lowerIncluded() ? CompareOp.GE : CompareOp.GT, e.lower()),
               compare(slot, type, e.upperIncluded() ? CompareOp.LE : CompareOp.LT, e.upper())));

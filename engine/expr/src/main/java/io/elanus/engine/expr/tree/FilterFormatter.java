@@ -195,6 +195,17 @@ public final class FilterFormatter {
   }
 
   private FilterFormatter value(Value value) {
+    appendLiteral(out, value);
+    return this;
+  }
+
+  private FilterFormatter text(String text) {
+    appendQuoted(out, text);
+    return this;
+  }
+
+  /// Appends the literal of a value. Throws as [#of] does.
+  public static void appendLiteral(StringBuilder out, Value value) {
     switch (value) {
       case Value.Bool(boolean v) -> out.append(v);
       case Value.Int(long v) -> out.append(v);
@@ -204,22 +215,22 @@ public final class FilterFormatter {
         }
         out.append(v);
       }
-      case Value.Text(String v) -> text(v);
+      case Value.Text(String v) -> appendQuoted(out, v);
       case Value.ListOf(List<Value> elements) -> {
         out.append('[');
         for (int i = 0; i < elements.size(); i++) {
           if (i > 0) {
-            out.append(", ");
+            out.append(',');
           }
-          value(elements.get(i));
+          appendLiteral(out, elements.get(i));
         }
         out.append(']');
       }
     }
-    return this;
   }
 
-  private FilterFormatter text(String text) {
+  /// Appends a string literal.
+  public static void appendQuoted(StringBuilder out, String text) {
     out.append('"');
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);
@@ -228,10 +239,10 @@ public final class FilterFormatter {
         case '\\' -> out.append("\\\\");
         case '\n' -> out.append("\\n");
         case '\r' -> out.append("\\r");
+        case '\t' -> out.append("\\t");
         default -> out.append(c);
       }
     }
     out.append('"');
-    return this;
   }
 }

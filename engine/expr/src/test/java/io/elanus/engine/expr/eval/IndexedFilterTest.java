@@ -2,10 +2,10 @@ package io.elanus.engine.expr.eval;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elanus.base.memory.Workspace;
 import io.elanus.base.column.ArrayRows;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.id.FieldId;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
@@ -33,7 +33,11 @@ final class IndexedFilterTest {
       all.put(
           field.id(),
           List.of(
-              ScalarIndexBuilder.build(field, Objects.requireNonNull(batch.column(field.id())), Map.of(), Workspace.UNTRACKED)));
+              ScalarIndexBuilder.build(
+                  field,
+                  Objects.requireNonNull(batch.column(field.id())),
+                  Map.of(),
+                  Workspace.UNTRACKED)));
     }
     return new IndexedSource(batch, all);
   }

@@ -1,9 +1,9 @@
 package io.elanus.engine.expr.eval;
 
-import io.elanus.base.memory.Workspace;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.id.FieldId;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
@@ -35,7 +35,9 @@ record IndexedSource(ColumnBatch batch, Map<FieldId, List<ScalarIndex>> indexesB
       }
       List<ScalarIndex> indexes = new ArrayList<>();
       for (int n = field.type() == DataType.JSON ? 3 : 1; n > 0; n--) {
-        indexes.add(ScalarIndexBuilder.build(field, column, params(field.type(), rng), Workspace.UNTRACKED));
+        indexes.add(
+            ScalarIndexBuilder.build(
+                field, column, params(field.type(), rng), Workspace.UNTRACKED));
       }
       indexesByField.put(field.id(), indexes);
     }

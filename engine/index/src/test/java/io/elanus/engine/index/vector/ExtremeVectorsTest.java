@@ -3,7 +3,6 @@ package io.elanus.engine.index.vector;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import java.nio.channels.Channels;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.schema.DataType;
@@ -18,6 +17,7 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.channels.Channels;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -93,11 +93,14 @@ class ExtremeVectorsTest {
             "refine",
             "true");
     ByteArrayOutputStream file = new ByteArrayOutputStream();
-    VectorIndexFormat.write(VectorIndexBuilder.build(
+    VectorIndexFormat.write(
+        VectorIndexBuilder.build(
             IndexParams.parseBuild(type, params),
             metric,
             vectors,
-            BuildContext.singleThreaded(/* seed= */ 1)), /* isEmbeddingList= */ false, Channels.newChannel(file));
+            BuildContext.singleThreaded(/* seed= */ 1)),
+        /* isEmbeddingList= */ false,
+        Channels.newChannel(file));
     return VectorIndexFormat.open("index", MemorySegment.ofArray(file.toByteArray()), vectors);
   }
 

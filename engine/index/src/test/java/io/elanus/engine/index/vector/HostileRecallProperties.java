@@ -97,7 +97,8 @@ class HostileRecallProperties {
   void hnsw(MetricType metric) {
     HostileVectors data = HostileVectors.mixed(SEED, 20_000);
     VectorIndex index = build(IndexType.HNSW, metric, data);
-    Map<String, Double> recalls = data.recall(index, /* k= */ 10, SearchParams.DEFAULT.withEf(64), null);
+    Map<String, Double> recalls =
+        data.recall(index, /* k= */ 10, SearchParams.DEFAULT.withEf(64), null);
     // These queries have hundreds of almost equally good hits, which a fixed ef cannot all visit.
     // Their recall varies with the seed, which the long tier draws anew.
     assertThat(List.of(recalls.remove("nested"), recalls.remove("outliers")))

@@ -120,7 +120,8 @@ class QuantizedIndexProperties {
     List<List<Integer>> hits = new ArrayList<>();
     TopK out = new TopK();
     for (float[] query : queries.rows) {
-      index.search(TestVectors.column(query), 0, /* k= */ 5, SearchParams.DEFAULT.withEf(5), null, out);
+      index.search(
+          TestVectors.column(query), 0, /* k= */ 5, SearchParams.DEFAULT.withEf(5), null, out);
       hits.add(TestVectors.rowsOf(out));
     }
     return hits;

@@ -125,7 +125,12 @@ class VectorIndexProperties {
         TopK out = new TopK();
         for (float[] query : all.slice(20_000, 20_020).rows) {
           index.search(
-              TestVectors.column(query), 0, /* k= */ 10, SearchParams.DEFAULT.withEf(16), filter, out);
+              TestVectors.column(query),
+              0,
+              /* k= */ 10,
+              SearchParams.DEFAULT.withEf(16),
+              filter,
+              out);
           assertThat(TestVectors.rowsOf(out)).allMatch(filter::contains).doesNotHaveDuplicates();
           assertThat(out.size())
               .as("%s fraction %s", buildParams.type(), selectivity)
@@ -155,7 +160,12 @@ class VectorIndexProperties {
       filters.forEach((name, filter) -> {
         double recall =
             TestVectors.recall(
-                index, base, all.slice(40_000, 40_030), /* k= */ 10, SearchParams.DEFAULT.withEf(64), filter);
+                index,
+                base,
+                all.slice(40_000, 40_030),
+                /* k= */ 10,
+                SearchParams.DEFAULT.withEf(64),
+                filter);
         assertThat(recall).as("%s, %s", buildParams.type(), name).isGreaterThan(0.95);
       });
     }
@@ -316,7 +326,10 @@ class VectorIndexProperties {
         outs[i] = new TopK();
       }
       TopK single = new TopK();
-      for (SearchParams params : List.of(highRecallParams(), new SearchParams(/* ef= */ 0, /* nprobe= */ 2, Float.NaN, Float.NaN))) {
+      for (SearchParams params :
+          List.of(
+              highRecallParams(),
+              new SearchParams(/* ef= */ 0, /* nprobe= */ 2, Float.NaN, Float.NaN))) {
         for (RowSet accepted : new RowSet[] {null, filter}) {
           index.searchAll(queries, 0, 100, 10, params, accepted, outs);
           for (int i = 0; i < outs.length; i++) {

@@ -1,17 +1,13 @@
 package io.elanus.engine.log.embedded;
 
-import io.elanus.base.error.DbException;
 import io.elanus.base.fs.FileHandle;
 import io.elanus.base.id.MessageId;
 import io.elanus.engine.log.WalErrors;
 import io.elanus.engine.log.WalReader;
 import io.elanus.engine.log.WalRecord;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /// Reads the durable records of a [SegmentedLog] sequentially and verifies their checksums.

@@ -16,7 +16,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /// Verifies every record of a closed log without changing it, and builds a new log from the intact
@@ -234,7 +233,8 @@ public final class LogSalvage {
       if (!scanner.skipDamage(bytes, /* origin= */ 0, isEndUnknown || next <= lastDurable)) {
         return;
       }
-      problems.add("%s is corrupt at offset %d: %s".formatted(path, to, lostUpTo(scanner.sequence())));
+      problems.add(
+          "%s is corrupt at offset %d: %s".formatted(path, to, lostUpTo(scanner.sequence())));
       skipTo(scanner.sequence());
     }
   }
@@ -286,7 +286,8 @@ public final class LogSalvage {
             origin);
     try {
       for (Extent extent : extents) {
-        RecordScanner scanner = new RecordScanner(extent.salt(), extent.from(), extent.firstSequence());
+        RecordScanner scanner =
+            new RecordScanner(extent.salt(), extent.from(), extent.firstSequence());
         List<WalRecord> records =
             scanner.scan(read(extent.file(), () -> {}), /* origin= */ 0, extent.to());
         // The copy gets new checksums, which must not cover up a read that differs from the first.

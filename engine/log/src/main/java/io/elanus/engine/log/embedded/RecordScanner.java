@@ -44,9 +44,12 @@ final class RecordScanner {
   ///
   /// @param bytes the file from the offset `origin`, which the records share
   List<WalRecord> scan(byte[] bytes, long origin, long end) {
-    ByteBuffer in = RecordFrame.littleEndian(bytes).limit((int) Math.min(bytes.length, end - origin));
+    ByteBuffer in =
+        RecordFrame.littleEndian(bytes).limit((int) Math.min(bytes.length, end - origin));
     List<WalRecord> records = new ArrayList<>();
-    for (int at = (int) (offset - origin); isIntact(in, at, sequence); at = (int) (offset - origin)) {
+    for (int at = (int) (offset - origin);
+        isIntact(in, at, sequence);
+        at = (int) (offset - origin)) {
       int length = RecordFrame.length(in, at);
       records.add(
           new WalRecord(new MessageId(sequence++), bytes, at + RecordFrame.HEADER_BYTES, length));
@@ -64,7 +67,8 @@ final class RecordScanner {
   }
 
   /// Moves from an invalid record to the next intact one, and returns whether there is one. Unless
-  /// the invalid record `isDurable`, only a record of a later fsync counts, which proves that it was.
+  /// the invalid record `isDurable`, only a record of a later fsync counts, which proves that it
+  /// was.
   ///
   /// @param bytes the file from the offset `origin`
   boolean skipDamage(byte[] bytes, long origin, boolean isDurable) {
@@ -124,7 +128,8 @@ final class RecordScanner {
       hasRead = !end.read(file, segment, size, RECOVERY_CHUNK_BYTES).isEmpty();
     }
     long offset = end.offset;
-    String problem = (offset == size ? "the file ends before" : "corrupt") + " record " + end.sequence;
+    String problem =
+        (offset == size ? "the file ends before" : "corrupt") + " record " + end.sequence;
     if (end.sequence <= lastDurable) {
       throw WalErrors.corrupt(
           name, offset, problem + ", but records up to " + lastDurable + " were durable");

@@ -1,7 +1,5 @@
 package io.elanus.engine.segment.format;
 
-import java.lang.foreign.MemorySegment;
-import io.elanus.base.memory.BlockChecksums;
 import io.elanus.base.bytes.ByteReader;
 import io.elanus.base.bytes.ByteSource;
 import io.elanus.base.bytes.Sha256;
@@ -9,17 +7,17 @@ import io.elanus.base.column.ContentSummary;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.fs.OsError;
+import io.elanus.base.memory.BlockChecksums;
 import io.elanus.engine.expr.index.ScalarIndexFormat;
 import io.elanus.engine.index.vector.spi.IndexFileReader;
 import io.elanus.engine.segment.format.SegmentManifest.FileEntry;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.storage.object.ObjectVerifier;
+import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.IntBuffer;
-import java.util.Iterator;
 import java.util.function.LongConsumer;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /// Verifies the objects of a store by range reads, which bypass the block cache and memory

@@ -1,9 +1,9 @@
 package io.elanus.engine.segment.format;
 
-import io.elanus.base.memory.Canary;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.memory.BlockChecksums;
+import io.elanus.base.memory.Canary;
 import io.elanus.base.memory.PagedMemory;
 import io.elanus.engine.segment.format.SegmentManifest.FileEntry;
 import java.lang.foreign.MemorySegment;
@@ -11,7 +11,6 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.IntFunction;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

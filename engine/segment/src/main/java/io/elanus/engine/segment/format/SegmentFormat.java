@@ -1,11 +1,11 @@
 package io.elanus.engine.segment.format;
 
-import java.util.function.IntUnaryOperator;
-import java.util.function.IntFunction;
-import java.lang.foreign.MemorySegment;
-import io.elanus.base.memory.BlockChecksums;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.FieldId;
+import io.elanus.base.memory.BlockChecksums;
+import java.lang.foreign.MemorySegment;
+import java.util.function.IntFunction;
+import java.util.function.IntUnaryOperator;
 
 /// The file names and constants of the segment format.
 ///
@@ -66,10 +66,13 @@ public final class SegmentFormat {
 
   private SegmentFormat() {}
 
-  /// Divides bytes of a file, which start at `offset` of its object, into blocks. These are numbered
-  /// from the start of `bytes`.
+  /// Divides bytes of a file, which start at `offset` of its object, into blocks. These are
+  /// numbered from the start of `bytes`.
   static BlockChecksums blocksOf(
-      MemorySegment bytes, long offset, IntUnaryOperator expected, IntFunction<DbException> mismatch) {
+      MemorySegment bytes,
+      long offset,
+      IntUnaryOperator expected,
+      IntFunction<DbException> mismatch) {
     return new BlockChecksums(bytes, BLOCK_BYTES, (int) (offset % BLOCK_BYTES), expected, mismatch);
   }
 

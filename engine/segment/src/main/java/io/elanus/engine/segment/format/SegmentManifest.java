@@ -1,10 +1,10 @@
 package io.elanus.engine.segment.format;
 
-import io.elanus.base.error.ErrorCode;
 import io.elanus.base.bytes.ByteReader;
 import io.elanus.base.bytes.ByteWriter;
 import io.elanus.base.column.ContentSummary;
 import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.FormatErrors;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
@@ -23,8 +23,7 @@ import java.util.zip.CRC32C;
 /// - Magic `ELSM` i32, version i32, rows varint, schema version varint, minTs i64, maxTs i64, key
 ///   field varint, the constant 1 u8, file count varint.
 /// - Per file: name string, field varint, type u8, dim varint, size varint, four pairs of section
-///   offset and length varints, table offset varint, the constant 1 u8, the table's CRC32C
-///   i32.
+///   offset and length varints, table offset varint, the constant 1 u8, the table's CRC32C i32.
 /// - The source time i64, unless it is 0.
 /// - The CRC32C of all preceding bytes, i32.
 ///
@@ -217,13 +216,7 @@ public record SegmentManifest(
       files.add(readFile(key, in, offset));
     }
     return new SegmentManifest(
-        rows,
-        schemaVersion,
-        minTs,
-        maxTs,
-        keyField,
-        files,
-        in.remaining() == 0 ? 0 : in.i64());
+        rows, schemaVersion, minTs, maxTs, keyField, files, in.remaining() == 0 ? 0 : in.i64());
   }
 
   private static FileEntry readFile(String key, ByteReader in, long offset) {

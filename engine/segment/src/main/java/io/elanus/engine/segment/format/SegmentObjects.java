@@ -3,7 +3,6 @@ package io.elanus.engine.segment.format;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.engine.storage.object.ObjectReader;
-import java.lang.foreign.MemorySegment;
 
 /// Reads a segment's objects and converts storage failures to SEGMENT_LOAD_FAILED errors that name
 /// the object.

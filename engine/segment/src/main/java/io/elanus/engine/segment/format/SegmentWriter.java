@@ -163,13 +163,7 @@ public final class SegmentWriter {
     }
     SegmentManifest manifest =
         new SegmentManifest(
-            rows,
-            version,
-            min,
-            max,
-            schema.primaryKey().id(),
-            files,
-            /* sourceTimeMs= */ 0);
+            rows, version, min, max, schema.primaryKey().id(), files, /* sourceTimeMs= */ 0);
     int manifestBytes = write(store, path, manifest);
     return new SegmentStats(
         rows,

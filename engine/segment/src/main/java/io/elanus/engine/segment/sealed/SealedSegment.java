@@ -14,7 +14,6 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.MetricType;
-import io.elanus.base.time.HybridTs;
 import io.elanus.engine.expr.eval.GroupKey;
 import io.elanus.engine.expr.index.ScalarIndex;
 import io.elanus.engine.expr.plan.IndexPlan;

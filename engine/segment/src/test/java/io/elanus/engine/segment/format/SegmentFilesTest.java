@@ -3,8 +3,6 @@ package io.elanus.engine.segment.format;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.elanus.engine.storage.object.ObjectVerifier;
-import io.elanus.base.bytes.ByteWriter;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
@@ -29,6 +27,7 @@ import io.elanus.engine.storage.object.LocalObjectStore;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.engine.storage.object.ObjectVerifier;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
@@ -339,7 +338,8 @@ class SegmentFilesTest {
     for (ThrowingCallable call :
         List.<ThrowingCallable>of(
             () -> SealedSegment.open(store, PATH),
-            () -> new ChecksumVerifier(store).isIntact(ObjectVerifier.Format.SEGMENT, PATH, null))) {
+            () ->
+                new ChecksumVerifier(store).isIntact(ObjectVerifier.Format.SEGMENT, PATH, null))) {
       assertThatThrownBy(call)
           .isInstanceOfSatisfying(
               DbException.class,
@@ -355,10 +355,24 @@ class SegmentFilesTest {
     files.replaceAll(file ->
         file.name().equals(name)
             ? new SegmentManifest.FileEntry(
-                name, file.field(), file.type(), file.dim(), file.sizeBytes(), file.sections(), tableOffset, tableChecksum)
+                name,
+                file.field(),
+                file.type(),
+                file.dim(),
+                file.sizeBytes(),
+                file.sections(),
+                tableOffset,
+                tableChecksum)
             : file);
     var manifest =
-        new SegmentManifest(old.rows(), old.schemaVersion(), old.minTs(), old.maxTs(), old.keyField(), files, /* sourceTimeMs= */ 0);
+        new SegmentManifest(
+            old.rows(),
+            old.schemaVersion(),
+            old.minTs(),
+            old.maxTs(),
+            old.keyField(),
+            files,
+            /* sourceTimeMs= */ 0);
     store.put(PATH + "/manifest", manifest.encode());
   }
 
@@ -405,7 +419,11 @@ class SegmentFilesTest {
           ByteBuffer.wrap(bytes)
               .order(ByteOrder.LITTLE_ENDIAN)
               .putInt(table, checksum(bytes, offset, firstBlockEnd));
-          replaceEntry(store, name, entry.tableOffset(), checksum(bytes, table, offset + (int) entry.sizeBytes()));
+          replaceEntry(
+              store,
+              name,
+              entry.tableOffset(),
+              checksum(bytes, table, offset + (int) entry.sizeBytes()));
         }
       }
       store.put(COMPOUND, bytes);

@@ -117,7 +117,11 @@ class InterimIndexesTest {
     List<Integer> expected = search(segment, spec);
     long withPostings = segment.memoryBytes();
 
-    segment.attachIndex(VECTOR, LazyIndex.of(segment.openIndex(VECTOR, vectors -> VectorIndexBuilder.exact(vectors, MetricType.IP)), _ -> {}));
+    segment.attachIndex(
+        VECTOR,
+        LazyIndex.of(
+            segment.openIndex(VECTOR, vectors -> VectorIndexBuilder.exact(vectors, MetricType.IP)),
+            _ -> {}));
 
     assertThat(search(segment, spec)).isEqualTo(expected);
     assertThat(segment.memoryBytes()).isLessThan(withPostings);

@@ -2,7 +2,6 @@ package io.elanus.engine.segment.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elanus.engine.segment.sealed.LazyIndex;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
@@ -20,6 +19,7 @@ import io.elanus.engine.segment.SegmentFixtures;
 import io.elanus.engine.segment.Selection;
 import io.elanus.engine.segment.format.SegmentWriter;
 import io.elanus.engine.segment.growing.GrowingSegment;
+import io.elanus.engine.segment.sealed.LazyIndex;
 import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.testkit.Seeds;
@@ -224,12 +224,18 @@ class GroupSearchProperties {
       rows.add(new SegmentFixtures.Row(i, vector, group, "", 0, null));
     }
     SealedSegment sealed = seal(rows);
-    sealed.attachIndex(SegmentFixtures.VECTOR, LazyIndex.of(sealed.openIndex(SegmentFixtures.VECTOR, vectors ->
-            VectorIndexBuilder.build(
-                BuildParams.hnsw(/* m= */ 8, /* efConstruction= */ 60),
-                MetricType.L2,
-                vectors,
-                BuildContext.singleThreaded(/* seed= */ 1))), _ -> {}));
+    sealed.attachIndex(
+        SegmentFixtures.VECTOR,
+        LazyIndex.of(
+            sealed.openIndex(
+                SegmentFixtures.VECTOR,
+                vectors ->
+                    VectorIndexBuilder.build(
+                        BuildParams.hnsw(/* m= */ 8, /* efConstruction= */ 60),
+                        MetricType.L2,
+                        vectors,
+                        BuildContext.singleThreaded(/* seed= */ 1))),
+            _ -> {}));
     SearchSpec spec =
         new SearchSpec(
                 SegmentFixtures.VECTOR,

@@ -123,7 +123,9 @@ public final class CacheSession implements ObjectReader {
   /// Removes the objects of this session whose key starts with `prefix` from the cache, because
   /// they may be corrupt.
   public void discard(String prefix) {
-    keys.stream().filter(key -> key.startsWith(prefix)).forEach(key -> cache.discard(key, identity));
+    keys.stream()
+        .filter(key -> key.startsWith(prefix))
+        .forEach(key -> cache.discard(key, identity));
     announced.clear();
   }
 

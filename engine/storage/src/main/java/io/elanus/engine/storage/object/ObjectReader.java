@@ -1,8 +1,8 @@
 package io.elanus.engine.storage.object;
 
-import java.util.function.BooleanSupplier;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /// Reads immutable objects, either from an [ObjectStore] or through a cache. Methods block, and

@@ -3,7 +3,6 @@ package io.elanus.engine.storage.cache;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.nio.file.attribute.FileTime;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -28,6 +27,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -323,7 +323,8 @@ class BlockCacheTest {
     assertThat(cache.stats().requests()).isEqualTo(requests);
   }
 
-  /// Changes the modification time, which a write within one tick of the file system's clock does not.
+  /// Changes the modification time, which a write within one tick of the file system's clock does
+  /// not.
   private static void touch(Path file) throws IOException {
     Files.setLastModifiedTime(file, FileTime.fromMillis(1000));
   }

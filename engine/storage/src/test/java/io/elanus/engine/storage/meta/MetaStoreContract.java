@@ -233,7 +233,8 @@ public abstract class MetaStoreContract {
   void transactionsInFlightSeeThoseBeforeThem() {
     var first = store.txn(Txn.builder().ifAbsent("a").put("a", bytes("1")).build());
     var second = store.txn(Txn.builder().ifAbsent("a").put("a", bytes("2")).build());
-    var third = store.txn(Txn.builder().when(new Compare.Value("a", bytes("1"))).delete("a").build());
+    var third =
+        store.txn(Txn.builder().when(new Compare.Value("a", bytes("1"))).delete("a").build());
     var fourth = store.txn(Txn.builder().ifAbsent("a").put("a", bytes("4")).build());
 
     assertThat(await(first).succeeded()).isTrue();
@@ -306,8 +307,7 @@ public abstract class MetaStoreContract {
     assertThat(keys(KeyRange.prefix("a"))).containsExactly("a", "a\0", "a\u0001", "aa");
     assertThat(keys(KeyRange.prefix("\uD7FF"))).containsExactly("\uD7FF");
     assertThat(keys(KeyRange.prefix("\uDBFF\uDFFF"))).containsExactly("\uDBFF\uDFFF");
-    assertThat(keys(new KeyRange("aa", "\uE000")))
-        .containsExactly("aa", "b", "\u00E9", "\uD7FF");
+    assertThat(keys(new KeyRange("aa", "\uE000"))).containsExactly("aa", "b", "\u00E9", "\uD7FF");
     assertThat(keys(KeyRange.single("a"))).containsExactly("a");
   }
 

@@ -80,7 +80,8 @@ class MinHashFunctionTest {
     texts.addNull();
     texts.addString("");
 
-    ColumnBatch rows = functions.complete(new ColumnBatch(3, Map.of(TEXT.id(), texts.build())), _ -> {});
+    ColumnBatch rows =
+        functions.complete(new ColumnBatch(3, Map.of(TEXT.id(), texts.build())), _ -> {});
     Column signatures = Objects.requireNonNull(rows.column(SIGNATURE.id()));
 
     assertThat(signature(signatures, 0))

@@ -71,8 +71,10 @@ class TextFunctionsTest {
 
   private static Column computed(TextFunctions functions, Column languages, Column texts) {
     ColumnBatch rows =
-        functions.complete(new ColumnBatch(
-                texts.rows(), Map.of(LANGUAGE.id(), languages, new FieldId(101), texts)), _ -> {});
+        functions.complete(
+            new ColumnBatch(
+                texts.rows(), Map.of(LANGUAGE.id(), languages, new FieldId(101), texts)),
+            _ -> {});
     return Objects.requireNonNull(rows.column(TERMS.id()));
   }
 

@@ -2,10 +2,8 @@ package io.elanus.role.coord.broadcast;
 
 import io.elanus.base.id.BroadcastId;
 import io.elanus.base.id.MessageId;
-import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
-import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.context.FencedStore;
 import io.elanus.wire.message.WalMessage;
@@ -13,7 +11,6 @@ import io.elanus.wire.service.Done;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /// Records which copies of each broadcast are acknowledged (rules B-13, B-31). A *copy* is the
 /// broadcast's message on one of its target VChannels.

@@ -5,7 +5,6 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.BroadcastId;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.MessageId;
-import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Scheduler;
@@ -302,10 +301,6 @@ public final class Broadcaster implements AutoCloseable {
       return CompletableFuture.failedFuture(
           DbException.invalid("acknowledged message has no broadcast header"));
     }
-    return submitAck(() -> acks.ack(header.id(), message, position));
-  }
-
-  private CompletableFuture<Done> submitAck(Supplier<CompletableFuture<Done>> ack) {
     return submit(() -> {
       // Before recovery the task would look finished, and the acknowledgement would be lost.
       if (stopped || !recovered) {
@@ -315,7 +310,7 @@ public final class Broadcaster implements AutoCloseable {
                 : DbException.withMessagePrefix(ErrorCode.SERVICE_NOT_READY, "broadcaster"));
       }
       try {
-        return ack.get();
+        return acks.ack(header.id(), message, position);
       } catch (RuntimeException e) {
         return CompletableFuture.failedFuture(DbException.invalid(String.valueOf(e.getMessage())));
       }

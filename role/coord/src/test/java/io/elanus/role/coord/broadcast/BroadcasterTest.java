@@ -766,7 +766,9 @@ class BroadcasterTest {
   /// Returns a message with a cluster-scoped idempotency key, which is encoded as
   /// `1:0:<clientKey>`.
   private static BroadcastMessage keyed(String name, String clientKey) {
-    return message(name).withProperties(Map.of(MessageHeader.IDEMPOTENCY_KEY, IdempotencyKey.inCluster(clientKey).encoded()));
+    return message(name)
+        .withProperties(
+            Map.of(MessageHeader.IDEMPOTENCY_KEY, IdempotencyKey.inCluster(clientKey).encoded()));
   }
 
   @Test

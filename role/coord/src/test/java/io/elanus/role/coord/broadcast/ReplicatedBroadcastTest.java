@@ -6,15 +6,15 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.elanus.wire.message.MessageHeader;
-import java.util.Map;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.wire.message.LockPattern;
+import io.elanus.wire.message.MessageHeader;
 import io.elanus.wire.message.WalMessage;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -58,7 +58,9 @@ class ReplicatedBroadcastTest {
   }
 
   private static BroadcastMessage keyed(String name, String key) {
-    return message(name).withProperties(Map.of(MessageHeader.IDEMPOTENCY_KEY, IdempotencyKey.inCluster(key).encoded()));
+    return message(name)
+        .withProperties(
+            Map.of(MessageHeader.IDEMPOTENCY_KEY, IdempotencyKey.inCluster(key).encoded()));
   }
 
   @Test

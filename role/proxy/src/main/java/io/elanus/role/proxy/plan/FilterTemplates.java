@@ -1,6 +1,6 @@
 package io.elanus.role.proxy.plan;
 
-import io.elanus.base.error.DbException;
+import io.elanus.engine.expr.tree.FilterFormatter;
 import io.elanus.engine.expr.tree.Value;
 import io.elanus.role.proxy.api.TemplateArgument;
 import java.util.ArrayList;
@@ -57,7 +57,7 @@ final class FilterTemplates {
           out.append(c);
           i++;
         } else {
-          appendLiteral(out, value);
+          FilterFormatter.appendLiteral(out, value);
           i = end + 1;
         }
       } else {
@@ -76,45 +76,5 @@ final class FilterTemplates {
       i += filter.charAt(i) == '\\' ? 2 : 1;
     }
     return Math.min(filter.length(), i + 1);
-  }
-
-  private static void appendLiteral(StringBuilder out, Value value) {
-    switch (value) {
-      case Value.Bool(boolean v) -> out.append(v);
-      case Value.Int(long v) -> out.append(v);
-      case Value.Real(double v) -> {
-        if (Double.isNaN(v) || Double.isInfinite(v)) {
-          throw DbException.invalid("template value " + v + " is not a number");
-        }
-        out.append(v);
-      }
-      case Value.Text(String v) -> appendQuoted(out, v);
-      case Value.ListOf(List<Value> elements) -> {
-        out.append('[');
-        for (int i = 0; i < elements.size(); i++) {
-          if (i > 0) {
-            out.append(',');
-          }
-          appendLiteral(out, elements.get(i));
-        }
-        out.append(']');
-      }
-    }
-  }
-
-  static void appendQuoted(StringBuilder out, String text) {
-    out.append('"');
-    for (int i = 0; i < text.length(); i++) {
-      char c = text.charAt(i);
-      switch (c) {
-        case '"' -> out.append("\\\"");
-        case '\\' -> out.append("\\\\");
-        case '\n' -> out.append("\\n");
-        case '\r' -> out.append("\\r");
-        case '\t' -> out.append("\\t");
-        default -> out.append(c);
-      }
-    }
-    out.append('"');
   }
 }

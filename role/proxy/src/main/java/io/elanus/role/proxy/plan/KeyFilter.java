@@ -2,6 +2,7 @@ package io.elanus.role.proxy.plan;
 
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.engine.expr.tree.FilterFormatter;
 
 /// Builds filter expressions that select rows by primary key.
 public final class KeyFilter {
@@ -24,7 +25,7 @@ public final class KeyFilter {
           if (i > 0) {
             out.append(',');
           }
-          FilterTemplates.appendQuoted(out, values[i]);
+          FilterFormatter.appendQuoted(out, values[i]);
         }
       }
     }

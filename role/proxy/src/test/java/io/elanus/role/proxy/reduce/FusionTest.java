@@ -62,9 +62,13 @@ class FusionTest {
   @Test
   void sumsReciprocalRanks() {
     RankedRows fused =
-        Fusion.fuse(List.of(
+        Fusion.fuse(
+            List.of(
                 input(MetricType.L2, keys(1, 2, 3), 0.1f, 0.2f, 0.3f),
-                input(MetricType.IP, keys(3, 1), 9f, 8f)), new Fusion.Scorer.Rrf(60), /* nq= */ 1, new Fusion.Page(/* offset= */ 0, /* limit= */ 10, /* grouping= */ null));
+                input(MetricType.IP, keys(3, 1), 9f, 8f)),
+            new Fusion.Scorer.Rrf(60),
+            /* nq= */ 1,
+            new Fusion.Page(/* offset= */ 0, /* limit= */ 10, /* grouping= */ null));
 
     assertThat(fused.keys()).isEqualTo(PrimaryKeys.of(1L, 3L, 2L));
     assertThat(fused.scores()[0]).isCloseTo((float) (1.0 / 61 + 1.0 / 62), within(1e-7f));
@@ -76,8 +80,12 @@ class FusionTest {
   @Test
   void breaksTiesByKeyAndAppliesOffset() {
     RankedRows fused =
-        Fusion.fuse(List.of(
-                input(MetricType.IP, keys(5, 9), 2f, 1f), input(MetricType.IP, keys(9, 5), 2f, 1f)), new Fusion.Scorer.Rrf(60), /* nq= */ 1, new Fusion.Page(/* offset= */ 1, /* limit= */ 1, /* grouping= */ null));
+        Fusion.fuse(
+            List.of(
+                input(MetricType.IP, keys(5, 9), 2f, 1f), input(MetricType.IP, keys(9, 5), 2f, 1f)),
+            new Fusion.Scorer.Rrf(60),
+            /* nq= */ 1,
+            new Fusion.Page(/* offset= */ 1, /* limit= */ 1, /* grouping= */ null));
 
     assertThat(fused.counts()).containsExactly(1);
     assertThat(fused.keys()).isEqualTo(PrimaryKeys.of(9L));
@@ -87,8 +95,12 @@ class FusionTest {
   @Test
   void weighsRawScoresInTheDirectionOfTheMetric() {
     RankedRows fused =
-        Fusion.fuse(List.of(
-                input(MetricType.L2, keys(1, 2), 1f, 2f), input(MetricType.L2, keys(2, 1), 1f, 4f)), new Fusion.Scorer.Weighted(List.of(0.5, 1.0), /* normalized= */ false), /* nq= */ 1, new Fusion.Page(/* offset= */ 0, /* limit= */ 10, /* grouping= */ null));
+        Fusion.fuse(
+            List.of(
+                input(MetricType.L2, keys(1, 2), 1f, 2f), input(MetricType.L2, keys(2, 1), 1f, 4f)),
+            new Fusion.Scorer.Weighted(List.of(0.5, 1.0), /* normalized= */ false),
+            /* nq= */ 1,
+            new Fusion.Page(/* offset= */ 0, /* limit= */ 10, /* grouping= */ null));
 
     assertThat(fused.keys()).isEqualTo(PrimaryKeys.of(2L, 1L));
     // Key 2 scores 0.5 * 2 + 1, and key 1 scores 0.5 * 1 + 4. With L2, smaller is better.
@@ -98,7 +110,11 @@ class FusionTest {
   @Test
   void normalizesScoresOfMixedMetrics() {
     RankedRows fused =
-        Fusion.fuse(List.of(input(MetricType.COSINE, keys(1), 0.5f), input(MetricType.L2, keys(2), 1f)), new Fusion.Scorer.Weighted(List.of(1.0, 1.0), /* normalized= */ true), /* nq= */ 1, new Fusion.Page(/* offset= */ 0, /* limit= */ 10, /* grouping= */ null));
+        Fusion.fuse(
+            List.of(input(MetricType.COSINE, keys(1), 0.5f), input(MetricType.L2, keys(2), 1f)),
+            new Fusion.Scorer.Weighted(List.of(1.0, 1.0), /* normalized= */ true),
+            /* nq= */ 1,
+            new Fusion.Page(/* offset= */ 0, /* limit= */ 10, /* grouping= */ null));
 
     assertThat(fused.keys()).isEqualTo(PrimaryKeys.of(1L, 2L));
     assertThat(fused.scores()[0]).isCloseTo(0.75f, within(1e-6f));
@@ -141,7 +157,11 @@ class FusionTest {
             };
 
         RankedRows fused =
-            Fusion.fuse(searches, decay, /* nq= */ 1, new Fusion.Page(/* offset= */ 0, /* limit= */ 10, /* grouping= */ null));
+            Fusion.fuse(
+                searches,
+                decay,
+                /* nq= */ 1,
+                new Fusion.Page(/* offset= */ 0, /* limit= */ 10, /* grouping= */ null));
 
         Map<Object, Double> expected =
             Map.of(

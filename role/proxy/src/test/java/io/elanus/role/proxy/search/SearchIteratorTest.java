@@ -20,7 +20,8 @@ class SearchIteratorTest {
       float lastBound, MetricType metric, Map<String, String> params) {
     SearchIterator iterator =
         new SearchIterator("token", /* batchSize= */ 1, lastBound, /* tiedScore= */ null);
-    return IndexParams.parseSearch(IndexType.FLAT, metric, /* k= */ 2, 2, iterator.pageParams(params, metric, /* k= */ 2));
+    return IndexParams.parseSearch(
+        IndexType.FLAT, metric, /* k= */ 2, 2, iterator.pageParams(params, metric, /* k= */ 2));
   }
 
   @ParameterizedTest

@@ -1,6 +1,5 @@
 package io.elanus.role.query.load;
 
-import java.util.function.BooleanSupplier;
 import io.elanus.base.memory.MappingBudget;
 import io.elanus.base.memory.PageAdvice;
 import io.elanus.base.memory.PagedMemory;
@@ -9,8 +8,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.LongSupplier;
-import java.util.stream.Stream;
+import java.util.function.BooleanSupplier;
 
 /// A loaded object and the copies of its parts, which are freed together, with their share of the
 /// memory and mapping budgets. The object is *mapped*, or *resident*: copied into memory.
@@ -40,8 +38,8 @@ final class FileArena implements AutoCloseable {
     this.memory = memory;
   }
 
-  /// Returns the read-only contents of the object. If it should be mapped, it becomes resident if it
-  /// is small and mappings are scarce, or if none is left.
+  /// Returns the read-only contents of the object. If it should be mapped, it becomes resident if
+  /// it is small and mappings are scarce, or if none is left.
   ///
   /// @param expectedBytes the size of the object, or -1 if it is not known
   /// @throws io.elanus.base.error.DbException `MEMORY_LIMIT_EXCEEDED` if there is no room for it

@@ -1,13 +1,12 @@
 package io.elanus.role.query.load;
 
-import io.elanus.engine.segment.format.ChecksumVerifier;
-import io.elanus.base.memory.Canary;
 import io.elanus.base.bytes.ByteSource;
 import io.elanus.base.column.SegmentStats;
 import io.elanus.base.error.DbException;
+import io.elanus.base.memory.Canary;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.PagedMemory;
-import io.elanus.engine.segment.format.SegmentManifest;
+import io.elanus.engine.segment.format.ChecksumVerifier;
 import io.elanus.engine.segment.format.SegmentMemory;
 import io.elanus.engine.segment.format.StoredFile;
 import io.elanus.engine.segment.format.StoredObject;

@@ -1,6 +1,5 @@
 package io.elanus.role.query.load;
 
-import io.elanus.base.time.Timers;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PartitionId;
@@ -11,6 +10,7 @@ import io.elanus.base.loop.Tasks;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.loop.WorkPool;
 import io.elanus.base.time.Clock;
+import io.elanus.base.time.Timers;
 import io.elanus.role.query.QueryMetrics;
 import io.elanus.wire.meta.SegmentIndexMeta;
 import io.elanus.wire.service.Done;

@@ -1,6 +1,5 @@
 package io.elanus.role.query.load;
 
-import io.elanus.engine.storage.object.LocalObjectStore;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.elanus.base.column.Column;
@@ -21,6 +20,7 @@ import io.elanus.engine.segment.sealed.LazyIndex;
 import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.engine.storage.cache.CacheSession;
 import io.elanus.engine.storage.cache.CachedObjectStore;
+import io.elanus.engine.storage.object.LocalObjectStore;
 import io.elanus.engine.storage.object.ObjectReader;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.query.load.LoadDefaults.DataKind;

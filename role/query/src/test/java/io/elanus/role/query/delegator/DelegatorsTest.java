@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.nio.channels.Channels;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
@@ -563,7 +562,8 @@ class DelegatorsTest {
             MetricType.L2,
             Objects.requireNonNull(stored.column(TestShard.VECTOR)),
             BuildContext.singleThreaded(/* seed= */ 1));
-    shard.store.put("indexes/1", out -> VectorIndexFormat.write(index, /* isEmbeddingList= */ false, out));
+    shard.store.put(
+        "indexes/1", out -> VectorIndexFormat.write(index, /* isEmbeddingList= */ false, out));
     shard.indexes = List.of(index("HNSW"));
     SegmentMeta indexed =
         shard.withIndex(

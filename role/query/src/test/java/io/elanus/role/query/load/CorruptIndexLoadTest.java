@@ -10,9 +10,6 @@ import static io.elanus.role.query.load.QueryNodeFixture.VECTOR_FIELD_B;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.util.zip.CRC32C;
-import java.nio.ByteOrder;
-import java.nio.ByteBuffer;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.engine.index.vector.BuildParams;
@@ -20,10 +17,13 @@ import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.QueryNodeService.ListHeldSegments;
 import io.elanus.wire.service.QueryNodeService.ReleaseSegments;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
 /// Tests loading a segment when one of its two vector indexes is corrupt.
@@ -98,9 +98,11 @@ class CorruptIndexLoadTest {
   @Test
   void doesNotBlameAnIntactIndexOfANewerVersion() {
     SegmentMeta segment = fixture.writeSegment();
-    ByteBuffer file = ByteBuffer.wrap(fixture.store.get(INDEX_B.path())).order(ByteOrder.LITTLE_ENDIAN);
+    ByteBuffer file =
+        ByteBuffer.wrap(fixture.store.get(INDEX_B.path())).order(ByteOrder.LITTLE_ENDIAN);
     file.putInt(VERSION_OFFSET, 1000);
-    int checksumOffset = SECTIONS_OFFSET + Integer.BYTES + SECTION_BYTES * file.getInt(SECTIONS_OFFSET);
+    int checksumOffset =
+        SECTIONS_OFFSET + Integer.BYTES + SECTION_BYTES * file.getInt(SECTIONS_OFFSET);
     CRC32C crc = new CRC32C();
     crc.update(file.array(), 0, checksumOffset);
     put(file.putInt(checksumOffset, (int) crc.getValue()).array());

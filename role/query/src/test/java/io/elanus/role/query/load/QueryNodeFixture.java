@@ -2,8 +2,6 @@ package io.elanus.role.query.load;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.channels.Channels;
-import io.elanus.base.memory.Workspace;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
@@ -19,6 +17,7 @@ import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.MemoryPool;
 import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.memory.Reservation;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
@@ -154,7 +153,8 @@ final class QueryNodeFixture {
     VectorIndex index =
         VectorIndexBuilder.build(
             params, MetricType.L2, vectors, BuildContext.singleThreaded(/* seed= */ 1));
-    store.put(meta.path(), out -> VectorIndexFormat.write(index, /* isEmbeddingList= */ false, out));
+    store.put(
+        meta.path(), out -> VectorIndexFormat.write(index, /* isEmbeddingList= */ false, out));
   }
 
   /// Writes a scalar index on the primary key.
@@ -162,7 +162,11 @@ final class QueryNodeFixture {
     SegmentIndexMeta meta = indexMeta(3, KEY, "indexes/7/3/3-9");
     SealedSegment segment = SealedSegment.open(store, PATH);
     ScalarIndex index =
-        ScalarIndexBuilder.build(schema().primaryKey(), Objects.requireNonNull(segment.column(KEY)), Map.of("index_type", "STL_SORT"), Workspace.UNTRACKED);
+        ScalarIndexBuilder.build(
+            schema().primaryKey(),
+            Objects.requireNonNull(segment.column(KEY)),
+            Map.of("index_type", "STL_SORT"),
+            Workspace.UNTRACKED);
     store.put(meta.path(), out -> ScalarIndexFormat.write(index, out));
     segment.release();
     return meta;

@@ -2,7 +2,6 @@ package io.elanus.role.query.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elanus.engine.segment.sealed.LazyIndex;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.column.PrimaryKeys;
@@ -23,6 +22,7 @@ import io.elanus.engine.segment.ReadPoint;
 import io.elanus.engine.segment.SearchSpec;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.engine.segment.format.SegmentWriter;
+import io.elanus.engine.segment.sealed.LazyIndex;
 import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.engine.segment.search.GroupSearch;
 import io.elanus.engine.segment.search.HitWindowCache;
@@ -113,7 +113,15 @@ class SegmentSearchTest {
       segment.applyDeletes(PrimaryKeys.of(new long[] {3, 500, 901}), new long[] {2, 2, 2});
       if (id < 3) {
         BuildContext context = BuildContext.singleThreaded(/* seed= */ 1);
-        segment.attachIndex(VECTOR, LazyIndex.of(segment.openIndex(VECTOR, column -> VectorIndexBuilder.build(BuildParams.auto(), MetricType.L2, column, context)), _ -> {}));
+        segment.attachIndex(
+            VECTOR,
+            LazyIndex.of(
+                segment.openIndex(
+                    VECTOR,
+                    column ->
+                        VectorIndexBuilder.build(
+                            BuildParams.auto(), MetricType.L2, column, context)),
+                _ -> {}));
       }
       targets.add(new SegmentTarget(new SegmentId(id + 1), segment, ReadPoint.at(new HybridTs(3))));
     }

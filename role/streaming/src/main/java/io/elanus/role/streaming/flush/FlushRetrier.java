@@ -37,8 +37,7 @@ final class FlushRetrier {
   private final FlushMetrics metrics;
   private boolean stopped;
 
-  FlushRetrier(
-      String name, Loop loop, Threads threads, Rng rng, FlushMetrics metrics) {
+  FlushRetrier(String name, Loop loop, Threads threads, Rng rng, FlushMetrics metrics) {
     this.name = name;
     this.scheduler = Scheduler.on(threads, task -> runOrPost(loop, threads.timers(), task));
     this.clock = threads.clock();

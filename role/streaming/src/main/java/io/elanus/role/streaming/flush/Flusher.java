@@ -147,8 +147,7 @@ public final class Flusher {
     this.name = "streaming/flusher/" + pchannel();
     this.loop = services.threads().blockingLoop(name, MAILBOX_CAPACITY);
     this.retry =
-        new FlushRetrier(
-            name, loop, services.threads(), services.rng().split(name), metrics);
+        new FlushRetrier(name, loop, services.threads(), services.rng().split(name), metrics);
     this.uploader = new SegmentUploader(services, retry, tail);
     MessageId from = recovered.position().next();
     for (ShardState shard : recovered.shards()) {

@@ -1,6 +1,5 @@
 package io.elanus.role.streaming.pchannel;
 
-import java.time.Duration;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.FaultHandler;
@@ -31,6 +30,7 @@ import io.elanus.wire.service.StreamingService.AppendResponse;
 import io.elanus.wire.service.StreamingService.UnflushedSegments;
 import io.elanus.wire.service.TsoService.ChannelTerm;
 import io.micrometer.core.instrument.Meter;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -155,12 +155,10 @@ public final class PChannelSequencer {
         new TimestampGrants(
             services.tso(),
             new ChannelTerm(log.pchannel(), log.term()),
-            purpose ->
-                new CallContext(Deadline.after(clock, TSO_TIMEOUT), name + "/" + purpose),
+            purpose -> new CallContext(Deadline.after(clock, TSO_TIMEOUT), name + "/" + purpose),
             this::runOnLoop,
             this::onTsoResponse);
-    this.inFlight =
-        new InFlightBatches(MAX_IN_FLIGHT_BATCHES, this::confirm, this::onBatchFailed);
+    this.inFlight = new InFlightBatches(MAX_IN_FLIGHT_BATCHES, this::confirm, this::onBatchFailed);
     this.gauges = metrics.registerGauges(log.pchannel(), ticks, window);
     this.sealTimer = timers.every(config.sealCheckInterval(), loop, guarded(this::checkSeals));
   }

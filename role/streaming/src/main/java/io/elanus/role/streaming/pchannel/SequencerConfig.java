@@ -5,7 +5,8 @@ import java.time.Duration;
 
 /// Limits and intervals of a [PChannelSequencer].
 ///
-/// @param maxQueuedAppends the number of queued and in-flight appends beyond which further ones are rejected
+/// @param maxQueuedAppends the number of queued and in-flight appends beyond which further ones are
+///   rejected
 /// @param sealCheckInterval how often growing segments are checked for age and idle time
 public record SequencerConfig(
     @Key(
@@ -16,5 +17,9 @@ public record SequencerConfig(
         Duration tickInterval,
     @Key(value = "elanus.streaming.maxQueuedAppends", defaultValue = "16384", doc = Key.INTERNAL)
         int maxQueuedAppends,
-    @Key(value = "elanus.streaming.sealCheckInterval", unit = "s", defaultValue = "10s", doc = Key.INTERNAL)
+    @Key(
+            value = "elanus.streaming.sealCheckInterval",
+            unit = "s",
+            defaultValue = "10s",
+            doc = Key.INTERNAL)
         Duration sealCheckInterval) {}

@@ -6,7 +6,8 @@ import java.time.Duration;
 /// The thresholds at which growing segments are sealed automatically.
 ///
 /// @param sealSizeMb the size at which a segment is sealed, unless the memory budget is small
-/// @param maxReplayMb the data inserted into a PChannel after a segment's creation at which it is sealed, which bounds WAL replay
+/// @param maxReplayMb the data inserted into a PChannel after a segment's creation at which it is
+///   sealed, which bounds WAL replay
 public record SealConfig(
     @Key(
             value = "dataCoord.segment.maxSize",

@@ -15,7 +15,11 @@ public record TailConfig(
                 "Maximum size of confirmed messages cached per PChannel for lagging readers,"
                     + " subject to the memory budget.")
         String capacity,
-    @Key(value = "elanus.streaming.readChunkKb", max = "1048576", defaultValue = "1024", doc = Key.INTERNAL)
+    @Key(
+            value = "elanus.streaming.readChunkKb",
+            max = "1048576",
+            defaultValue = "1024",
+            doc = Key.INTERNAL)
         int readChunkKb) {
   public TailConfig {
     // Rejects a malformed size when the settings are bound.

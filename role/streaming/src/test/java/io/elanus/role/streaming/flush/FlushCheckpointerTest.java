@@ -11,7 +11,6 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.engine.segment.growing.GrowingRowStore;
 import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
 import io.elanus.role.streaming.FakeDataCoord;
-import io.elanus.role.streaming.StreamingConfig;
 import io.elanus.role.streaming.StreamingFixtures;
 import io.elanus.role.streaming.memory.WalMemory;
 import io.elanus.role.streaming.recovery.RecoveryStore;
@@ -47,11 +46,7 @@ final class FlushCheckpointerTest {
     WalMemory memory = new WalMemory(new GrowingRowStore(MemoryBudget.unlimited()));
     FlushRetrier retry =
         new FlushRetrier(
-            "test",
-            loop,
-            threads,
-            new Rng(1),
-            new FlushMetrics(new SimpleMeterRegistry(), memory));
+            "test", loop, threads, new Rng(1), new FlushMetrics(new SimpleMeterRegistry(), memory));
     ShardFlushState shard = ShardFlushState.created(VCHANNEL, START, COLLECTION, memory);
     checkpointer =
         new FlushCheckpointer(coord, store, retry, Map.of(VCHANNEL, shard), START, HybridTs.ZERO);

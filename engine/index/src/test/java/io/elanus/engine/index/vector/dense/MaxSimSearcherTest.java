@@ -65,7 +65,14 @@ class MaxSimSearcherTest {
     outs[0].reset(/* newK= */ 5, MetricType.L2);
 
     MaxSimSearcher.of(lists, index)
-        .search(lists, 0, 1, SearchParams.DEFAULT.withEf(ef).withRefineK(0), /* firstRow= */ 0, null, outs);
+        .search(
+            lists,
+            0,
+            1,
+            SearchParams.DEFAULT.withEf(ef).withRefineK(0),
+            /* firstRow= */ 0,
+            null,
+            outs);
 
     assertThat(index.efs()).containsOnly(ef);
   }

@@ -3,7 +3,6 @@ package io.elanus.engine.index.vector.minhash;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import java.nio.channels.Channels;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.error.DbException;
@@ -27,6 +26,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.nio.channels.Channels;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -201,10 +201,13 @@ class MinHashIndexProperties {
   void detectsEveryCorruptByte() throws IOException {
     Column rows = signatures(9, 100);
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    VectorIndexFormat.write(build(
+    VectorIndexFormat.write(
+        build(
             rows,
             new MinHashParams(
-                /* bandCount= */ 2, /* elementBytes= */ 4, /* scoreByJaccard= */ false)), /* isEmbeddingList= */ false, Channels.newChannel(out));
+                /* bandCount= */ 2, /* elementBytes= */ 4, /* scoreByJaccard= */ false)),
+        /* isEmbeddingList= */ false,
+        Channels.newChannel(out));
     byte[] file = out.toByteArray();
     for (int offset = 0; offset < file.length; offset++) {
       boolean isPadding = offset >= HEADER_BYTES && offset < FIRST_SECTION_OFFSET;
@@ -228,14 +231,20 @@ class MinHashIndexProperties {
             new MinHashParams(
                 /* bandCount= */ 8, /* elementBytes= */ 4, /* scoreByJaccard= */ false));
     assertThat(
-            IndexParams.parseSearch(IndexType.MINHASH_LSH, MetricType.MHJACCARD, /* k= */ 10, 10, Map.of("mh_search_with_jaccard", "\"True\""))
+            IndexParams.parseSearch(
+                    IndexType.MINHASH_LSH,
+                    MetricType.MHJACCARD,
+                    /* k= */ 10,
+                    10,
+                    Map.of("mh_search_with_jaccard", "\"True\""))
                 .minHash())
         .isEqualTo(
             new MinHashParams(
                 /* bandCount= */ 1, /* elementBytes= */ 1, /* scoreByJaccard= */ true));
     assertThatExceptionOfType(DbException.class)
         .isThrownBy(() ->
-            IndexParams.parseSearch(IndexType.FLAT, MetricType.MHJACCARD, /* k= */ 10, 10, Map.of("radius", "0.5")))
+            IndexParams.parseSearch(
+                IndexType.FLAT, MetricType.MHJACCARD, /* k= */ 10, 10, Map.of("radius", "0.5")))
         .withMessageContaining("minhash not support range search");
     assertThatExceptionOfType(DbException.class)
         .isThrownBy(() ->

@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
-import java.nio.channels.Channels;
-import io.elanus.engine.index.vector.MinHashParams;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.schema.DataType;
@@ -14,6 +12,7 @@ import io.elanus.engine.index.VectorIndexBuilder;
 import io.elanus.engine.index.VectorIndexFormat;
 import io.elanus.engine.index.vector.BuildContext;
 import io.elanus.engine.index.vector.BuildParams;
+import io.elanus.engine.index.vector.MinHashParams;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.SparseParams;
@@ -25,6 +24,7 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.channels.Channels;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -48,7 +48,14 @@ class SparseIndexProperties {
           /* averageLength= */ 30);
 
   private static SearchParams params(SparseParams sparse) {
-    return new SearchParams(/* ef= */ 0, /* nprobe= */ 0, Float.NaN, Float.NaN, /* refineK= */ 1, sparse, MinHashParams.DEFAULT);
+    return new SearchParams(
+        /* ef= */ 0,
+        /* nprobe= */ 0,
+        Float.NaN,
+        Float.NaN,
+        /* refineK= */ 1,
+        sparse,
+        MinHashParams.DEFAULT);
   }
 
   private static VectorIndex build(Column rows, MetricType metric) {

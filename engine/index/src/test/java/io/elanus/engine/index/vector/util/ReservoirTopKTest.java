@@ -22,7 +22,7 @@ class ReservoirTopKTest {
     assertThat(kept)
         .as("%d of %d", k, offered.length)
         .containsExactlyInAnyOrder(Arrays.copyOf(sorted, Math.min(k, sorted.length)));
-      }
+  }
 
   @Test
   void keepsSmallestKeysInAnyInputOrder() {

@@ -21,9 +21,7 @@ final class WatchRegistry {
 
   Watch add(String prefix, Executor executor, WatchListener listener) {
     synchronized (lock) {
-      Watcher watcher =
-          new Watcher(
-              KeyRange.prefix(prefix), new WatchQueue(executor, listener));
+      Watcher watcher = new Watcher(KeyRange.prefix(prefix), new WatchQueue(executor, listener));
       watchers.add(watcher);
       return watcher;
     }
