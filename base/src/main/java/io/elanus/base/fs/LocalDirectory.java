@@ -4,7 +4,6 @@ import io.elanus.base.time.SystemClock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -36,11 +35,7 @@ public final class LocalDirectory implements FileDirectory {
 
   /// Like [#openOrCreate(Path)], and reports the I/O in and below the directory to `health`.
   public static LocalDirectory openOrCreate(Path root, StoreHealth health) throws IOException {
-    if (Files.isDirectory(root)) {
-      syncParent(root);
-    } else {
-      createDirectories(root);
-    }
+    createDirectories(root, LocalDirectory::force);
     return new LocalDirectory(root, health);
   }
 
@@ -69,33 +64,25 @@ public final class LocalDirectory implements FileDirectory {
     }
   }
 
-  /// Syncs the parent in case a killed process created `directory` without doing so. An unreadable
-  /// parent is skipped: the directory was then created by another user.
-  private static void syncParent(Path directory) throws IOException {
+  /// Creates a directory and its missing ancestors, and makes their entries durable. The entry of
+  /// an existing one is synced too, in case a killed process created it without doing so.
+  public static void createDirectories(Path directory, DirectorySync sync) throws IOException {
     Path parent = directory.toAbsolutePath().getParent();
-    if (parent != null && Files.isReadable(parent)) {
-      force(parent);
+    boolean exists = Files.isDirectory(directory);
+    if (!exists && parent != null) {
+      createDirectories(parent, sync);
+      Files.createDirectories(directory); // Tolerates a concurrent creation.
+    }
+    // An unreadable parent means that another user created the directory.
+    if (parent != null && (!exists || Files.isReadable(parent))) {
+      sync.force(parent);
     }
   }
 
-  private static void createDirectories(Path directory) throws IOException {
-    if (Files.isDirectory(directory)) {
-      return;
-    }
-    Path parent = directory.toAbsolutePath().getParent();
-    if (parent != null) {
-      createDirectories(parent);
-    }
-    try {
-      Files.createDirectory(directory);
-    } catch (FileAlreadyExistsException e) {
-      if (!Files.isDirectory(directory)) {
-        throw e;
-      }
-    }
-    if (parent != null) {
-      force(parent);
-    }
+  /// Makes the entries of a directory durable.
+  @FunctionalInterface
+  public interface DirectorySync {
+    void force(Path directory) throws IOException;
   }
 
   /// Makes the entries of `directory` durable. Does nothing on Windows, where Java cannot open a

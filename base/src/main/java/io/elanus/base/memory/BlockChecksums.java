@@ -137,9 +137,8 @@ public final class BlockChecksums {
 
   private boolean matches(int block) {
     long start = startOf(block);
-    CRC32C crc = new CRC32C();
-    update(crc, bytes.asSlice(start, startOf(block + 1) - start));
-    return (int) crc.getValue() == expected.applyAsInt(block);
+    return Crc32c.of(bytes.asSlice(start, startOf(block + 1) - start))
+        == expected.applyAsInt(block);
   }
 
   private int blockOf(long offset) {

@@ -5,7 +5,7 @@ import io.elanus.base.bytes.ByteSource;
 import io.elanus.base.bytes.ByteWriter;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.FormatErrors;
-import io.elanus.base.memory.BlockChecksums;
+import io.elanus.base.memory.Crc32c;
 import io.elanus.base.memory.PagedMemory;
 import io.elanus.engine.expr.index.ScalarIndex.Kind;
 import java.io.IOException;
@@ -16,7 +16,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.LongBinaryOperator;
-import java.util.zip.CRC32C;
 
 /// Reads and writes scalar index files. A file is immutable and is read in place. Version 1 is
 /// little-endian:
@@ -59,11 +58,11 @@ public final class ScalarIndexFormat {
     header.varint(index.extent().size());
     index.extent().forEach(number -> header.i64(Double.doubleToRawLongBits(number)));
     for (MemorySegment section : sections) {
-      header.varint(section.byteSize()).i32(checksum(section));
+      header.varint(section.byteSize()).i32(Crc32c.of(section));
     }
     MemorySegment headerBytes = MemorySegment.ofArray(header.toArray());
     ByteWriter prefix = new ByteWriter(PREFIX_BYTES);
-    prefix.i32(MAGIC).i32(header.size()).i32(checksum(headerBytes));
+    prefix.i32(MAGIC).i32(header.size()).i32(Crc32c.of(headerBytes));
     long offset =
         writeFully(channel, MemorySegment.ofArray(prefix.toArray()))
             + writeFully(channel, headerBytes);
@@ -101,15 +100,6 @@ public final class ScalarIndexFormat {
     return bytes.byteSize();
   }
 
-  private static int checksum(MemorySegment bytes) {
-    CRC32C crc = new CRC32C();
-    for (long offset = 0; offset < bytes.byteSize(); offset += CHUNK_BYTES) {
-      BlockChecksums.update(
-          crc, bytes.asSlice(offset, Math.min(CHUNK_BYTES, bytes.byteSize() - offset)));
-    }
-    return (int) crc.getValue();
-  }
-
   /// Verifies all checksums and opens an index without copying it.
   ///
   /// @param key the object key, included in error messages
@@ -121,7 +111,7 @@ public final class ScalarIndexFormat {
     PagedMemory.of(file).verifyAll();
     Header header =
         readHeader(
-            key, ByteSource.of(file), (offset, length) -> checksum(file.asSlice(offset, length)));
+            key, ByteSource.of(file), (offset, length) -> Crc32c.of(file.asSlice(offset, length)));
     if (header.rows != rows) {
       throw corrupt(key, header.rows + " rows instead of " + rows);
     }

@@ -2,6 +2,7 @@ package io.elanus.engine.log.embedded;
 
 import io.elanus.base.fs.FileDirectory;
 import io.elanus.base.fs.FileHandle;
+import io.elanus.base.memory.Crc32c;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -104,9 +105,8 @@ final class DurableMark {
       return null;
     }
     ByteBuffer in = RecordFrame.littleEndian(bytes);
-    CRC32C crc = new CRC32C();
-    crc.update(bytes, 0, SLOT_BYTES - 4);
-    if (in.getLong(0) != MAGIC || (int) crc.getValue() != in.getInt(SLOT_BYTES - 4)) {
+    if (in.getLong(0) != MAGIC
+        || Crc32c.of(bytes, 0, SLOT_BYTES - 4) != in.getInt(SLOT_BYTES - 4)) {
       return null;
     }
     return new State(in.getLong(8), in.getLong(16), in.getLong(24), in.getLong(32));

@@ -2,11 +2,11 @@ package io.elanus.engine.log.embedded;
 
 import io.elanus.base.error.FormatErrors;
 import io.elanus.base.fs.FileHandle;
+import io.elanus.base.memory.Crc32c;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /// The header of a segment file. Version 1, little-endian:
@@ -46,9 +46,7 @@ record LogSegmentHeader(
     ByteBuffer out = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
     out.putLong(MAGIC).putInt(VERSION).putInt(length).putLong(base).putLong(previousBase);
     out.putLong(previousBytes).putInt(salt).putInt(name.length).put(name);
-    CRC32C crc = new CRC32C();
-    crc.update(out.array(), 0, length - 4);
-    return out.putInt((int) crc.getValue()).flip();
+    return out.putInt(Crc32c.of(out.array(), 0, length - 4)).flip();
   }
 
   /// Reads the header of `file`, or returns null if it is incomplete or corrupt. Throws
@@ -76,9 +74,7 @@ record LogSegmentHeader(
     if (length < FIXED_BYTES + 4 || length > bytesRead) {
       return null;
     }
-    CRC32C crc = new CRC32C();
-    crc.update(bytes, 0, length - 4);
-    if ((int) crc.getValue() != in.getInt(length - 4)) {
+    if (Crc32c.of(bytes, 0, length - 4) != in.getInt(length - 4)) {
       return null;
     }
     int version = in.getInt(8);

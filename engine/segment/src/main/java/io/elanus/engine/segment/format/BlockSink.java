@@ -1,5 +1,6 @@
 package io.elanus.engine.segment.format;
 
+import io.elanus.base.memory.Crc32c;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -93,9 +94,7 @@ final class BlockSink {
     byte[] table = new byte[Math.ceilDiv(4 * all.length, PADDING.length) * PADDING.length];
     ByteBuffer.wrap(table).order(ByteOrder.LITTLE_ENDIAN).asIntBuffer().put(all);
     bytes(table, 0, table.length);
-    CRC32C tableCrc = new CRC32C();
-    tableCrc.update(table);
-    return (int) tableCrc.getValue();
+    return Crc32c.of(table, 0, table.length);
   }
 
   /// Starts a file at the current position.

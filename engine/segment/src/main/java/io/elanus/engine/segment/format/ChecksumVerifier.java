@@ -8,6 +8,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.fs.OsError;
 import io.elanus.base.memory.BlockChecksums;
+import io.elanus.base.memory.Crc32c;
 import io.elanus.engine.expr.index.ScalarIndexFormat;
 import io.elanus.engine.index.vector.spi.IndexFileReader;
 import io.elanus.engine.segment.format.SegmentManifest.FileEntry;
@@ -82,8 +83,7 @@ public final class ChecksumVerifier implements ObjectVerifier {
   private static void verifyFile(String key, ByteSource object, long start, FileEntry file) {
     long end = start + file.tableOffset();
     byte[] table = object.read(end, Math.toIntExact(file.sizeBytes() - file.tableOffset()));
-    if (ByteSource.of(MemorySegment.ofArray(table)).checksum(0, table.length)
-        != file.tableChecksum()) {
+    if (Crc32c.of(table, 0, table.length) != file.tableChecksum()) {
       throw file.corrupt(key, "checksum of the checksum table does not match");
     }
     IntBuffer expected = ByteBuffer.wrap(table).order(ByteOrder.LITTLE_ENDIAN).asIntBuffer();

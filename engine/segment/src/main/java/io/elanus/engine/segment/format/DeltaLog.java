@@ -5,11 +5,11 @@ import io.elanus.base.bytes.ByteWriter;
 import io.elanus.base.column.ColumnCodec;
 import io.elanus.base.column.ContentSummary;
 import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.memory.Crc32c;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.object.ObjectReader;
 import io.elanus.engine.storage.object.ObjectStore;
 import java.util.stream.IntStream;
-import java.util.zip.CRC32C;
 
 /// A batch of deletes that is stored as one object.
 ///
@@ -58,9 +58,7 @@ public record DeltaLog(PrimaryKeys keys, long[] ticks, long[] partitions) {
     for (int i = 0; i < ticks.length; i++) {
       out.i64(ticks[i]).i64(partitions[i]);
     }
-    CRC32C crc = new CRC32C();
-    crc.update(out.buffer(), 0, out.size());
-    out.i32((int) crc.getValue());
+    out.i32(Crc32c.of(out.buffer(), 0, out.size()));
     byte[] bytes = out.toArray();
     store.put(key, bytes);
     ContentSummary summary = summary();
@@ -93,9 +91,7 @@ public record DeltaLog(PrimaryKeys keys, long[] ticks, long[] partitions) {
   static DeltaLog decode(String key, byte[] bytes) {
     // The last 4 bytes are the checksum. The body has at least 8: the magic and the version.
     int body = bytes.length - 4;
-    CRC32C crc = new CRC32C();
-    crc.update(bytes, 0, Math.max(0, body));
-    if (body < 8 || new ByteReader(bytes, body, bytes.length).i32() != (int) crc.getValue()) {
+    if (body < 8 || new ByteReader(bytes, body, bytes.length).i32() != Crc32c.of(bytes, 0, body)) {
       throw SegmentManifest.corrupt(key, "checksum of the delta log does not match");
     }
     ByteReader in = new ByteReader(bytes, 0, body);

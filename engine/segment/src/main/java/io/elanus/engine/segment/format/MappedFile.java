@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.memory.BlockChecksums;
 import io.elanus.base.memory.Canary;
+import io.elanus.base.memory.Crc32c;
 import io.elanus.base.memory.PagedMemory;
 import io.elanus.engine.segment.format.SegmentManifest.FileEntry;
 import java.lang.foreign.MemorySegment;
@@ -11,7 +12,6 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -273,8 +273,6 @@ public final class MappedFile {
   private boolean isTable(MemorySegment candidate) {
     PagedMemory memory = PagedMemory.of(candidate);
     memory.load(0, candidate.byteSize());
-    CRC32C crc = new CRC32C();
-    BlockChecksums.update(crc, memory.hold());
-    return (int) crc.getValue() == entry.tableChecksum();
+    return Crc32c.of(memory.hold()) == entry.tableChecksum();
   }
 }

@@ -7,6 +7,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.FormatErrors;
 import io.elanus.base.id.FieldId;
+import io.elanus.base.memory.Crc32c;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.time.HybridTs;
@@ -14,7 +15,6 @@ import io.elanus.engine.segment.format.StoredFile.Kind;
 import io.elanus.engine.storage.object.ObjectReader;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.zip.CRC32C;
 
 /// Lists the files of a sealed segment with their sections and checksums.
 ///
@@ -176,9 +176,7 @@ public record SegmentManifest(
     if (sourceTimeMs != 0) {
       out.i64(sourceTimeMs);
     }
-    CRC32C crc = new CRC32C();
-    crc.update(out.buffer(), 0, out.size());
-    out.i32((int) crc.getValue());
+    out.i32(Crc32c.of(out.buffer(), 0, out.size()));
     return out.toArray();
   }
 
@@ -194,9 +192,7 @@ public record SegmentManifest(
   static SegmentManifest decode(String key, byte[] bytes) {
     // The last 4 bytes are the checksum. The body has at least 8: the magic and the version.
     int body = bytes.length - 4;
-    CRC32C crc = new CRC32C();
-    crc.update(bytes, 0, Math.max(0, body));
-    if (body < 8 || new ByteReader(bytes, body, bytes.length).i32() != (int) crc.getValue()) {
+    if (body < 8 || new ByteReader(bytes, body, bytes.length).i32() != Crc32c.of(bytes, 0, body)) {
       throw corrupt(key, "checksum of the manifest does not match");
     }
     ByteReader in = new ByteReader(bytes, 0, body);

@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.READ;
 
 import io.elanus.base.memory.BlockChecksums;
 import io.elanus.base.memory.Canary;
+import io.elanus.base.memory.Crc32c;
 import io.elanus.base.memory.PageAdvice;
 import java.io.File;
 import java.io.IOException;
@@ -97,9 +98,7 @@ final class CacheFile implements AutoCloseable {
     }
 
     private static int checksumOf(ByteBuffer header) {
-      CRC32C crc = new CRC32C();
-      crc.update(header.slice(Integer.BYTES, HEADER_BYTES - Integer.BYTES));
-      return (int) crc.getValue();
+      return Crc32c.of(header.array(), Integer.BYTES, HEADER_BYTES - Integer.BYTES);
     }
   }
 

@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.fs.DiskBudget;
 import io.elanus.base.fs.LocalDirectory;
+import io.elanus.base.fs.LocalDirectory.DirectorySync;
 import java.io.File;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -50,12 +51,6 @@ public final class LocalObjectStore implements ObjectStore {
   /// removing.
   private static final int MAX_ATTEMPTS = 10;
 
-  /// Makes the entries of a directory durable. Replaced in tests.
-  @FunctionalInterface
-  interface DirectorySync {
-    void force(Path directory) throws IOException;
-  }
-
   private final Path root;
 
   /// Null if the store is read-only.
@@ -84,7 +79,7 @@ public final class LocalObjectStore implements ObjectStore {
     Path directory = root.resolve(ObjectKeys.TEMP_DIRECTORY);
     try {
       if (!isReadOnly) {
-        createDirectories(directory);
+        LocalDirectory.createDirectories(directory, sync);
       }
       this.temp = isReadOnly ? null : TempFiles.open(directory);
     } catch (IOException e) {
@@ -261,7 +256,8 @@ public final class LocalObjectStore implements ObjectStore {
 
   private void createParent(String key, Path directory) throws IOException {
     try {
-      createDirectories(directory);
+      // Under the write lock, so that no object is acknowledged in a directory that is not durable.
+      LocalDirectory.createDirectories(directory, sync);
     } catch (FileAlreadyExistsException e) {
       throw ObjectKeys.directoryConflict(key).causedBy(e);
     }
@@ -283,35 +279,6 @@ public final class LocalObjectStore implements ObjectStore {
       }
     }
     return false;
-  }
-
-  /// Creates `directory` and its missing ancestors and syncs their parents. The parent of the
-  /// deepest existing directory is synced too, in case its creator was killed first. Puts call this
-  /// under the write lock, so that no object is acknowledged in a directory that is not yet
-  /// durable.
-  private void createDirectories(Path directory) throws IOException {
-    Path parent = directory.toAbsolutePath().getParent();
-    if (Files.isDirectory(directory)) {
-      // An unreadable parent means that another user created the directory.
-      if (parent != null && Files.isReadable(parent)) {
-        sync.force(parent);
-      }
-      return;
-    }
-    if (parent != null) {
-      createDirectories(parent);
-    }
-    try {
-      Files.createDirectory(directory);
-    } catch (FileAlreadyExistsException e) {
-      if (!Files.isDirectory(directory)) {
-        throw e;
-      }
-      // Another process created it concurrently.
-    }
-    if (parent != null) {
-      sync.force(parent);
-    }
   }
 
   private FileChannel openRead(String key, Path file) throws IOException {

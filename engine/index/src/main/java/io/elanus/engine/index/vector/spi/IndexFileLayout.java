@@ -1,10 +1,7 @@
 package io.elanus.engine.index.vector.spi;
 
-import io.elanus.base.memory.BlockChecksums;
 import io.elanus.base.schema.MetricType;
-import java.lang.foreign.MemorySegment;
 import java.util.List;
-import java.util.zip.CRC32C;
 
 /// Defines the container format that all vector index files share. All values are little-endian.
 ///
@@ -71,14 +68,5 @@ final class IndexFileLayout {
 
   static long tableBytes(long sectionBytes) {
     return Integer.BYTES * Math.ceilDiv(sectionBytes, BLOCK_BYTES);
-  }
-
-  static int checksum(MemorySegment bytes) {
-    CRC32C crc = new CRC32C();
-    for (long offset = 0; offset < bytes.byteSize(); offset += CHUNK_BYTES) {
-      long length = Math.min(CHUNK_BYTES, bytes.byteSize() - offset);
-      BlockChecksums.update(crc, bytes.asSlice(offset, length));
-    }
-    return (int) crc.getValue();
   }
 }

@@ -5,6 +5,7 @@ import io.elanus.base.column.Column;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.FormatErrors;
 import io.elanus.base.memory.BlockChecksums;
+import io.elanus.base.memory.Crc32c;
 import io.elanus.base.memory.IntArray;
 import io.elanus.base.memory.PagedMemory;
 import io.elanus.base.schema.DataType;
@@ -156,9 +157,8 @@ public final class IndexFileReader {
     part.load(0, Math.min(length, IndexFileLayout.CHUNK_BYTES));
     MemorySegment section = part.verifyAll();
     int expected = intAt(entryOf(id) + ENTRY_CHECKSUM_OFFSET);
-    if (IndexFileLayout.checksum(section) != expected
-        && !(part.invalidate()
-            && IndexFileLayout.checksum(PagedMemory.of(section).verifyAll()) == expected)) {
+    if (Crc32c.of(section) != expected
+        && !(part.invalidate() && Crc32c.of(PagedMemory.of(section).verifyAll()) == expected)) {
       throw corrupt("checksum of section " + id + " does not match");
     }
     return section;
@@ -249,8 +249,7 @@ public final class IndexFileReader {
       throw corrupt(key, "invalid section count " + sectionCount);
     }
     int checksumOffset = IndexFileLayout.headerBytes(sectionCount) - Integer.BYTES;
-    if (IndexFileLayout.checksum(bytes.asSlice(0, checksumOffset))
-        != bytes.get(INT, checksumOffset)) {
+    if (Crc32c.of(bytes.asSlice(0, checksumOffset)) != bytes.get(INT, checksumOffset)) {
       throw corrupt(key, "header checksum does not match");
     }
     int version = bytes.get(INT, VERSION_OFFSET);

@@ -1,6 +1,7 @@
 package io.elanus.engine.index.vector.spi;
 
 import io.elanus.base.error.Invariant;
+import io.elanus.base.memory.Crc32c;
 import io.elanus.base.memory.IntArray;
 import io.elanus.base.memory.PagedMemory;
 import io.elanus.engine.index.vector.VectorIndex;
@@ -13,7 +14,6 @@ import java.nio.channels.WritableByteChannel;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /// Collects the sections of an index file and writes them in the format of [IndexFileLayout].
@@ -98,7 +98,7 @@ public final class IndexFileWriter {
     for (int block = 0; block < table.length(); block++) {
       long from = (long) block * IndexFileLayout.BLOCK_BYTES;
       long length = Math.min(IndexFileLayout.BLOCK_BYTES, covered.byteSize() - from);
-      table.set(block, IndexFileLayout.checksum(covered.asSlice(from, length)));
+      table.set(block, Crc32c.of(covered.asSlice(from, length)));
     }
   }
 
@@ -120,13 +120,11 @@ public final class IndexFileWriter {
     long offset = size;
     for (Section section : sections) {
       offset = align(offset);
-      header.putInt(section.id()).putInt(IndexFileLayout.checksum(section.bytes()));
+      header.putInt(section.id()).putInt(Crc32c.of(section.bytes()));
       header.putLong(offset).putLong(section.bytes().byteSize());
       offset += section.bytes().byteSize();
     }
-    CRC32C crc = new CRC32C();
-    crc.update(header.array(), 0, header.position());
-    return header.putInt((int) crc.getValue()).flip();
+    return header.putInt(Crc32c.of(header.array(), 0, header.position())).flip();
   }
 
   private static long align(long offset) {
