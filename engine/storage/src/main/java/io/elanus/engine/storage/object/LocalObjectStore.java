@@ -254,9 +254,9 @@ public final class LocalObjectStore implements ObjectStore {
     }
   }
 
+  /// Needs the write lock, so that no object is acknowledged in a directory that is not yet durable.
   private void createParent(String key, Path directory) throws IOException {
     try {
-      // Under the write lock, so that no object is acknowledged in a directory that is not durable.
       LocalDirectory.createDirectories(directory, sync);
     } catch (FileAlreadyExistsException e) {
       throw ObjectKeys.directoryConflict(key).causedBy(e);
