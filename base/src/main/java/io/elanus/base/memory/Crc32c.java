@@ -5,7 +5,7 @@ import java.util.zip.CRC32C;
 
 /// Computes the checksum that the stored formats use.
 public final class Crc32c {
-  /// A buffer holds less than 2 GiB, and the JVM cannot pause a thread while it sums one.
+  /// Large memory is summed in chunks, because a buffer holds less than 2 GiB.
   private static final int CHUNK_BYTES = 1 << 20;
 
   private Crc32c() {}

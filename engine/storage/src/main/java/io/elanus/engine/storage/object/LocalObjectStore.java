@@ -254,7 +254,7 @@ public final class LocalObjectStore implements ObjectStore {
     }
   }
 
-  /// Needs the write lock, so that no object is acknowledged in a directory that is not yet durable.
+  /// Needs the write lock, so that no object is acknowledged in a directory that is not durable.
   private void createParent(String key, Path directory) throws IOException {
     try {
       LocalDirectory.createDirectories(directory, sync);
