@@ -14,7 +14,7 @@ public record Canary(MemorySegment bytes, byte[] expected) {
     return new Canary(bytes, bytes.toArray(ValueLayout.JAVA_BYTE));
   }
 
-  /// Returns false if the bytes have changed or are unreadable.
+  /// Returns false if the bytes have changed or are unreadable. The file may be unmapped meanwhile.
   @SuppressWarnings("ThreadPriorityCheck")
   public boolean isIntact() {
     byte[] actual = new byte[expected.length];
@@ -29,6 +29,8 @@ public record Canary(MemorySegment bytes, byte[] expected) {
       return false;
     } catch (InternalError _) {
       return false;
+    } catch (IllegalStateException _) {
+      return true; // The file has been unmapped, so no read can use it any more.
     }
   }
 }
