@@ -11,6 +11,8 @@ import static io.elanus.role.coord.fixture.CoordinatorFixture.rename;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elanus.base.config.ConfigBinder;
+import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
@@ -172,7 +174,13 @@ class CoordinatorTest {
   void assignsMoreChannelsThanFitInOneTransaction() {
     fixture.config =
         new CoordConfig(
-            new CoordConfig.Channels("c", "dml", /* count= */ 300),
+            ConfigBinder.bind(
+                CoordConfig.Channels.class,
+                Settings.of(
+                    Map.of(
+                        "msgChannel.chanNamePrefix.cluster", "c",
+                        "msgChannel.chanNamePrefix.rootCoordDml", "dml",
+                        "rootCoord.dmlChannelNum", "300"))),
             CoordConfig.DEFAULT.limits(),
             CoordConfig.DEFAULT.broadcasts(),
             CoordConfig.DEFAULT.users(),

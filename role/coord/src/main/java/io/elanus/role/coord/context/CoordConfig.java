@@ -80,17 +80,6 @@ public record CoordConfig(
               defaultValue = "1m",
               doc = "Minimum time between two moves of a PChannel because of its load.")
           Duration cooldown) {
-    /// Creates settings with the default balancing.
-    public Channels(String clusterPrefix, String dmlPrefix, int count) {
-      this(
-          clusterPrefix,
-          dmlPrefix,
-          count,
-          DEFAULT.channels().allowRebalance(),
-          DEFAULT.channels().balanceInterval(),
-          DEFAULT.channels().cooldown());
-    }
-
     /// Returns the common prefix of all PChannel names.
     public String prefix() {
       return clusterPrefix + "-" + dmlPrefix;
