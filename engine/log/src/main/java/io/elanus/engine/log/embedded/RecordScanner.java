@@ -48,7 +48,7 @@ final class RecordScanner {
         RecordFrame.littleEndian(bytes).limit((int) Math.min(bytes.length, end - origin));
     List<WalRecord> records = new ArrayList<>();
     for (int at = (int) (offset - origin);
-        isIntact(in, at, sequence);
+        isIntact(bytes, in, at, sequence);
         at = (int) (offset - origin)) {
       int length = RecordFrame.length(in, at);
       records.add(
@@ -58,12 +58,12 @@ final class RecordScanner {
     return records;
   }
 
-  private boolean isIntact(ByteBuffer in, int at, long expectedSequence) {
+  private boolean isIntact(byte[] bytes, ByteBuffer in, int at, long expectedSequence) {
     int room = in.limit() - at - RecordFrame.HEADER_BYTES;
     return room >= 0
         && RecordFrame.sequence(in, at) == expectedSequence
         && Integer.compareUnsigned(RecordFrame.length(in, at), room) <= 0
-        && RecordFrame.isIntact(in.array(), at, salt, crc);
+        && RecordFrame.isIntact(bytes, at, salt, crc);
   }
 
   /// Moves from an invalid record to the next intact one, and returns whether there is one. Unless
@@ -80,7 +80,7 @@ final class RecordScanner {
       if (found > sequence
           && found <= sequence + (at - from) / RecordFrame.HEADER_BYTES
           && (isDurable || RecordFrame.groupStart(in, at) > sequence)
-          && isIntact(in, at, found)) {
+          && isIntact(bytes, in, at, found)) {
         offset = origin + at;
         sequence = found;
         return true;

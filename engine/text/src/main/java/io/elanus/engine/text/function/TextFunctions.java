@@ -103,7 +103,7 @@ public final class TextFunctions {
                 f -> f.type() != FunctionType.TEXT_EMBEDDING && f.inputs().contains(field.name()));
   }
 
-  /// Returns whether [#complete(ColumnBatch)] has nothing to compute or check.
+  /// Returns whether [#complete] has nothing to compute or check.
   public boolean isEmpty() {
     return functions.isEmpty() && expandingAnalyzers.isEmpty();
   }
@@ -118,7 +118,10 @@ public final class TextFunctions {
     return null;
   }
 
-  /// Like [#complete(ColumnBatch)], for outputs whose size is unknown in advance.
+  /// Returns `rows` with the missing function outputs added. Existing values are kept.
+  ///
+  /// @throws io.elanus.base.error.DbException `PARAMETER_TOO_LARGE` if a value exceeds its
+  ///   analyzer's expansion limit
   ///
   /// @param reserve receives the additional heap bytes needed after every few rows, and may throw
   ///   to stop the computation
