@@ -71,7 +71,7 @@ def upgrade(cluster, workload, previous):
     node = cluster.of("datanode")[0]
     node.stop()
     node.start([previous, *node.command[1:]])
-    if node.child.wait(60) == 0 or "requires a newer release" not in node.output():
+    if node.child.wait(60) == 0 or "start a newer release" not in node.output():
         raise Failure(f"the previous build did not refuse the data; see {node.log}")
 
 

@@ -121,18 +121,14 @@ def test_advice_on_a_segment_that_is_put_back_or_migrated_from_a_backup(tmp_path
 
 
 def test_advice_on_versions_and_undrop(tmp_path):
-    old = "elanus.cluster.maxVersion=1"
+    old = "elanus.cluster.maxVersion=3"
     with standalone(tmp_path, old) as server:
         server.command.remove(f"--set={old}")
         restart(server)
         assert "run 'elanus upgrade'" in server.output()
         create(server, "notes", [1])
-        row = {"collectionName": "notes", "data": [{"id": 2, "vector": [1, 2]}]}
-        with pytest.raises(CallFailed, match="run 'elanus upgrade'"):
-            server.rest("entities/insert", "key", **row)
         assert "add --yes" in server.run("upgrade").stdout
         server.run("upgrade", "--yes")
-        server.rest("entities/insert", "key", **row)
 
         server.rest("databases/create", dbName="shop")
         create(server, "notes", [3], dbName="shop")

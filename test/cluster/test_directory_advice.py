@@ -55,7 +55,7 @@ def test_a_corrupt_format_file_is_restored_from_a_backup(server, tmp_path):
 
 
 def test_a_secondary_is_upgraded_first_and_the_version_limit_is_removed(tmp_path):
-    old = "elanus.cluster.maxVersion=1"
+    old = "elanus.cluster.maxVersion=3"
     with standalone(tmp_path / "east", old) as primary, standalone(tmp_path / "west", WEST, old) as secondary:
         create(primary, "notes", KEYS)
         primary.run("replication", "add", "--target", secondary.uri)
@@ -65,7 +65,7 @@ def test_a_secondary_is_upgraded_first_and_the_version_limit_is_removed(tmp_path
         refused = primary.run("upgrade", "--yes", status=1).stderr
         assert "run 'elanus upgrade' on it first" in refused and "invalid parameter" not in refused
         for each in secondary, primary:
-            assert "Raised the cluster version from 1 to" in each.run("upgrade", "--yes").stdout
+            assert "Raised the cluster version from 3 to" in each.run("upgrade", "--yes").stdout
         assert "Raised" not in primary.run("upgrade", "--yes").stdout
         primary.kill()
         assert "without elanus.cluster.maxVersion" in refusal(primary, f"--set={old}")

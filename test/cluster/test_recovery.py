@@ -87,18 +87,17 @@ def test_dropped_collections_are_purged_when_old_many_or_in_the_way(tmp_path, se
 
 
 def test_secondaries_are_upgraded_first_and_follow_an_undrop(tmp_path):
-    old = "elanus.cluster.maxVersion=1"
+    old = "elanus.cluster.maxVersion=3"
     with standalone(tmp_path / "east", old) as primary, standalone(tmp_path / "west", WEST, old) as secondary:
         primary.run("replication", "add", "--target", secondary.uri)
         for server in primary, secondary:
             server.command.remove(f"--set={old}")
             restart(server)
-        assert "elanus upgrade" in primary.run("undrop", status=1).stderr
         assert "run 'elanus upgrade' on it first" in primary.run("upgrade", "--yes", status=1).stderr
-        assert (primary.data / "FORMAT").read_text() == "2\n"
+        assert (primary.data / "FORMAT").read_text() == "3\n"
         for server in secondary, primary:
             server.run("upgrade", "--yes")
-        assert (primary.data / "FORMAT").read_text() == "3\n"
+        assert (primary.data / "FORMAT").read_text() == "4\n"
 
         for keys in [1, 2], [3]:
             create(primary, "notes", keys)

@@ -106,8 +106,7 @@ public final class Invocation implements AutoCloseable {
 
   /// Returns a client of the server that `--uri` names.
   public ApiClient client() {
-    // --login is the former name of --token, which backup and restore still accept.
-    String token = option("login", setting("token", "ELANUS_TOKEN", ""));
+    String token = setting("token", "ELANUS_TOKEN", "");
     return client(setting("uri", "ELANUS_URI", DEFAULT_URI), token, "");
   }
 
@@ -123,7 +122,7 @@ public final class Invocation implements AutoCloseable {
         new ApiClient(
             new Endpoint(
                 Endpoint.parse(hasCredentials ? parts.group(1) + parts.group(3) : uri),
-                hasCredentials && !has(prefix + "token") && !has("login") ? parts.group(2) : token,
+                hasCredentials && !has(prefix + "token") ? parts.group(2) : token,
                 path(prefix + "ca"),
                 path(prefix + "cert"),
                 path(prefix + "key")),

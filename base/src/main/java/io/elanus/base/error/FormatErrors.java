@@ -20,4 +20,16 @@ public final class FormatErrors {
             + supported
             + "; start it with the newer version that wrote it");
   }
+
+  /// Like [#versionTooNew], for data that predates the first supported format.
+  ///
+  /// @param finding what was found, as a clause
+  public static DbException tooOld(String finding) {
+    return DbException.withExactMessage(
+        ErrorCode.OPERATION_UNSUPPORTED,
+        finding
+            + ", which only development builds before the first release can read. The data is intact;"
+            + " start the build that last used it, and copy the collections to a new server with"
+            + " 'elanus migrate', or with 'elanus export' and 'elanus import'");
+  }
 }

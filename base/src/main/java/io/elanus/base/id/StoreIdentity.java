@@ -1,31 +1,42 @@
 package io.elanus.base.id;
 
+import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.zip.CRC32C;
 
 /// Marks the metadata store, the WAL and the object store as belonging together.
 ///
 /// @param id chosen at random when the stores are first used together
 /// @param generation increases with the changes of the metadata; roughly Unix milliseconds
-public record StoreIdentity(long id, long generation) {
-  /// Stands for a stored identity that cannot be parsed.
-  public static final StoreIdentity CORRUPT = new StoreIdentity(0, 0);
+/// @param hasChecksum whether the stored form has one, which it does from cluster version 4 on
+public record StoreIdentity(long id, long generation, boolean hasChecksum) {
+  /// Stands for a stored identity that cannot be parsed or does not match its checksum.
+  public static final StoreIdentity CORRUPT = new StoreIdentity(0, 0, /* hasChecksum= */ false);
 
-  private static final Pattern TEXT = Pattern.compile("([0-9a-f]{16})-([0-9]{1,18})");
+  private static final Pattern TEXT =
+      Pattern.compile("([0-9a-f]{8}-)?([0-9a-f]{16})-([0-9]{1,18})");
 
   /// Parses the result of [#toString], or returns [#CORRUPT].
   public static StoreIdentity parse(String text) {
     Matcher parts = TEXT.matcher(text);
-    return parts.matches()
-        ? new StoreIdentity(
-            HexFormat.fromHexDigitsToLong(parts.group(1)), Long.parseLong(parts.group(2)))
-        : CORRUPT;
+    if (!parts.matches()) {
+      return CORRUPT;
+    }
+    long id = HexFormat.fromHexDigitsToLong(parts.group(2));
+    StoreIdentity parsed =
+        new StoreIdentity(id, Long.parseLong(parts.group(3)), parts.group(1) != null);
+    return parsed.toString().equals(text) ? parsed : CORRUPT;
   }
 
-  /// Returns the stored form: the id in 16 hexadecimal digits, a hyphen and the generation.
+  /// Returns the stored form, `<CRC32C of the rest>-<id>-<generation>`. The checksum comes first so
+  /// that a truncation cannot remove it.
   @Override
   public String toString() {
-    return HexFormat.of().toHexDigits(id) + "-" + generation;
+    String text = HexFormat.of().toHexDigits(id) + "-" + generation;
+    CRC32C crc = new CRC32C();
+    crc.update(text.getBytes(StandardCharsets.US_ASCII));
+    return hasChecksum ? HexFormat.of().toHexDigits((int) crc.getValue()) + "-" + text : text;
   }
 }

@@ -41,7 +41,6 @@ public final class Session {
   public record Member(NodeId node, List<Role> roles, String address, int maxVersion) {
     public Member {
       roles = List.copyOf(roles);
-      maxVersion = Math.max(maxVersion, ClusterVersion.INITIAL); // Absent from older records.
     }
 
     public Member(NodeId node, List<Role> roles, String address) {

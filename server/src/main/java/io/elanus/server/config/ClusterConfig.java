@@ -62,6 +62,7 @@ public record ClusterConfig(
         Duration gracefulStopTimeout,
     @Key(
             value = "elanus.cluster.maxVersion",
+            min = "" + ClusterVersion.INITIAL,
             max = "" + ClusterVersion.LATEST,
             defaultValue = "" + ClusterVersion.LATEST,
             doc =

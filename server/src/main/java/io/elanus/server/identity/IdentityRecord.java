@@ -2,6 +2,7 @@ package io.elanus.server.identity;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.FormatErrors;
 import io.elanus.base.id.StoreIdentity;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.wire.codec.WireJson;
@@ -12,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 /// The identity in the metadata store. Persisted as JSON.
 ///
 /// @param generation the highest generation that the other stores can have
-/// @param confirmed the last generation that reached both other stores, or 0 during adoption
+/// @param confirmed the last generation that reached both other stores, or 0 before the first one
+///   has
 /// @param keepsOrphans whether the metadata may have lost objects, which must then not be deleted
 /// @param version the [ClusterVersion]
 record IdentityRecord(long id, long generation, long confirmed, boolean keepsOrphans, int version) {
@@ -22,28 +24,24 @@ record IdentityRecord(long id, long generation, long confirmed, boolean keepsOrp
   static final IdentityRecord NONE =
       new IdentityRecord(0, 0, 0, /* keepsOrphans= */ false, ClusterVersion.INITIAL);
 
-  /// The stored form after the initial version. The builds of that version check no version, but
-  /// they refuse to start, and print `id`, if it is not a number.
+  /// The stored form. Builds without cluster versions store the bare record. They refuse to start,
+  /// and print `id`, if it is not a number.
   private record Envelope(String id, @Nullable IdentityRecord record) {}
 
-  IdentityRecord {
-    version = Math.max(version, ClusterVersion.INITIAL); // Absent from older records.
-  }
-
+  /// Throws OPERATION_UNSUPPORTED if the entry predates [ClusterVersion#INITIAL].
   static IdentityRecord of(Optional<KeyValue> entry) {
-    return entry.map(found -> decode(found.value())).orElse(NONE);
-  }
-
-  private static IdentityRecord decode(byte[] json) {
-    IdentityRecord wrapped = WireJson.read(json, Envelope.class).record();
-    return wrapped != null ? wrapped : WireJson.read(json, IdentityRecord.class);
+    IdentityRecord record =
+        entry.isEmpty() ? NONE : WireJson.read(entry.get().value(), Envelope.class).record();
+    if (record == null || record.version < ClusterVersion.INITIAL) {
+      throw FormatErrors.tooOld(
+          "the metadata has a cluster version below " + ClusterVersion.INITIAL);
+    }
+    return record;
   }
 
   byte[] encode() {
     return WireJson.write(
-        version == ClusterVersion.INITIAL
-            ? this
-            : new Envelope("cluster version " + version + " requires a newer release", this));
+        new Envelope("cluster version " + version + " requires a newer release", this));
   }
 
   IdentityRecord requireSupported(int maxVersion) {
@@ -60,11 +58,11 @@ record IdentityRecord(long id, long generation, long confirmed, boolean keepsOrp
     return generation > 0;
   }
 
-  boolean isAdopted() {
+  boolean isConfirmed() {
     return confirmed > 0;
   }
 
   StoreIdentity identity() {
-    return new StoreIdentity(id, generation);
+    return new StoreIdentity(id, generation, version >= ClusterVersion.ERAS);
   }
 }

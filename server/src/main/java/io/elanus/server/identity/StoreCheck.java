@@ -19,7 +19,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// Compares the identity in the metadata store with those of the WAL and the object store. It
@@ -66,12 +65,8 @@ public final class StoreCheck {
   /// @param entry the stored [IdentityRecord], if any
   /// @param witnessed the identities of the compared stores that have one
   /// @param mismatch why the stores do not belong together, or null
-  /// @param hasUnknownCollections whether an adoption found segments of unknown collections
   record Result(
-      Optional<KeyValue> entry,
-      Map<Witness, StoreIdentity> witnessed,
-      @Nullable String mismatch,
-      boolean hasUnknownCollections) {
+      Optional<KeyValue> entry, Map<Witness, StoreIdentity> witnessed, @Nullable String mismatch) {
     IdentityRecord record() {
       return IdentityRecord.of(entry);
     }
@@ -93,39 +88,15 @@ public final class StoreCheck {
     Optional<Witness> lost =
         others.stream()
             .filter(each ->
-                result.record().isAdopted()
-                    && isLost(result.witnessed().get(each), result.record()))
+                result.record().isConfirmed()
+                    && result
+                        .witnessed()
+                        .getOrDefault(each, StoreIdentity.CORRUPT)
+                        .equals(StoreIdentity.CORRUPT))
             .findFirst();
     lost.ifPresent(others::remove);
     verify(others).join();
     return lost;
-  }
-
-  /// An identity has no checksum, but two real ones hardly ever differ in just one character.
-  private static boolean isLost(@Nullable StoreIdentity witnessed, IdentityRecord record) {
-    if (witnessed == null || witnessed.equals(StoreIdentity.CORRUPT)) {
-      return true;
-    }
-    if (witnessed.id() == record.id()
-        && witnessed.generation() >= record.confirmed()
-        && witnessed.generation() <= record.generation()) {
-      return false;
-    }
-    String found = witnessed.toString();
-    String expected = record.identity().toString();
-    return expected.startsWith(found)
-        || (found.length() == expected.length()
-            && IntStream.range(0, found.length())
-                    .filter(i -> found.charAt(i) != expected.charAt(i))
-                    .count()
-                == 1);
-  }
-
-  /// Returns a future that fails with OPERATION_UNSUPPORTED if the cluster version exceeds
-  /// `maxVersion`.
-  public static CompletableFuture<Void> verifyVersion(MetaStore meta, int maxVersion) {
-    return meta.get(IdentityRecord.KEY)
-        .thenAccept(entry -> IdentityRecord.of(entry).requireSupported(maxVersion));
   }
 
   /// Returns the identity of the metadata. Blocks.
@@ -174,22 +145,17 @@ public final class StoreCheck {
       // A delayed write can set the object back, so only missing segments prove an older bucket.
       String older =
           olderThan(Witness.OBJECTS.label, stored.generation(), "the metadata", confirmed);
-      return Adoption.inspect(meta, () -> true, objects.get(), blocking)
-          .thenApply(found ->
-              new Result(
-                  after,
-                  witnessed,
-                  found.lacksSegments() ? older : null,
-                  /* hasUnknownCollections= */ false));
+      return new StoreContents(meta, objects.get(), blocking)
+          .lacksSegments()
+          .thenApply(lacks -> new Result(after, witnessed, lacks ? older : null));
     }
-    // Only a coordinator, which has all stores, adopts them.
-    if (mismatch != null || record.isAdopted() || witnesses.size() < Witness.values().length) {
-      return CompletableFuture.completedFuture(
-          new Result(after, witnessed, mismatch, /* hasUnknownCollections= */ false));
+    // Only a coordinator, which has all stores, gives them their first identity.
+    if (mismatch != null || record.isConfirmed() || witnesses.size() < Witness.values().length) {
+      return CompletableFuture.completedFuture(new Result(after, witnessed, mismatch));
     }
-    return Adoption.inspect(meta, wal.get()::hasLogs, objects.get(), blocking)
-        .thenApply(
-            found -> new Result(after, witnessed, found.mismatch(), found.hasUnknownCollections()));
+    return new StoreContents(meta, objects.get(), blocking)
+        .mismatchOfNewStores(wal.get()::hasLogs)
+        .thenApply(found -> new Result(after, witnessed, found));
   }
 
   private @Nullable String mismatch(

@@ -15,15 +15,12 @@ import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectStore;
-import io.elanus.role.coord.context.FencedStore;
+import io.elanus.role.coord.context.ClusterVersionStore;
 import io.elanus.role.coord.context.MetadataGuard;
-import io.elanus.server.cluster.Session;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.server.identity.StoreCheck.Witness;
-import io.elanus.wire.meta.ClusterVersion;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -74,17 +71,13 @@ public final class StoreGuard implements MetadataGuard {
   private final Executor blocking;
   private final WalIdentity wal;
   private final StoreCheck check;
+  private final StoredVersion version;
 
   /// Held while the witnesses are written.
   private final Object writeLock = new Object();
 
   private volatile boolean keepsOrphans = true;
   private volatile boolean started;
-  private volatile int version = ClusterVersion.INITIAL;
-
-  /// The version that the next round stores, unless the stored one is higher.
-  private volatile int wantedVersion = ClusterVersion.INITIAL;
-
   private volatile boolean sawMismatch;
   private volatile boolean closed;
 
@@ -108,6 +101,14 @@ public final class StoreGuard implements MetadataGuard {
     this.wal = stores.wal().identity(settings.coord().coord().channels().prefix());
     this.check =
         new StoreCheck(stores.meta(), () -> wal, stores::objects, blocking, stores.standalone());
+    this.version =
+        new StoredVersion(
+            stores.meta(), settings.frontend().cluster().maxVersion(), this::requestRound);
+  }
+
+  /// Returns the cluster version, which the rounds store with the identity.
+  public ClusterVersionStore version() {
+    return version;
   }
 
   @Override
@@ -117,10 +118,10 @@ public final class StoreGuard implements MetadataGuard {
         .meta()
         .get(IdentityRecord.KEY)
         .thenApply(IdentityRecord::of)
-        .thenCompose(this::loadVersion)
         .thenCompose(record -> {
+          version.load(record);
           boolean releases = record.keepsOrphans() && releasesOrphans();
-          if (stores.standalone() || forced || releases || !record.isAdopted()) {
+          if (stores.standalone() || forced || releases || !record.isConfirmed()) {
             return check.compare(ALL).thenCompose(result -> establish(result, forced));
           }
           return verifyEitherWitness()
@@ -148,63 +149,6 @@ public final class StoreGuard implements MetadataGuard {
         });
   }
 
-  private int maxVersion() {
-    return settings.frontend().cluster().maxVersion();
-  }
-
-  /// Only a deployment that has never had a coordinator starts with a later version than it has
-  /// stored.
-  private CompletableFuture<IdentityRecord> loadVersion(IdentityRecord record) {
-    version = record.requireSupported(maxVersion()).version();
-    return record.exists()
-        ? CompletableFuture.completedFuture(record)
-        : stores
-            .meta()
-            .get(FencedStore.TERM_KEY)
-            .thenApply(term -> {
-              wantedVersion = term.isEmpty() ? maxVersion() : version;
-              return record;
-            });
-  }
-
-  @Override
-  public int version() {
-    return version;
-  }
-
-  @Override
-  public CompletableFuture<List<String>> outdatedProcesses() {
-    if (maxVersion() < ClusterVersion.LATEST) {
-      return CompletableFuture.completedFuture(
-          List.of("the coordinator has elanus.cluster.maxVersion=" + maxVersion()));
-    }
-    return Session.list(stores.meta())
-        .thenApply(members ->
-            members.stream()
-                .filter(member -> member.maxVersion() < ClusterVersion.LATEST)
-                .map(member ->
-                    "the %s at %s supports only version %d"
-                        .formatted(
-                            member.roles().getFirst().label(),
-                            member.address(),
-                            member.maxVersion()))
-                .toList());
-  }
-
-  @Override
-  public CompletableFuture<Void> raiseVersion() {
-    wantedVersion = maxVersion();
-    return requestRound()
-        .whenComplete((_, _) -> wantedVersion = version)
-        .thenRun(() -> {
-          if (version < maxVersion()) {
-            throw DbException.withMessageSuffix(
-                ErrorCode.SERVICE_UNAVAILABLE,
-                "the cluster version could not be stored; try again");
-          }
-        });
-  }
-
   private boolean releasesOrphans() {
     return settings.coord().segments().gc().forceOrphanRemoval();
   }
@@ -228,12 +172,11 @@ public final class StoreGuard implements MetadataGuard {
     return verdict;
   }
 
-  /// Runs a round that adopts or forces the stores if necessary, and returns whether orphans must
-  /// be kept.
+  /// Runs a round that forces the stores if necessary, and returns whether orphans must be kept.
   private CompletableFuture<Boolean> establish(StoreCheck.Result result, boolean forced) {
     boolean overrides = forced && result.mismatch() != null;
-    boolean suspect = result.record().keepsOrphans() || result.hasUnknownCollections();
-    boolean keeps = overrides || (suspect && (forced || !releasesOrphans()));
+
+    boolean keeps = overrides || (result.record().keepsOrphans() && (forced || !releasesOrphans()));
     CompletableFuture<Void> reconciled = CompletableFuture.completedFuture(null);
     if (overrides) {
       log.atWarn().log("starting although {}", result.mismatch());
@@ -260,13 +203,13 @@ public final class StoreGuard implements MetadataGuard {
     // Following the clock keeps two copies of a directory from reaching the same generation.
     long generation = Math.max(highest + 1, threads.clock().wallMs());
     long id = old.exists() ? old.id() : rng.nextLong();
-    int stored = Math.max(old.version(), wantedVersion);
+    int stored = version.next(old);
     IdentityRecord next = new IdentityRecord(id, generation, old.confirmed(), keeps, stored);
     return replace(result.entry().map(KeyValue::modRevision), next)
         .thenApplyAsync(
             revision -> {
               writeWitnesses(next, result.witnessed().containsKey(Witness.OBJECTS));
-              version = stored;
+              version.onStored(stored);
               return revision;
             },
             blocking)
@@ -304,7 +247,7 @@ public final class StoreGuard implements MetadataGuard {
       if (hasObject || stores.standalone()) {
         stores.objects().put(ObjectKeys.IDENTITY, text);
       } else if (!stores.objects().putIfAbsent(ObjectKeys.IDENTITY, text)) {
-        throw interrupted(); // Another cluster may be adopting the same bucket.
+        throw interrupted(); // Another cluster may be claiming the same bucket.
       }
       wal.write(identity);
       stores.versionMarker().accept(record.version());

@@ -8,12 +8,14 @@ import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.trace.Tracer;
 import io.elanus.engine.log.WalBackend;
+import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.proxy.node.ProxyNode;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.cluster.Session;
 import io.elanus.server.config.ClusterConfig;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.server.config.StartupException;
+import io.elanus.server.identity.FormatCheck;
 import io.elanus.server.identity.StoreCheck;
 import io.elanus.server.identity.StoreCheck.Witness;
 import io.elanus.server.identity.StoreGuard;
@@ -24,6 +26,7 @@ import io.elanus.server.rpc.TargetNode;
 import io.elanus.server.transport.PortConfig;
 import io.elanus.server.transport.PortServer;
 import io.elanus.wire.http.HttpReply;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.NodeService;
 import io.elanus.wire.status.WireStatus;
 import java.io.IOException;
@@ -96,6 +99,7 @@ public final class ClusterNode extends ServerNode {
     StorageBackends storage = runtime.register(opener.open(threads));
     storage.spillDirectory().ifPresent(runtime.memory()::spillTo);
     storage.spillDirectory().ifPresent(path -> ProcessMeters.registerDisk(runtime.metrics(), path));
+    checkFormats(storage);
     NodeId id = await(Session.newNodeId(storage.meta()), "the metadata store");
     GrpcConnector connector =
         runtime.register(
@@ -150,6 +154,22 @@ public final class ClusterNode extends ServerNode {
   /// longer belong together. The caller must then end the process.
   public CompletableFuture<Throwable> failure() {
     return failure.copy();
+  }
+
+  /// Precedes the first write, so that unsupported stores stay as they are.
+  private void checkFormats(StorageBackends storage) throws StartupException {
+    int maxVersion = settings.frontend().cluster().maxVersion();
+    int version =
+        await(FormatCheck.verifyVersion(storage.meta(), maxVersion), "the metadata store");
+    if (!settings.frontend().server().forceStart()) {
+      await(FormatCheck.verifyHasIdentity(storage.meta()), "the metadata store");
+    }
+    if (version == ClusterVersion.INITIAL && roles.contains(Role.COORDINATOR)) {
+      ObjectStore objects = storage.objects();
+      await(
+          CompletableFuture.runAsync(() -> FormatCheck.verifySegments(objects), Runnable::run),
+          "the object store");
+    }
   }
 
   /// Refuses to join with a WAL or an object store that does not belong to the metadata.

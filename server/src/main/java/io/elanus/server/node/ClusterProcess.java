@@ -35,7 +35,7 @@ import io.elanus.server.cluster.Session;
 import io.elanus.server.cluster.SessionGuard;
 import io.elanus.server.cluster.SessionKeeper;
 import io.elanus.server.config.NodeSettings;
-import io.elanus.server.identity.StoreCheck;
+import io.elanus.server.identity.FormatCheck;
 import io.elanus.wire.service.BroadcastService;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
@@ -348,7 +348,7 @@ public final class ClusterProcess implements AutoCloseable {
             members.start(),
             router.start(),
             leader.start(),
-            StoreCheck.verifyVersion(storage.meta(), maxVersion()))
+            FormatCheck.verifyVersion(storage.meta(), maxVersion()))
         .thenCompose(_ -> session.start(address));
   }
 

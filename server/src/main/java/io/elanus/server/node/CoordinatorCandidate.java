@@ -97,7 +97,7 @@ final class CoordinatorCandidate implements AutoCloseable {
     this.members = new Membership(storage.meta(), host.threads(), loop, connector);
     metrics.add(host.metrics());
     CoordinatorDeps.Stores stores = host.guardedStores(storage, settings, /* standalone= */ false);
-    members.requireVersion(stores.guard()::version);
+    members.requireVersion(stores.version()::current);
     this.coordinator =
         new Coordinator(
             new CoordinatorDeps(

@@ -2,9 +2,14 @@ package io.elanus.server.node;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.FormatErrors;
 import io.elanus.base.fs.LocalDirectory;
+import io.elanus.engine.segment.format.SegmentFormat;
+import io.elanus.engine.segment.format.SegmentObjects;
+import io.elanus.role.coord.segment.ObjectPaths;
 import io.elanus.server.config.StartupException;
 import io.elanus.wire.meta.ClusterVersion;
+import java.io.File;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -16,6 +21,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -35,10 +41,6 @@ public final class DataDirectory implements AutoCloseable {
   /// The default directory of installed models.
   static final String MODELS = "models";
 
-  /// The lowest `FORMAT` of a directory that this build has written to, whatever its cluster
-  /// version. Early builds accept format 1, but cannot read today's segments and indexes.
-  private static final int WRITTEN_FORMAT = ClusterVersion.RECOVERY;
-
   /// Files that a new volume or an interrupted first start can have before `FORMAT` is written.
   private static final List<String> OWN_FILES =
       List.of("LOCK", "FORMAT.tmp", "logs", LOST_AND_FOUND);
@@ -57,8 +59,8 @@ public final class DataDirectory implements AutoCloseable {
 
   /// Creates the directory if necessary, locks it and checks its format version.
   ///
-  /// @throws StartupException if it is locked, unwritable, of a newer format, contains unrelated
-  ///   files or fails the [LinkCheck]
+  /// @throws StartupException if it is locked, unwritable, of an unsupported format, contains
+  ///   unrelated files or fails the [LinkCheck]
   public static DataDirectory open(Path root) throws StartupException {
     try {
       PrivateDirectory.create(root);
@@ -72,6 +74,7 @@ public final class DataDirectory implements AutoCloseable {
     try {
       rejectForeignDirectory(root); // Before the lock file is left in it.
       rejectLinks(root);
+      rejectOldFormats(root);
       channel =
           FileChannel.open(
               root.resolve("LOCK"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
@@ -122,12 +125,6 @@ public final class DataDirectory implements AutoCloseable {
     return lock;
   }
 
-  /// Makes the builds that cannot read this one's files refuse the directory. Call it before
-  /// writing any. Throws IO_FAILED on failure.
-  public void prepareForWriting() {
-    raiseFormat(WRITTEN_FORMAT);
-  }
-
   /// Makes the builds that do not support `version` refuse the directory. Throws IO_FAILED on
   /// failure.
   synchronized void raiseFormat(int version) {
@@ -157,32 +154,62 @@ public final class DataDirectory implements AutoCloseable {
     LocalDirectory.force(root);
   }
 
+  /// Raising the version to the initial one did not rewrite the segments of earlier formats.
+  private static void rejectOldFormats(Path root) throws IOException, StartupException {
+    try {
+      int format = Files.exists(root.resolve("FORMAT")) ? readFormat(root) : ClusterVersion.LATEST;
+      if (format < ClusterVersion.INITIAL) {
+        throw FormatErrors.tooOld("it has format " + format);
+      }
+      if (format == ClusterVersion.INITIAL) {
+        rejectOldSegments(root.resolve("objects").resolve(ObjectPaths.SEGMENTS).toFile());
+      }
+    } catch (DbException e) {
+      throw new StartupException(
+          "data directory " + root + " is not supported: " + e.getMessage(), e);
+    }
+  }
+
+  private static void rejectOldSegments(File directory) {
+    for (File file : Objects.requireNonNullElse(directory.listFiles(), new File[0])) {
+      if (!file.getName().equals(SegmentFormat.MANIFEST)) {
+        rejectOldSegments(file);
+        continue;
+      }
+      try {
+        SegmentObjects.requireSupported(file.getPath(), Files.readAllBytes(file.toPath()));
+      } catch (IOException e) {
+        // Damage to one segment must not keep the server from starting; its readers report it.
+      }
+    }
+  }
+
   private static int checkFormat(Path root) throws StartupException {
+    try {
+      if (!Files.exists(root.resolve("FORMAT"))) {
+        writeFormat(root, ClusterVersion.INITIAL);
+      }
+      return readFormat(root);
+    } catch (IOException e) {
+      throw unwritable(root, e);
+    }
+  }
+
+  private static int readFormat(Path root) throws IOException, StartupException {
     Path file = root.resolve("FORMAT");
     try {
-      if (!Files.exists(file)) {
-        writeFormat(root, WRITTEN_FORMAT);
-      }
       // Latin-1 decodes any bytes, so that damage is not reported as an I/O error.
-      String text = Files.readString(file, StandardCharsets.ISO_8859_1).strip();
-      int format = Integer.parseInt(text);
+      int format = Integer.parseInt(Files.readString(file, StandardCharsets.ISO_8859_1).strip());
       if (format > ClusterVersion.LATEST) {
         throw new StartupException(
-            "data directory "
-                + root
-                + " has format "
-                + format
-                + ", this version reads up to "
-                + ClusterVersion.LATEST
-                + "; start it with the newer version that wrote it",
+            "data directory %s has format %d, this version reads up to %d; start it with the newer version that wrote it"
+                .formatted(root, format, ClusterVersion.LATEST),
             null);
       }
       return format;
     } catch (NumberFormatException e) {
       throw new StartupException(
           file + " is corrupt: expected a number; restore it from a backup", e);
-    } catch (IOException e) {
-      throw unwritable(root, e);
     }
   }
 

@@ -65,10 +65,12 @@ public record Host(
     StoreGuard.Stores stores =
         new StoreGuard.Stores(
             storage.meta(), storage.wal(), storage.objects(), standalone, storage.versionMarker());
+    StoreGuard guard = new StoreGuard(stores, settings, threads, rng, faults);
     return new CoordinatorDeps.Stores(
         storage.meta(),
         storage.objects(),
-        new StoreGuard(stores, settings, threads, rng, faults),
+        guard,
+        guard.version(),
         new ChecksumVerifier(storage.objects()));
   }
 

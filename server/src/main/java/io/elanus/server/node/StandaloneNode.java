@@ -141,7 +141,6 @@ public final class StandaloneNode extends ServerNode {
           space.measure(budget);
         };
     check.run();
-    directory.prepareForWriting();
     monitor.repeat(DiskSpace.INTERVAL, check);
     monitor.watch("the disk", budget::problem);
     return storage;

@@ -328,7 +328,6 @@ public final class Repair {
   /// crash. Logs move afterwards, so that they stay damaged until the checkpoints agree with their
   /// replacements.
   private Path apply() throws IOException {
-    directory.prepareForWriting();
     String prefix = ObjectKeys.QUARANTINE + "/" + quarantine.getFileName() + "/";
     try (MetaStore meta = RocksMetaStore.open(directory.meta(), threads);
         ObjectStore objects = new LocalObjectStore(directory.objects())) {

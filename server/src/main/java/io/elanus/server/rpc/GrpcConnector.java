@@ -45,9 +45,7 @@ public final class GrpcConnector implements Connector, AutoCloseable {
     if (local != null) {
       return SessionGuard.guard(service, service.cast(local), () -> isLocal.test(member.node()));
     }
-    return connections
-        .computeIfAbsent(member.node(), _ -> open(member))
-        .client(service, member.maxVersion());
+    return connections.computeIfAbsent(member.node(), _ -> open(member)).client(service);
   }
 
   private RpcConnection open(Member member) {

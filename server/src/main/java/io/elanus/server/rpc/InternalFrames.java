@@ -11,7 +11,6 @@ import io.elanus.base.trace.Span;
 import io.elanus.base.trace.Tracer;
 import io.elanus.wire.access.Caller;
 import io.elanus.wire.access.Operation;
-import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
@@ -29,8 +28,8 @@ import org.slf4j.LoggerFactory;
 /// so that the caller can reserve memory first. They throw `DATA_INTEGRITY` for a corrupt frame.
 ///
 /// ```text
-/// request: u8      version (7 or 8)
-///          i32     CRC32C of the rest of the frame; only in version 8
+/// request: u8      version (8)
+///          i32     CRC32C of the rest of the frame
 ///          string  request id
 ///          string  idempotency key
 ///          string  W3C traceparent, empty if not traced
@@ -48,9 +47,6 @@ final class InternalFrames {
 
   private static final int VERSION = 8;
 
-  /// The version that the processes of [ClusterVersion#INITIAL] read.
-  private static final int UNCHECKED_VERSION = 7;
-
   private static final int CHECKSUM_END = 1 + Integer.BYTES;
   private static final int SUCCESS = 0;
   private static final int FAILURE = 1;
@@ -63,25 +59,14 @@ final class InternalFrames {
 
   record Request(CallContext context, InternalBody body) {}
 
-  /// Encodes a request for a process that supports the cluster versions up to `peerVersion`.
-  static ByteBuffer writeRequest(
-      CallContext context, Object body, Class<?> type, Clock clock, int peerVersion) {
-    if (peerVersion < ClusterVersion.RECOVERY) {
-      return writeRequest(new ByteWriter(128).u8(UNCHECKED_VERSION), context, body, type, clock);
-    }
-    ByteBuffer frame =
-        writeRequest(new ByteWriter(128).u8(VERSION).i32(0), context, body, type, clock);
-    return frame.order(ByteOrder.LITTLE_ENDIAN).putInt(1, checksum(frame));
-  }
-
   private static int checksum(ByteBuffer frame) {
     CRC32C crc = new CRC32C();
     crc.update(frame.slice(CHECKSUM_END, frame.limit() - CHECKSUM_END));
     return (int) crc.getValue();
   }
 
-  private static ByteBuffer writeRequest(
-      ByteWriter out, CallContext context, Object body, Class<?> type, Clock clock) {
+  static ByteBuffer writeRequest(CallContext context, Object body, Class<?> type, Clock clock) {
+    ByteWriter out = new ByteWriter(128).u8(VERSION).i32(0);
     long remaining =
         context.deadline().isNone() ? NO_DEADLINE : context.deadline().remaining(clock).toNanos();
     boolean isDdl = body instanceof DdlRequest;
@@ -94,7 +79,8 @@ final class InternalFrames {
     if (hasCaller) {
       writeCaller(out, isDdl ? context.caller() : context.caller().unbound());
     }
-    return InternalBody.encode(out, body, type);
+    ByteBuffer frame = InternalBody.encode(out, body, type);
+    return frame.order(ByteOrder.LITTLE_ENDIAN).putInt(1, checksum(frame));
   }
 
   /// Writes the user and the name bindings: the database and collection ids for which the proxy
@@ -123,13 +109,13 @@ final class InternalFrames {
   static Request readRequest(ByteBuffer frame, Clock clock, Tracer tracer) {
     ByteReader in = reader(frame);
     int version = in.u8();
-    if (version == VERSION && in.i32() != checksum(frame)) {
-      throw DbException.withMessageSuffix(
-          ErrorCode.DATA_INTEGRITY, "the checksum of an internal call does not match");
-    }
-    if (version != VERSION && version != UNCHECKED_VERSION) {
+    if (version != VERSION) {
       throw DbException.withMessageSuffix(
           ErrorCode.DATA_INTEGRITY, "internal call of version " + version + " is not supported");
+    }
+    if (in.i32() != checksum(frame)) {
+      throw DbException.withMessageSuffix(
+          ErrorCode.DATA_INTEGRITY, "the checksum of an internal call does not match");
     }
     String requestId = in.string();
     String idempotencyKey = in.string();
@@ -167,7 +153,6 @@ final class InternalFrames {
             .varint(error.code().number())
             .u8(flags)
             .string(String.valueOf(error.getMessage()));
-    // Earlier versions ignore the flag and the bytes after the message.
     return ByteBuffer.wrap((key == null ? out : out.string(key)).toArray());
   }
 

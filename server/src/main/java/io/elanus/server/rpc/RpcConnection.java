@@ -8,7 +8,6 @@ import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.server.transport.EventLoops;
 import io.elanus.server.transport.InternalBuffers;
-import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadResponse;
 import io.grpc.Attributes;
@@ -94,11 +93,6 @@ public final class RpcConnection implements AutoCloseable {
 
   /// Returns a client for the remote implementation of a `wire.service` interface.
   public <S> S client(Class<S> service) {
-    return client(service, ClusterVersion.LATEST);
-  }
-
-  /// Returns a client for a process that supports the cluster versions up to `peerVersion`.
-  <S> S client(Class<S> service, int peerVersion) {
     Map<String, Endpoint<?, ?>> calls = new HashMap<>();
     Endpoints.of(service).forEach(each -> calls.put(each.descriptor().getBareMethodName(), each));
     Object client =
@@ -108,24 +102,18 @@ public final class RpcConnection implements AutoCloseable {
             (_, method, arguments) ->
                 method.getDeclaringClass() == Object.class
                     ? method.invoke(this, arguments)
-                    : call(
-                        Objects.requireNonNull(calls.get(method.getName())),
-                        arguments,
-                        peerVersion));
+                    : call(Objects.requireNonNull(calls.get(method.getName())), arguments));
     return service.cast(client);
   }
 
-  private <Q, R> CompletableFuture<R> call(
-      Endpoint<Q, R> endpoint, Object[] arguments, int peerVersion) {
-    return call(
-        endpoint, (CallContext) arguments[0], endpoint.request().cast(arguments[1]), peerVersion);
+  private <Q, R> CompletableFuture<R> call(Endpoint<Q, R> endpoint, Object[] arguments) {
+    return call(endpoint, (CallContext) arguments[0], endpoint.request().cast(arguments[1]));
   }
 
-  <Q, R> CompletableFuture<R> call(
-      Endpoint<Q, R> endpoint, CallContext context, Q request, int peerVersion) {
+  <Q, R> CompletableFuture<R> call(Endpoint<Q, R> endpoint, CallContext context, Q request) {
     ByteBuffer frame;
     try {
-      frame = InternalFrames.writeRequest(context, request, endpoint.request(), clock, peerVersion);
+      frame = InternalFrames.writeRequest(context, request, endpoint.request(), clock);
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(
           DbException.unexpected(endpoint.name() + ": cannot serialize the request: " + e, e));

@@ -11,6 +11,7 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.id.StoreIdentity;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.random.Rng;
 import io.elanus.engine.log.WalBackend;
@@ -30,9 +31,12 @@ import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.SegmentMeta;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,9 +46,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests the identity protocol on in-memory stores.
 final class StoreGuardTest {
@@ -149,14 +155,14 @@ final class StoreGuardTest {
 
   @ParameterizedTest
   @CsvSource({"true, true", "true, false", "false, true", "false, false"})
-  void startsAfterACrashAtEveryStep(boolean isStandalone, boolean adopting) {
+  void startsAfterACrashAtEveryStep(boolean isStandalone, boolean isNew) {
     standalone = isStandalone;
     boolean survived = false;
     for (int calls = 0; !survived; calls++) {
       meta = newMeta();
       wal = new MemoryWal();
       objects = new MemoryObjectStore();
-      if (!adopting) {
+      if (!isNew) {
         start().close();
       }
       survived = survives(calls);
@@ -234,10 +240,13 @@ final class StoreGuardTest {
     assertThatThrownBy(() -> threads.await(verifyAll())).hasMessageContaining(reason);
   }
 
-  private CompletableFuture<Void> verifyAll() {
+  private StoreCheck check() {
     return new StoreCheck(
-            meta, () -> wal.identity(PREFIX), () -> objects, Runnable::run, standalone)
-        .verify(Set.of(StoreCheck.Witness.values()));
+        meta, () -> wal.identity(PREFIX), () -> objects, Runnable::run, standalone);
+  }
+
+  private CompletableFuture<Void> verifyAll() {
+    return check().verify(Set.of(StoreCheck.Witness.values()));
   }
 
   @Test
@@ -307,7 +316,7 @@ final class StoreGuardTest {
   }
 
   @Test
-  void doesNotAdoptStoresWhoseMetadataIsLost() {
+  void doesNotClaimStoresWhoseMetadataIsLost() {
     objects.put(SEGMENT, new byte[1]);
     assertRefused("it is empty, but the object store has segments");
     assertThat(objects.list("")).hasSize(1);
@@ -318,28 +327,92 @@ final class StoreGuardTest {
     assertThat(threads.await(meta.range(KeyRange.ALL)).entries()).isEmpty();
   }
 
-  @Test
-  void doesNotAdoptOlderMetadataOrAnEmptyWal() {
-    objects.put(SEGMENT, new byte[1]);
-    put("coord/term", "1");
-    put("tso/id", "70");
-    assertRefused("the metadata is older");
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "{'id':1,'generation':2,'confirmed':2}",
+        "{'id':'text','record':{'id':1,'generation':2,'confirmed':2,'version':2}}"
+      })
+  void refusesEarlierClusterVersionsEvenIfForced(String json) {
+    put(IdentityRecord.KEY, json.replace('\'', '"'));
 
-    put("streaming/" + PREFIX + "_0/state", "{}");
-    assertRefused("the WAL is missing");
+    assertThatThrownBy(() -> start("elanus.storage.forceStart"))
+        .hasMessageContainingAll("cluster version below 3", "elanus migrate");
+    assertThat(threads.await(meta.get(IdentityRecord.KEY)).orElseThrow().modRevision())
+        .isEqualTo(threads.await(meta.range(KeyRange.ALL)).revision());
+    assertThat(objects.list("")).isEmpty();
   }
 
   @Test
-  void keepsTheSegmentsOfCollectionsThatAdoptedMetadataDoesNotKnow() {
-    objects.put(SEGMENT, new byte[1]);
+  void refusesMetadataThatPredatesIdentities() {
+    threads.await(FormatCheck.verifyHasIdentity(meta));
     put("coord/term", "1");
-    put("tso/id", "1000");
 
-    assertThat(start().keepsOrphans()).isTrue();
+    assertThatThrownBy(() -> threads.await(FormatCheck.verifyHasIdentity(meta)))
+        .hasMessageContainingAll("without a store identity", "elanus migrate");
   }
 
   @Test
-  void adoptsABucketWithFilesOfOtherApplications() {
+  void refusesIntactSegmentsOfEarlierFormats() {
+    ByteBuffer manifest = ByteBuffer.allocate(12).order(ByteOrder.LITTLE_ENDIAN);
+    manifest.put("ELSM".getBytes(StandardCharsets.US_ASCII)).putInt(3);
+    objects.put(SEGMENT, manifest.array());
+    FormatCheck.verifySegments(objects);
+
+    CRC32C crc = new CRC32C();
+    crc.update(manifest.array(), 0, 8);
+    objects.put(SEGMENT, manifest.putInt((int) crc.getValue()).array());
+
+    assertThatThrownBy(() -> FormatCheck.verifySegments(objects))
+        .hasMessageContainingAll(SEGMENT, "development build");
+  }
+
+  @Test
+  void identityGainsAChecksumWhenTheVersionIsRaised() {
+    put(
+        IdentityRecord.KEY,
+        new String(
+            new IdentityRecord(7, 1, 0, /* keepsOrphans= */ false, ClusterVersion.INITIAL).encode(),
+            StandardCharsets.UTF_8));
+    StoreGuard guard = start();
+    assertThat(guard.version().current()).isEqualTo(ClusterVersion.INITIAL);
+    assertThat(storedIdentity()).matches("0{15}7-[0-9]+");
+
+    threads.await(guard.version().raise(), Duration.ofSeconds(1));
+
+    assertThat(guard.version().current()).isEqualTo(ClusterVersion.LATEST);
+    assertThat(storedIdentity()).matches("[0-9a-f]{8}-0{15}7-[0-9]+");
+  }
+
+  private String storedIdentity() {
+    return new String(objects.get(ObjectKeys.IDENTITY), StandardCharsets.US_ASCII).strip();
+  }
+
+  @Test
+  void recognizesAnyDamageToAnIdentityButNotAForeignOne() {
+    start().close();
+    String intact = storedIdentity();
+    for (int i = 0; i < intact.length(); i++) {
+      for (String damaged :
+          List.of(
+              intact.substring(0, i),
+              intact.substring(0, i) + "1234567890".repeat(4).substring(i, intact.length()))) {
+        objects.put(ObjectKeys.IDENTITY, damaged.getBytes(StandardCharsets.US_ASCII));
+        assertThat(check().findLostWitness().isPresent())
+            .as(damaged)
+            .isEqualTo(!damaged.equals(intact));
+      }
+    }
+
+    StoreIdentity own = StoreIdentity.parse(intact);
+    StoreIdentity foreign =
+        new StoreIdentity(own.id() ^ 1, own.generation(), /* hasChecksum= */ true);
+    objects.put(ObjectKeys.IDENTITY, foreign.toString().getBytes(StandardCharsets.US_ASCII));
+    assertThatThrownBy(check()::findLostWitness).hasMessageContaining("different deployments");
+  }
+
+  @Test
+  void claimsABucketWithFilesOfOtherApplications() {
     objects.put("import/rows.json", new byte[1]);
     objects.put("segments/customers/2026/1/list.csv", new byte[1]);
 

@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,7 +25,7 @@ class DataDirectoryInputTest {
   void createDirectories() throws IOException {
     data = Files.createDirectory(temp.resolve("data"));
     outside = Files.createDirectory(temp.resolve("outside"));
-    Files.writeString(data.resolve("FORMAT"), "1\n");
+    Files.writeString(data.resolve("FORMAT"), "3\n");
   }
 
   private void link(String name, Path target) throws IOException {
@@ -76,16 +75,5 @@ class DataDirectoryInputTest {
     assertThat(outside.resolve("meta/rocks/CURRENT")).exists();
     link("wal/nested", temp);
     assertRejected("nested is a symbolic link");
-  }
-
-  @Test
-  void raisesTheFormatOfAnEarlyBuildOnlyToWrite() throws Exception {
-    DataDirectory.open(data).close();
-    assertThat(data.resolve("FORMAT")).hasContent("1");
-
-    Elanus.start(data, Map.of("elanus.cluster.maxVersion", "1")).close();
-
-    assertThat(data.resolve("FORMAT")).hasContent("2");
-    assertThat(data.resolve("meta/native")).doesNotExist();
   }
 }

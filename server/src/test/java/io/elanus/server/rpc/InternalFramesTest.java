@@ -20,7 +20,6 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.time.SystemClock;
 import io.elanus.base.trace.Tracer;
 import io.elanus.base.work.WorkCounts;
-import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.QueryNodeService.ApplyDeletes;
 import io.elanus.wire.service.QueryNodeService.FetchedRows;
@@ -35,7 +34,6 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.function.IntFunction;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -205,19 +203,15 @@ class InternalFramesTest {
   }
 
   @Test
-  void checksumsRequestsForThePeersThatSupportIt() {
-    IntFunction<ByteBuffer> write =
-        version ->
-            InternalFrames.writeRequest(
-                CallContext.background("id"),
-                new Second(new float[] {1}),
-                Second.class,
-                SystemClock.INSTANCE,
-                version);
-    ByteBuffer frame = write.apply(ClusterVersion.RECOVERY);
+  void checksumsRequests() {
+    ByteBuffer frame =
+        InternalFrames.writeRequest(
+            CallContext.background("id"),
+            new Second(new float[] {1}),
+            Second.class,
+            SystemClock.INSTANCE);
     frame.put(frame.limit() - 1, (byte) 0);
 
     assertCorrupt(() -> InternalFrames.readRequest(frame, SystemClock.INSTANCE, Tracer.NONE));
-    assertThat(write.apply(ClusterVersion.INITIAL).get(0)).isEqualTo((byte) 7);
   }
 }

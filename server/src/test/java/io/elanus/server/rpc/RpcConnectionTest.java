@@ -20,7 +20,6 @@ import io.elanus.base.work.WorkCounts;
 import io.elanus.server.transport.PortServer;
 import io.elanus.wire.access.Caller;
 import io.elanus.wire.access.Operation;
-import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataNodeService;
@@ -254,8 +253,7 @@ class RpcConnectionTest {
   void failsCallWithUnserializableRequest() {
     Endpoint raw = Endpoints.of(TsoService.class).getLast();
 
-    CompletableFuture<?> response =
-        connection.call(raw, CONTEXT, "not a request", ClusterVersion.LATEST);
+    CompletableFuture<?> response = connection.call(raw, CONTEXT, "not a request");
 
     assertThat(failure(response).code()).isEqualTo(ErrorCode.UNEXPECTED);
     assertServes();

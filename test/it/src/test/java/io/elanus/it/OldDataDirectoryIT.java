@@ -2,10 +2,12 @@ package io.elanus.it;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.elanus.base.bytes.Sha256;
 import io.elanus.it.support.RestClient;
 import io.elanus.server.embedded.Elanus;
 import io.elanus.server.node.DataDirectory;
@@ -30,7 +32,9 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Stream;
+import java.util.zip.CRC32C;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.AfterEach;
@@ -40,6 +44,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -53,13 +58,14 @@ class OldDataDirectoryIT {
   private static final List<String> COLLECTIONS = List.of("vectors", "scalars", "history");
   private static final long VECTOR_INDEX_MAGIC = 0x58444956_4E414C45L;
   private static final int RETIRED_KIND = 12;
+  private static final int CLUSTERED_KIND = 13;
 
   private final Logger rootLogger = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
   private final ListAppender<ILoggingEvent> warnings = new ListAppender<>();
 
   static List<Path> fixtures() throws IOException {
     try (Stream<Path> directories = Files.list(Path.of("src/test/golden"))) {
-      return directories.sorted().toList();
+      return directories.filter(Files::isDirectory).sorted().toList();
     }
   }
 
@@ -77,26 +83,24 @@ class OldDataDirectoryIT {
   @ParameterizedTest
   @MethodSource("fixtures")
   void returnsRecordedResultsAfterUpgrade(Path fixture, @TempDir Path data) throws Exception {
-    unzip(fixture, data);
+    unzip(fixture.resolve("data.zip"), data);
     try (DataDirectory directory = DataDirectory.open(data)) {
       assertThat(Inspection.run(directory, (_, _) -> {}).problems()).isEmpty();
     }
     try (Elanus db = start(data, /* authorization= */ true)) {
       replayReads(fixture, db);
     }
-    // An unreadable index is rebuilt without failing any read, so only the log shows it. That is
-    // expected of the retired kinds and the retired quantizer alone.
+    // An unreadable index is rebuilt without failing any read, so only the log shows it.
     assertThat(warnings.list)
         .map(event -> event.getFormattedMessage() + event.getKeyValuePairs())
-        .filteredOn(line -> line.contains("indexes/"))
-        .allMatch(line -> line.matches("(?s).*(unsupported kind (4|5|12)|quantizer 6)\\b.*"));
+        .noneMatch(line -> line.contains("indexes/"));
   }
 
   @ParameterizedTest
   @MethodSource("fixtures")
   void oldDataCanBeCompactedAndItsSnapshotsRestored(Path fixture, @TempDir Path data)
       throws Exception {
-    unzip(fixture, data);
+    unzip(fixture.resolve("data.zip"), data);
     try (Elanus db = start(data, /* authorization= */ false);
         RestClient rest = new RestClient(db.uri())) {
       for (String name : COLLECTIONS) {
@@ -119,14 +123,18 @@ class OldDataDirectoryIT {
 
   @Test
   void retiredIndexIsRebuiltAndItsFileDeleted(@TempDir Path data) throws Exception {
-    Path fixture = Path.of("src/test/golden/format-2");
-    unzip(fixture, data);
+    Path fixture = Path.of("src/test/golden/version-3");
+    unzip(fixture.resolve("data.zip"), data);
     List<Path> retired = new ArrayList<>();
     try (Stream<Path> files = Files.walk(data.resolve("objects/indexes"))) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {
         ByteBuffer header =
             ByteBuffer.wrap(Files.readAllBytes(file)).order(ByteOrder.LITTLE_ENDIAN);
-        if (header.getLong(0) == VECTOR_INDEX_MAGIC && header.getInt(12) == RETIRED_KIND) {
+        if (header.getLong(0) == VECTOR_INDEX_MAGIC && header.getInt(12) == CLUSTERED_KIND) {
+          int checksumOffset = 56 + 24 * header.getInt(52);
+          CRC32C crc = new CRC32C();
+          crc.update(header.putInt(12, RETIRED_KIND).array(), 0, checksumOffset);
+          Files.write(file, header.putInt(checksumOffset, (int) crc.getValue()).array());
           retired.add(file);
         }
       }
@@ -139,6 +147,36 @@ class OldDataDirectoryIT {
       }
       replayReads(fixture, db);
     }
+  }
+
+  /// The archive has format 1. A later build could raise that to 3 without rewriting the segments.
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3})
+  void directoryOfADevelopmentBuildIsRefusedAndUntouched(int format, @TempDir Path data)
+      throws Exception {
+    unzip(Path.of("src/test/golden/unsupported.zip"), data);
+    Files.writeString(data.resolve("FORMAT"), format + "\n");
+    Files.delete(data.resolve("LOCK"));
+    Map<Path, String> before = contentsOf(data);
+
+    assertThatThrownBy(
+            () -> Elanus.start(data, Map.of("elanus.storage.forceStart", "true")).close())
+        .hasMessageContainingAll("development build", "export")
+        .hasMessageNotContaining("corrupt");
+    assertThatThrownBy(() -> DataDirectory.openExisting(data).close())
+        .hasMessageContaining("development build");
+
+    assertThat(contentsOf(data)).isEqualTo(before);
+  }
+
+  private static Map<Path, String> contentsOf(Path directory) throws IOException {
+    Map<Path, String> contents = new TreeMap<>();
+    try (Stream<Path> paths = Files.walk(directory)) {
+      for (Path path : paths.toList()) {
+        contents.put(path, Files.isDirectory(path) ? "" : Sha256.hex(Files.readAllBytes(path)));
+      }
+    }
+    return contents;
   }
 
   private static void assertInvalidManifestsAreRejected(RestClient rest, Path data)
@@ -254,8 +292,8 @@ class OldDataDirectoryIT {
         .containsExactly(0, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 13, 14);
   }
 
-  private static void unzip(Path fixture, Path target) throws IOException {
-    try (var zip = new ZipInputStream(Files.newInputStream(fixture.resolve("data.zip")))) {
+  private static void unzip(Path archive, Path target) throws IOException {
+    try (var zip = new ZipInputStream(Files.newInputStream(archive))) {
       for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
         Path file = target.resolve(entry.getName());
         Files.createDirectories(file.getParent());

@@ -95,9 +95,6 @@ final class OffsetFinder {
   private static long findGap(Collection<Header> records, long first) {
     long expected = first;
     for (Header record : records) {
-      if (record.sequence == NONE) {
-        return NONE;
-      }
       if (expected != NONE && record.sequence != expected) {
         return record.offset;
       }

@@ -47,7 +47,7 @@ record WriterEpoch(long number, long term, long offset) {
     headers.add(ACKNOWLEDGED_HEADER, bytes(acknowledged));
   }
 
-  /// Returns the record's sequence, or -1 if it predates sequence headers.
+  /// Returns the record's sequence, or -1 if it is not a WAL record.
   static long sequenceOf(Headers headers) {
     return number(headers.lastHeader(SEQUENCE_HEADER));
   }

@@ -232,22 +232,6 @@ class VectorIndexFormatTest {
     }
   }
 
-  /// Version 2 introduced quantized indexes, version 3 the Fast Scan layout, and version 9 the
-  /// clustered index.
-  @Test
-  void writesOldestSufficientVersion() throws IOException {
-    for (BuildParams buildParams : INDEX_PARAMS) {
-      ByteBuffer header = ByteBuffer.wrap(bytesOf(buildParams, MetricType.L2));
-      int version = header.order(ByteOrder.LITTLE_ENDIAN).getInt(VERSION_OFFSET);
-      boolean isFastScan = buildParams.type() == IndexType.SCANN;
-      int unquantized =
-          List.of(IndexType.AUTOINDEX, IndexType.IVF_RABITQ).contains(buildParams.type()) ? 9 : 1;
-      assertThat(version)
-          .as("%s", buildParams)
-          .isEqualTo(isFastScan ? 3 : buildParams.quantization() != null ? 2 : unquantized);
-    }
-  }
-
   @Test
   void rejectsIndexOfDifferentColumn() throws IOException {
     byte[] good = bytesOf(BuildParams.hnsw(/* m= */ 6, /* efConstruction= */ 40), MetricType.L2);

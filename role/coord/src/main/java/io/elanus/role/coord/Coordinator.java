@@ -200,7 +200,8 @@ public final class Coordinator implements AutoCloseable {
         // A stale membership would make live nodes look as if they had lost their work.
         .thenCompose(_ -> deps.nodes().streaming().refresh())
         .thenCompose(_ -> channels.load())
-        .thenCompose(_ -> tso.start(deps.config().time().resetOn()))
+        .thenCompose(
+            _ -> tso.start(deps.config().time().resetOn(), deps.stores().version().current()))
         .thenCompose(_ -> rootCoord.load())
         // DataCoord starts before channel assignment because StreamingNodes fetch checkpoints from
         // it while opening channels.
@@ -219,7 +220,7 @@ public final class Coordinator implements AutoCloseable {
     broadcaster
         .whenRecoveredTasksApplied()
         .thenRun(() -> dataCoord.startGarbageCollection(broadcaster::isChanging));
-    if (deps.stores().guard().version() < ClusterVersion.LATEST) {
+    if (deps.stores().version().current() < ClusterVersion.LATEST) {
       log.warn(
           "new features are disabled until the cluster version is raised; run 'elanus upgrade' once no rollback is needed");
     }

@@ -6,7 +6,6 @@ import io.elanus.base.id.MessageId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.meta.KeyValue;
-import io.elanus.engine.storage.meta.Txn;
 import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
 import io.elanus.role.streaming.recovery.RecoveryStore;
 import io.elanus.role.streaming.shard.ChannelState;
@@ -97,14 +96,5 @@ class StoredStateTest {
 
     byte[] stored = earlier.getBytes(StandardCharsets.UTF_8);
     assertThat(WireJson.read(stored, ChannelState.Snapshot.class)).isEqualTo(state);
-  }
-
-  @Test
-  void readsUncompressedSnapshot() {
-    ChannelState.Snapshot state = stateOf(2);
-    String key = "streaming/" + StreamingFixtures.PCHANNEL.name() + "/state";
-    threads.await(meta.txn(Txn.builder().put(key, WireJson.write(state)).build()));
-
-    assertThat(threads.await(store.claim()).state()).isEqualTo(state);
   }
 }

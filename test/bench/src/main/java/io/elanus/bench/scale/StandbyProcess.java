@@ -9,9 +9,9 @@ import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.server.cluster.Role;
+import io.elanus.server.identity.StoreCheck;
 import io.elanus.server.node.ClusterNode;
 import io.elanus.server.node.OpenStorageBackends;
-import io.elanus.wire.codec.WireJson;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.management.ManagementFactory;
@@ -76,10 +76,16 @@ final class StandbyProcess implements AutoCloseable {
 
   /// The cluster's WAL and objects are in another JVM, so stand-ins get their identity.
   private static OpenStorageBackends withEmptyStores(MetaStore meta) {
-    byte[] stored = meta.get("store/identity").join().orElseThrow().value();
-    StoreIdentity identity = WireJson.read(stored, StoreIdentity.class);
     OpenStorageBackends stores =
         new OpenStorageBackends(meta, new MemoryWal(), new MemoryObjectStore());
+    StoreIdentity identity =
+        new StoreCheck(
+                meta,
+                () -> stores.wal().identity(""),
+                stores::objects,
+                Runnable::run,
+                /* standalone= */ false)
+            .identity();
     stores.wal().identity(CoordConfig.DEFAULT.channels().prefix()).write(identity);
     stores.objects().put(ObjectKeys.IDENTITY, identity.toString().getBytes(StandardCharsets.UTF_8));
     return stores;

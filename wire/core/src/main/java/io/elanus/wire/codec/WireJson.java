@@ -87,8 +87,6 @@ public final class WireJson {
     registerAsBytes(values, PrimaryKeys.class, ColumnCodec::write, ColumnCodec::readKeys);
     return JsonMapper.builder(new BoundedJsonFactory())
         .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
-        // Lets a member that became a list read its older, single-valued form.
-        .enable(DeserializationFeature.ACCEPT_SINGLE_VALUE_AS_ARRAY)
         // Primitives that older records lack default to 0 or false.
         .disable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
         .addModule(values)

@@ -1,7 +1,6 @@
 package io.elanus.wire.message;
 
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /// Upserts and deletions of named catalog objects of one kind.
 ///
@@ -17,11 +16,6 @@ public record ChangeSet<T>(List<T> put, List<String> dropped) {
   /// Returns an empty change set.
   public static <T> ChangeSet<T> none() {
     return new ChangeSet<>(List.of(), List.of());
-  }
-
-  /// Substitutes an empty change set for one that an older message version lacks.
-  static <T> ChangeSet<T> orNone(@Nullable ChangeSet<T> change) {
-    return change == null ? none() : change;
   }
 
   /// Returns a change set that creates or replaces one object.

@@ -43,12 +43,6 @@ public sealed interface Message {
     return MessageType.of(getClass());
   }
 
-  /// Returns the version under which this body is written. A build that does not know it rejects
-  /// the message.
-  default int bodyVersion() {
-    return type().version();
-  }
-
   /// A DDL message that the Broadcaster appends to one or more channels. The catalog changes in its
   /// ack callback.
   sealed interface Broadcast extends Message {}
@@ -188,11 +182,6 @@ public sealed interface Message {
     public boolean retains() {
       return retainedSinceMs != 0;
     }
-
-    @Override
-    public int bodyVersion() {
-      return retains() ? 2 : 1;
-    }
   }
 
   /// Makes a retained collection visible again, in the database of `owner` and under `name`.
@@ -268,7 +257,7 @@ public sealed interface Message {
   /// Drops `alias` from the database `databaseId`.
   record DropAlias(DatabaseId databaseId, String alias) implements Broadcast {}
 
-  /// Changes RBAC metadata atomically. Version 1 of this message contained only users.
+  /// Changes RBAC metadata atomically.
   ///
   /// @param users the new state of created or changed users
   /// @param droppedUsers the names of deleted users
@@ -287,9 +276,6 @@ public sealed interface Message {
     public AlterAccess {
       users = List.copyOf(users);
       droppedUsers = List.copyOf(droppedUsers);
-      roles = ChangeSet.orNone(roles);
-      grants = ChangeSet.orNone(grants);
-      groups = ChangeSet.orNone(groups);
     }
 
     public static AlterAccess of(ChangeSet<UserMeta> users) {

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// | part | encoding |
 /// | --- | --- |
-/// | version | u8: layout in the low 4 bits, [Message#bodyVersion] − 1 in the high 4 bits |
+/// | version | u8: layout in the low 4 bits, [MessageType#version] − 1 in the high 4 bits |
 /// | type | varint: [MessageType#number] |
 /// | vchannel | string |
 /// | time tick | i64 |
@@ -82,7 +82,7 @@ public final class MessageCodec {
     MessageType type = message.type();
     ReplicateHeader replicate = header.replicate();
     int layout = replicate == null ? LAYOUT_PLAIN : LAYOUT_REPLICATED;
-    out.u8(layout | (message.body().bodyVersion() - 1) << 4).varint(type.number());
+    out.u8(layout | (type.version() - 1) << 4).varint(type.number());
     out.string(header.vchannel().name());
     out.i64(header.timeTick().value()).i64(header.lastConfirmed().value());
     out.varint(header.txnId());

@@ -7,16 +7,13 @@ import io.elanus.base.error.ErrorCode;
 /// its stored *cluster version* allows, so that all builds which support that version can share its
 /// data.
 public final class ClusterVersion {
-  /// The version of the builds and the data that predate cluster versions.
-  public static final int INITIAL = 1;
+  /// The first supported version. Lower numbers belong to builds that were never released.
+  public static final int INITIAL = 3;
 
-  /// Adds retained collections, the restore of backups, and RPC frames with a checksum.
-  public static final int RECOVERY = 2;
+  /// Adds eras to timestamps, and a checksum to the store identity.
+  public static final int ERAS = 4;
 
-  /// Adds write policies, idempotent writes, index replacements, backfills and reads of the past.
-  public static final int WRITE_SEMANTICS = 3;
-
-  public static final int LATEST = WRITE_SEMANTICS;
+  public static final int LATEST = ERAS;
 
   private ClusterVersion() {}
 

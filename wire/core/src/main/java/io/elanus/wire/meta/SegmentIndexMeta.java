@@ -11,7 +11,7 @@ import io.elanus.base.id.IndexId;
 ///   searched by brute force
 /// @param sizeBytes the size of the index file
 /// @param rows the number of rows that the index covers
-/// @param version see [IndexVersions]; 0 in the records of earlier builds
+/// @param version see [IndexVersions]
 public record SegmentIndexMeta(
     IndexId indexId, FieldId fieldId, String path, long sizeBytes, int rows, int version) {
   /// Describes an index of version 0.

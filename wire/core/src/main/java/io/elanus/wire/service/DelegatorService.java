@@ -97,7 +97,7 @@ public interface DelegatorService {
 
   /// A sealed `segment` and a `node` on which it is loaded.
   ///
-  /// @param partitionId the segment's partition, or 0 if it is not known; older builds omit it
+  /// @param partitionId the segment's partition, or 0 if it is not known
   record ViewSegment(SegmentId segment, NodeId node, long partitionId) {
     public ViewSegment(SegmentId segment, NodeId node) {
       this(segment, node, /* partitionId= */ 0);

@@ -61,9 +61,6 @@ public sealed interface ReplicationResponse {
       boolean requiresLogin,
       int version)
       implements ReplicationResponse {
-    public ClusterState {
-      version = Math.max(version, ClusterVersion.INITIAL); // Older builds omit it.
-    }
 
     public List<PChannel> pchannels() {
       return channels.stream().map(ChannelLog::pchannel).toList();

@@ -23,11 +23,8 @@ import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
-import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.PartitionMeta;
-import io.elanus.wire.meta.UserMeta;
-import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
@@ -167,32 +164,6 @@ class MessageCodecTest {
     WalMessage message = WalMessage.of(VCHANNEL, new Message.CreateCollection(meta));
 
     assertThat(roundTrip(message)).isEqualTo(message);
-  }
-
-  @Test
-  void readsLegacyAlterAccessWithoutRoles() {
-    String json =
-        """
-        {"users":[{"name":"ann","passwordHash":"h","description":""}],"droppedUsers":["bob"]}\
-        """;
-
-    assertThat(WireJson.read(json.getBytes(StandardCharsets.UTF_8), Message.AlterAccess.class))
-        .isEqualTo(
-            Message.AlterAccess.of(
-                new ChangeSet<>(List.of(new UserMeta("ann", "h", "")), List.of("bob"))));
-  }
-
-  @Test
-  void readsLegacyImportWithFlatFileList() {
-    String json =
-        """
-        {"jobId":1,"collectionId":7,"partitionId":8,"files":["a.json"],"options":{}}\
-        """;
-
-    assertThat(WireJson.read(json.getBytes(StandardCharsets.UTF_8), Message.Import.class))
-        .isEqualTo(
-            new Message.Import(
-                1, new CollectionId(7), new PartitionId(8), List.of(List.of("a.json")), Map.of()));
   }
 
   @Test

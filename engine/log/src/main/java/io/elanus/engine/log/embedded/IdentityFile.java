@@ -10,8 +10,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/// Keeps the identity in the name of an empty file, `identity.<id>-<generation>`, which a crash
-/// cannot leave half written. Of several such files, the one with the highest generation counts.
+/// Keeps the identity in the name of an empty file, `identity.<identity>`, which a crash cannot
+/// leave half written. Of several such files, the one with the highest generation counts.
 ///
 /// Thread-safe.
 record IdentityFile(FileDirectory root) implements WalIdentity {

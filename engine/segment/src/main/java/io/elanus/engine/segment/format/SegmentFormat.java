@@ -18,7 +18,6 @@ import java.util.function.IntUnaryOperator;
 /// | `f<field id>.col` | one column: header, data, offsets, validity, zone map |
 /// | `f1.col` | the row timestamps, as an INT64 column, unless they are all equal |
 /// | `f3.col` | the source times, as an INT64 column, if any row was replicated |
-/// | `f<field id>.terms` | a term index ([TermFile]); written only by earlier builds |
 /// | `keys.idx` | header, sorted keys (INT64 only), their rows as int32 |
 ///
 /// All values are little-endian. Every file starts with a 64-byte header:

@@ -239,12 +239,7 @@ public record SegmentManifest(
   /// version can list such files, because an import rewrites only the manifest.
   private static void checkCurrent(String key, boolean isCurrent) {
     if (!isCurrent) {
-      throw DbException.withMessageSuffix(
-          ErrorCode.OPERATION_UNSUPPORTED,
-          "object "
-              + key
-              + " has the format of a development build, which this version does not read; export"
-              + " the collection with that build and import it again");
+      throw FormatErrors.tooOld("object " + key + " has an earlier format");
     }
   }
 

@@ -24,7 +24,7 @@ import java.util.function.BiFunction;
 
 /// Reads and writes the term index of a string field with `enable_match`. Its object consists of
 /// the file `f<field id>.terms`, a [SegmentManifest] that lists only this file, and the manifest's
-/// length as an int32. Earlier builds stored the file among those of the segment.
+/// length as an int32.
 ///
 /// Each block of 4096 rows has its own dictionary. The header's dimension field holds
 /// [PackedTerms#VERSION].

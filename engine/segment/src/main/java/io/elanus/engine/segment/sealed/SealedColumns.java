@@ -21,7 +21,6 @@ import io.elanus.engine.segment.memory.SegmentArena;
 import io.elanus.engine.text.function.TextFunction;
 import io.elanus.engine.text.terms.PackedTerms;
 import io.elanus.engine.text.terms.TermIndex;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -41,7 +40,6 @@ final class SealedColumns {
   private final SegmentMemory memory;
   private final SegmentArena arena;
   private final Map<FieldId, MappedFile> files = new TreeMap<>();
-  private final Map<FieldId, MappedFile> termFiles = new TreeMap<>();
   private final MappedFile keysFile;
   private final FunctionBackfill backfill;
   private final Map<FieldId, Column> columns = new ConcurrentHashMap<>();
@@ -62,8 +60,6 @@ final class SealedColumns {
       SegmentManifest.FileEntry entry = file.entry();
       if (entry.name().equals(SegmentFormat.KEYS)) {
         keys = file;
-      } else if (entry.isTerms()) {
-        termFiles.put(entry.field(), file);
       } else {
         files.put(entry.field(), file);
       }
@@ -105,25 +101,18 @@ final class SealedColumns {
     backfill.register(schema, files::containsKey);
   }
 
-  /// Returns the term index of a field. If the segment has no term file of the current analyzer
-  /// version, the terms are computed in memory on demand.
+  /// Returns the term index of a field. If no term file is attached, the terms are computed in
+  /// memory on demand.
   TermIndex terms(FieldId id) {
-    return terms.computeIfAbsent(
-        id,
-        field ->
-            hasTermFile(field)
-                ? storedTerms(Objects.requireNonNull(termFiles.get(field)))
-                : TermIndex.allocatingFrom(arena, manifest.rows()));
-  }
-
-  boolean hasTermFile(FieldId field) {
-    MappedFile file = termFiles.get(field);
-    return file != null && isCurrent(file);
+    return terms.computeIfAbsent(id, _ -> TermIndex.allocatingFrom(arena, manifest.rows()));
   }
 
   void attachTerms(MappedFile file) {
-    if (isCurrent(file)) {
-      terms.put(file.entry().field(), storedTerms(file));
+    // Term files keep the analyzer version in the dimension field.
+    if (file.entry().dim() == PackedTerms.VERSION) {
+      terms.put(
+          file.entry().field(),
+          new TermIndex(manifest.rows(), block -> TermFile.read(file, block)));
     }
   }
 
@@ -131,18 +120,8 @@ final class SealedColumns {
     terms.remove(field);
   }
 
-  /// Term files keep the analyzer version in the dimension field.
-  private static boolean isCurrent(MappedFile termFile) {
-    return termFile.entry().dim() == PackedTerms.VERSION;
-  }
-
-  private TermIndex storedTerms(MappedFile file) {
-    return new TermIndex(manifest.rows(), block -> TermFile.read(file, block));
-  }
-
   Stream<MappedFile> allFiles() {
-    return Stream.of(List.of(keysFile), files.values(), termFiles.values())
-        .flatMap(Collection::stream);
+    return Stream.concat(Stream.of(keysFile), files.values().stream());
   }
 
   boolean isVector(FieldId field) {

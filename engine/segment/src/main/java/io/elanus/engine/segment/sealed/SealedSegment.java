@@ -320,12 +320,6 @@ public final class SealedSegment implements Segment {
     interimIndexes = new InterimIndexes(indexedFields, columns.allocator(), executor);
   }
 
-  /// Returns whether the segment's own files include usable terms of the field, as those of earlier
-  /// builds do.
-  public boolean hasTermFile(FieldId field) {
-    return columns.hasTermFile(field);
-  }
-
   /// Lets text matches read a term file instead of analyzing its column. The file must stay valid
   /// until the segment is closed.
   public void attachTerms(MappedFile file) {

@@ -344,7 +344,7 @@ class SegmentFilesTest {
           .isInstanceOfSatisfying(
               DbException.class,
               e -> assertThat(e.code()).isEqualTo(ErrorCode.OPERATION_UNSUPPORTED))
-          .hasMessageContainingAll(PATH + "/manifest", "export the collection");
+          .hasMessageContainingAll(PATH + "/manifest", "elanus export");
     }
   }
 

@@ -66,7 +66,6 @@ class TermFileTest {
     writer.add(rareAt(7), TS);
     writer.finish();
     SealedSegment segment = SealedSegment.open(store, "segment");
-    assertThat(segment.hasTermFile(SegmentFixtures.TEXT)).isFalse();
     assertThat(matches(segment)).containsExactly(7);
 
     // The terms of other rows show which source a match reads.

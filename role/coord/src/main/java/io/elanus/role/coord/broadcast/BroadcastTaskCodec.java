@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 /// content of a tombstone is its [IdempotencyIndex] key, or empty.
 ///
 /// Recovery reads every tombstone, so tombstones are kept small: the message that a retry needs is
-/// stored under `broadcast/message/<id, 20 digits>`. Version 1 stored it as the content.
+/// stored under `broadcast/message/<id, 20 digits>`.
 final class BroadcastTaskCodec {
   static final String PREFIX = "broadcast/task/";
   static final String WATERMARKS_KEY = "broadcast/watermarks";
@@ -55,13 +55,11 @@ final class BroadcastTaskCodec {
   /// A finished task.
   ///
   /// @param key the [IdempotencyIndex] key, or null
-  /// @param message null except in keyed tombstones of version 1
   record Tombstone(
       BroadcastId id,
       TombstoneKeeper.Kind kind,
       @Nullable String key,
-      List<AckedBroadcast.Copy> copies,
-      @Nullable WalMessage message)
+      List<AckedBroadcast.Copy> copies)
       implements Stored {}
 
   static String key(BroadcastId id) {
@@ -102,14 +100,14 @@ final class BroadcastTaskCodec {
     return out.toArray();
   }
 
-  /// Decodes an entry of version 1 or 2.
+  /// Decodes an entry.
   ///
-  /// @throws DbException DATA_INTEGRITY if it is corrupt, OPERATION_UNSUPPORTED if it has a newer
+  /// @throws DbException DATA_INTEGRITY if it is corrupt, OPERATION_UNSUPPORTED if it has another
   ///   version
   static Stored decode(KeyValue entry) {
     BroadcastId id = new BroadcastId(Long.parseLong(entry.key().substring(PREFIX.length())));
     ByteReader in = new ByteReader(entry.value());
-    int version = readVersion(id, in);
+    checkVersion(id, in.u8());
     BroadcastTask.State state = stateOf(id, in.u8());
     TombstoneKeeper.Kind kind = kindOf(id, in.u8());
     byte[] content = in.blob();
@@ -117,28 +115,17 @@ final class BroadcastTaskCodec {
     if (state != BroadcastTask.State.TOMBSTONE) {
       return new Unfinished(new BroadcastTask(state, messageOf(id, content), copies));
     }
-    List<AckedBroadcast.Copy> positions = BroadcastTask.positions(copies);
-    if (content.length == 0) {
-      return new Tombstone(id, kind, /* key= */ null, positions, /* message= */ null);
-    }
-    if (version == VERSION) {
-      return new Tombstone(
-          id, kind, new String(content, StandardCharsets.UTF_8), positions, /* message= */ null);
-    }
-    WalMessage message = messageOf(id, content);
-    return new Tombstone(id, kind, IdempotencyIndex.keyOf(message), positions, message);
+    String key = content.length == 0 ? null : new String(content, StandardCharsets.UTF_8);
+    return new Tombstone(id, kind, key, BroadcastTask.positions(copies));
   }
 
-  private static int readVersion(BroadcastId id, ByteReader in) {
-    int version = in.u8();
+  private static void checkVersion(BroadcastId id, int version) {
     if (version > VERSION) {
       throw FormatErrors.versionTooNew("broadcast task " + id, version, VERSION);
     }
-    if (version < 1) {
-      throw DbException.withMessageSuffix(
-          ErrorCode.DATA_INTEGRITY, "broadcast task " + id + " has version " + version);
+    if (version < VERSION) {
+      throw FormatErrors.tooOld("broadcast task " + id + " has format version " + version);
     }
-    return version;
   }
 
   private static List<BroadcastTask.Copy> readCopies(ByteReader in) {

@@ -67,9 +67,8 @@ final class IdempotencyIndex {
       return null;
     }
     if (!running.containsKey(key) && !tombstones.containsKey(key)) {
-      // Retry without the user. Keys that were stored without one, by an older version or with
-      // authorization disabled, still protect their retries. Authenticated users cannot create such
-      // keys.
+      // Retry without the user. Keys that were stored with authorization disabled still protect
+      // their retries. Authenticated users cannot create such keys.
       key = type.number() + key.substring(key.indexOf('/'));
     }
     BroadcastTask task = running.get(key);
@@ -94,18 +93,14 @@ final class IdempotencyIndex {
       Optional<KeyValue> storedMessage,
       Map<String, String> properties) {
     if (entry.isPresent()
+        && storedMessage.isPresent()
         && BroadcastTaskCodec.decode(entry.get())
             instanceof BroadcastTaskCodec.Tombstone original) {
-      WalMessage message =
-          storedMessage
-              .map(stored -> BroadcastTaskCodec.messageOf(id, stored.value()))
-              .orElse(original.message());
-      if (message != null) {
-        if (!isSameRequest(message, properties)) {
-          throw keyReused(properties);
-        }
-        return duplicateResult(id, original.copies(), message);
+      WalMessage message = BroadcastTaskCodec.messageOf(id, storedMessage.get().value());
+      if (!isSameRequest(message, properties)) {
+        throw keyReused(properties);
       }
+      return duplicateResult(id, original.copies(), message);
     }
     throw DbException.withMessageSuffix(
         ErrorCode.SERVICE_UNAVAILABLE,

@@ -1,5 +1,6 @@
 package io.elanus.role.coord.catalog;
 
+import io.elanus.base.error.FormatErrors;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.DatabaseId;
 import io.elanus.base.id.IndexId;
@@ -95,8 +96,7 @@ public final class Catalog implements CatalogView {
   /// Loads the catalog, creating the default database and the RBAC defaults if they are missing.
   ///
   /// @param now becomes the creation time of a new default database
-  public CompletableFuture<Void> load(
-      FencedStore store, RbacDefaults defaults, String clusterId, HybridTs now) {
+  public CompletableFuture<Void> load(FencedStore store, RbacDefaults defaults, HybridTs now) {
     return store
         .prefix(CatalogKeys.ROOT)
         .thenAccept(stored ->
@@ -104,7 +104,7 @@ public final class Catalog implements CatalogView {
                 // A retained collection must not take the name of its successor.
                 .sorted(
                     Comparator.comparing(entry -> !entry.key().startsWith(CatalogKeys.RETAINED)))
-                .forEach(entry -> loadEntry(entry.key(), entry.value(), clusterId)))
+                .forEach(entry -> loadEntry(entry.key(), entry.value())))
         .thenCompose(_ -> createMissingDefaults(store, defaults, now))
         .thenRun(() -> rbac.apply(defaults.builtInRolesChange()));
   }
@@ -133,7 +133,7 @@ public final class Catalog implements CatalogView {
         });
   }
 
-  private void loadEntry(String key, byte[] value, String clusterId) {
+  private void loadEntry(String key, byte[] value) {
     if (key.startsWith(CatalogKeys.DATABASES)) {
       putDatabase(WireJson.read(value, DatabaseMeta.class));
     } else if (key.startsWith(CatalogKeys.COLLECTIONS)) {
@@ -151,11 +151,8 @@ public final class Catalog implements CatalogView {
     } else if (key.startsWith(CatalogKeys.LOADS)) {
       putLoad(WireJson.read(value, LoadMeta.class));
     } else if (key.equals(CatalogKeys.REPLICATION)) {
-      // Earlier builds stored only the topology, and never started its links.
-      ReplicateConfig config = WireJson.read(value, ReplicateConfig.class);
-      putReplication(
-          ReplicationState.NONE.after(
-              clusterId, config, new ReplicationState.Change(false, 0, 0, null), List.of()));
+      // Ignoring it would turn a secondary into a primary.
+      throw FormatErrors.tooOld("the catalog has the key " + key);
     } else if (key.equals(CatalogKeys.REPLICATION_STATE)) {
       putReplication(WireJson.read(value, ReplicationState.class));
     } else if (key.startsWith(CatalogKeys.RESOURCE_GROUPS)) {

@@ -96,9 +96,7 @@ final class ClusterCallbacks {
                         .map(pchannel -> next.getOrDefault(pchannel, MessageId.NONE))
                         .toList());
     return Effect.of(
-        Txn.builder()
-            .delete(CatalogKeys.REPLICATION)
-            .put(CatalogKeys.REPLICATION_STATE, WireJson.write(after)),
+        Txn.builder().put(CatalogKeys.REPLICATION_STATE, WireJson.write(after)),
         () -> {
           catalog.putReplication(after);
           notifier.notifyListeners(CatalogListener::replicationChanged);

@@ -34,7 +34,11 @@ public record CoordinatorDeps(
 
   /// The metadata store and the object store. The coordinator starts and closes `guard`.
   public record Stores(
-      MetaStore meta, ObjectStore objects, MetadataGuard guard, ObjectVerifier verifier) {}
+      MetaStore meta,
+      ObjectStore objects,
+      MetadataGuard guard,
+      ClusterVersionStore version,
+      ObjectVerifier verifier) {}
 
   /// Clients for the nodes of the other roles.
   public record Nodes(

@@ -1,7 +1,5 @@
 package io.elanus.role.coord.context;
 
-import io.elanus.wire.meta.ClusterVersion;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /// Keeps a coordinator from acting on metadata that does not describe the WAL and the object store,
@@ -30,21 +28,6 @@ public interface MetadataGuard extends AutoCloseable {
   /// Returns whether objects that the metadata does not know may be data that it has lost.
   default boolean keepsOrphans() {
     return false;
-  }
-
-  /// Returns the stored [ClusterVersion], or the initial one before [#start].
-  default int version() {
-    return ClusterVersion.LATEST;
-  }
-
-  /// Describes the live processes that do not support [ClusterVersion#LATEST].
-  default CompletableFuture<List<String>> outdatedProcesses() {
-    return CompletableFuture.completedFuture(List.of());
-  }
-
-  /// Stores [ClusterVersion#LATEST], after which older builds refuse the stores. Idempotent.
-  default CompletableFuture<Void> raiseVersion() {
-    return CompletableFuture.completedFuture(null);
   }
 
   @Override

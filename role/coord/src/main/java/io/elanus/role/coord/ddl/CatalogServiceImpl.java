@@ -91,13 +91,11 @@ final class CatalogServiceImpl implements CatalogService {
     this.files =
         new FileResourceDdl(
             catalog, runner, services.objects(), services.blocking(), services.tso());
-    this.collections =
-        new CollectionDdl(
-            catalog, files, runner, deps.placer(), retention, deps.versions(), config);
+    this.collections = new CollectionDdl(catalog, files, runner, deps.placer(), retention, config);
     this.alterations =
         new AlterCollectionDdl(catalog, files, loads, runner, importCoord.admission());
     this.fieldDrops = new DropFieldDdl(catalog, runner);
-    this.functions = new FunctionDdl(catalog, runner, deps.versions());
+    this.functions = new FunctionDdl(catalog, runner);
     this.fences = new WriteFences(catalog, runner);
     this.partitions = new PartitionDdl(catalog, runner, config);
     this.aliases = new AliasDdl(catalog, runner);
@@ -121,7 +119,6 @@ final class CatalogServiceImpl implements CatalogService {
       // Verify early as well: imports and snapshots use their collection before locking it.
       runner.verifyBindings(context.caller());
       rejectIfFenced(request);
-      versions.checkFeaturesOf(request);
     } catch (DbException e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -217,7 +214,7 @@ final class CatalogServiceImpl implements CatalogService {
         database == null ? Map.of() : PropertyKeys.databaseQuotas(database.properties()),
         runner.budget().segmentDenial(meta.id()),
         fence.get(),
-        versions.guard().version(),
+        versions.stored().current(),
         importCoord.lacksRestoredRows(meta.id()) && WritePolicy.of(meta).spansPartitions());
   }
 

@@ -58,7 +58,6 @@ final class CollectionDdl {
   private final ChannelPlacer placer;
   private final CoordConfig config;
   private final DropRetention retention;
-  private final VersionGate versions;
 
   // Reserved by in-flight creations, so that together they cannot exceed the limits.
   private int reservedCollections;
@@ -70,9 +69,7 @@ final class CollectionDdl {
       DdlRunner runner,
       ChannelPlacer placer,
       DropRetention retention,
-      VersionGate versions,
       CoordConfig config) {
-    this.versions = versions;
     this.retention = retention;
     this.catalog = catalog;
     this.files = files;
@@ -287,7 +284,6 @@ final class CollectionDdl {
 
   /// Plans the creation, reserving PChannels and a share of the limits until its broadcast ends.
   private DdlPlan reserve(Draft draft, CollectionMeta.Options options) {
-    versions.checkProperties(options.properties());
     List<PChannel> pchannels = placer.reserve(draft.shards());
     long capacity = (long) draft.shards() * draft.partitions().size();
     reservedCollections++;

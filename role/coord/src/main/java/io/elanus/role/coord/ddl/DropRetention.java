@@ -15,7 +15,6 @@ import io.elanus.role.coord.context.MetadataBudget;
 import io.elanus.role.coord.tso.Tso;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageType;
-import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
@@ -96,10 +95,7 @@ final class DropRetention implements CatalogListener {
 
   /// Returns the message that drops a collection, which retains it if possible.
   Message.DropCollection drop(CollectionMeta meta) {
-    String obstacle =
-        deps.stores().guard().version() < ClusterVersion.RECOVERY
-            ? "the cluster version is too low; run 'elanus upgrade'"
-            : shortageCausedBy(meta.id());
+    String obstacle = shortageCausedBy(meta.id());
     if (obstacle != null && config.retention().isPositive()) {
       log.atWarn()
           .addKeyValue("collection", meta.name())
@@ -160,10 +156,6 @@ final class DropRetention implements CatalogListener {
   }
 
   CatalogService.DroppedList list() {
-    ClusterVersion.require(
-        ClusterVersion.RECOVERY,
-        deps.stores().guard().version(),
-        "earlier drops are final, and can only be restored from a backup. Retaining dropped collections");
     List<CatalogService.DroppedView> views = new ArrayList<>();
     for (Catalog.Retention retention : catalog.retentions()) {
       CollectionMeta meta = catalog.retainedCollection(retention.collectionId());

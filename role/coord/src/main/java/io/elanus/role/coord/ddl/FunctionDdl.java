@@ -10,7 +10,6 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageType;
-import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.service.CallContext;
@@ -31,10 +30,8 @@ import org.jspecify.annotations.Nullable;
 final class FunctionDdl {
   private final Catalog catalog;
   private final DdlRunner runner;
-  private final VersionGate versions;
 
-  FunctionDdl(Catalog catalog, DdlRunner runner, VersionGate versions) {
-    this.versions = versions;
+  FunctionDdl(Catalog catalog, DdlRunner runner) {
     this.catalog = catalog;
     this.runner = runner;
   }
@@ -89,12 +86,9 @@ final class FunctionDdl {
   }
 
   private FunctionSchema withBackfill(CollectionSchema schema, FunctionSchema added) {
-    if (!Objects.requireNonNull(schema.field(added.outputs().getFirst())).isNullable()) {
-      return added;
-    }
-    ClusterVersion.require(
-        ClusterVersion.WRITE_SEMANTICS, versions.guard().version(), "a backfill");
-    return added.since(schema.version() + 1);
+    return Objects.requireNonNull(schema.field(added.outputs().getFirst())).isNullable()
+        ? added.since(schema.version() + 1)
+        : added;
   }
 
   /// A field may have been dropped since the proxy validated the request.

@@ -129,8 +129,7 @@ public final class RootCoord {
   /// Loads the catalog. Must complete before the broadcaster recovers.
   public CompletableFuture<Void> load() {
     return catalog
-        .load(
-            store, defaults, clusterId(), HybridTs.of(deps.runtime().threads().clock().wallMs(), 0))
+        .load(store, defaults, HybridTs.of(deps.runtime().threads().clock().wallMs(), 0))
         .thenRun(() -> catalog.collections().forEach(placer::add))
         .thenRun(this::warnIfRootPasswordIsIgnored)
         .thenCompose(_ -> groups.load());
@@ -209,9 +208,11 @@ public final class RootCoord {
                 deps.stores().verifier(),
                 deps.runtime().threads().blocking("coord/snapshots"),
                 tso,
-                deps.runtime().clock()),
+                deps.runtime().clock(),
+                deps.stores().version()),
             retention,
-            new VersionGate(deps.stores().guard(), replicator.checks(), deps.nodes().streaming())),
+            new VersionGate(
+                deps.stores().version(), replicator.checks(), deps.nodes().streaming())),
         deps.config(),
         this::isServing,
         replicator::fence);

@@ -2,17 +2,12 @@ package io.elanus.role.coord.ddl;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
-import io.elanus.base.schema.PropertyKeys;
-import io.elanus.role.coord.context.MetadataGuard;
+import io.elanus.role.coord.context.ClusterVersionStore;
 import io.elanus.role.coord.replication.TopologyChecks;
 import io.elanus.wire.meta.ClusterVersion;
-import io.elanus.wire.meta.IndexMeta;
-import io.elanus.wire.meta.WritePolicy;
 import io.elanus.wire.service.CatalogService;
-import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.ServiceRegistry;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
@@ -20,15 +15,16 @@ import java.util.stream.Stream;
 /// version is local to a cluster, so it is not broadcast.
 ///
 /// Thread-safe.
-record VersionGate(MetadataGuard guard, TopologyChecks topology, ServiceRegistry<?> members) {
+record VersionGate(
+    ClusterVersionStore stored, TopologyChecks topology, ServiceRegistry<?> members) {
   CompletableFuture<CatalogService.VersionStatus> serve(boolean raise) {
-    if (guard.version() == ClusterVersion.LATEST) {
+    if (stored.current() == ClusterVersion.LATEST) {
       return CompletableFuture.completedFuture(status(List.of()));
     }
     return topology
         .outdatedSecondaries()
         .thenCompose(secondaries ->
-            guard
+            stored
                 .outdatedProcesses()
                 .thenApply(
                     processes -> Stream.concat(processes.stream(), secondaries.stream()).toList()))
@@ -43,37 +39,10 @@ record VersionGate(MetadataGuard guard, TopologyChecks topology, ServiceRegistry
           "cannot raise the cluster version: " + String.join("; ", obstacles));
     }
     // The refresh takes the work from an outdated process that has joined since the check.
-    return guard
-        .raiseVersion()
-        .thenCompose(_ -> members.refresh())
-        .thenApply(_ -> status(obstacles));
+    return stored.raise().thenCompose(_ -> members.refresh()).thenApply(_ -> status(obstacles));
   }
 
   private CatalogService.VersionStatus status(List<String> obstacles) {
-    return new CatalogService.VersionStatus(guard.version(), ClusterVersion.LATEST, obstacles);
-  }
-
-  /// Throws OPERATION_UNSUPPORTED if a request sets a property that some process might ignore.
-  void checkFeaturesOf(DdlRequest request) {
-    if (request instanceof DdlRequest.CreateIndex create
-        && create.userParams().containsKey(IndexMeta.REPLACE)) {
-      ClusterVersion.require(ClusterVersion.WRITE_SEMANTICS, guard.version(), IndexMeta.REPLACE);
-    }
-    checkProperties(
-        switch (request) {
-          case DdlRequest.CreateDatabase create -> create.properties();
-          case DdlRequest.AlterDatabase alter -> alter.set();
-          case DdlRequest.AlterCollection alter -> alter.set();
-          default -> Map.of();
-        });
-  }
-
-  /// Like [#checkFeaturesOf], for the properties of a new collection.
-  void checkProperties(Map<String, String> properties) {
-    for (String key : properties.keySet()) {
-      if (WritePolicy.KEYS.contains(key) || key.equals(PropertyKeys.HISTORY_SECONDS)) {
-        ClusterVersion.require(ClusterVersion.WRITE_SEMANTICS, guard.version(), key);
-      }
-    }
+    return new CatalogService.VersionStatus(stored.current(), ClusterVersion.LATEST, obstacles);
   }
 }

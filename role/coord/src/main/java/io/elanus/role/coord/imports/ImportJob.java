@@ -68,8 +68,7 @@ record ImportJob(
       long deadlineMs) {
     Request {
       files = files.stream().map(List::copyOf).toList();
-      // Earlier builds omit the options, or store any number of them.
-      options = options == null ? Map.of() : ImportRequestValidator.withinLimit(options);
+      options = options == null ? Map.of() : Map.copyOf(options);
     }
   }
 

@@ -7,10 +7,8 @@ import io.elanus.common.ingest.ImportFileFormat;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 /// Validates the file list and the options of an import request, without reading the files.
 ///
@@ -20,10 +18,6 @@ public final class ImportRequestValidator {
       Pattern.compile("(\\d+(?:\\.\\d+)?)(ns|us|µs|ms|s|m|h)");
 
   static final String AUTO_COMMIT = "auto_commit";
-
-  /// The options that have an effect. Others are accepted, as in Milvus.
-  private static final Set<String> EFFECTIVE_OPTIONS =
-      Set.of(AUTO_COMMIT, "timeout", "sep", "nullkey");
 
   private static final int MAX_OPTIONS = 64;
   private static final int MAX_OPTIONS_CHARS = 8192;
@@ -74,7 +68,11 @@ public final class ImportRequestValidator {
   }
 
   private static void checkSize(List<List<String>> files, Map<String, String> options) {
-    if (!isWithinLimit(options)) {
+    long chars =
+        options.entrySet().stream()
+            .mapToLong(option -> (long) option.getKey().length() + option.getValue().length())
+            .sum();
+    if (options.size() > MAX_OPTIONS || chars > MAX_OPTIONS_CHARS) {
       throw DbException.invalid(
           "an import has at most %d options with %d characters in total"
               .formatted(MAX_OPTIONS, MAX_OPTIONS_CHARS));
@@ -91,24 +89,6 @@ public final class ImportRequestValidator {
         }
       }
     }
-  }
-
-  private static boolean isWithinLimit(Map<String, String> options) {
-    return options.size() <= MAX_OPTIONS
-        && options.entrySet().stream()
-                .mapToLong(option -> (long) option.getKey().length() + option.getValue().length())
-                .sum()
-            <= MAX_OPTIONS_CHARS;
-  }
-
-  /// Returns an immutable copy of stored options. If they exceed the limit of a request, only those
-  /// that have an effect are kept.
-  static Map<String, String> withinLimit(Map<String, String> options) {
-    return isWithinLimit(options)
-        ? Map.copyOf(options)
-        : EFFECTIVE_OPTIONS.stream()
-            .filter(options::containsKey)
-            .collect(Collectors.toUnmodifiableMap(key -> key, options::get));
   }
 
   /// Parses the `timeout` option, a Go duration such as `300s` or `1h30m`. Returns zero if absent.

@@ -138,7 +138,7 @@ public record ReplicationDeps(
   }
 
   int version() {
-    return context.deps().stores().guard().version();
+    return context.deps().stores().version().current();
   }
 
   Clock clock() {

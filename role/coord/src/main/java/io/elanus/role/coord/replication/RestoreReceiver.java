@@ -39,8 +39,7 @@ record RestoreReceiver(ReplicationDeps deps, CopyReceiver copies) {
   private static final int MAX_IDS = 1 << 26;
 
   CompletableFuture<?> begin(CallContext context, BeginRestore request) {
-    ClusterVersion.require(
-        Math.max(ClusterVersion.RECOVERY, request.version()), deps.version(), "this restore");
+    ClusterVersion.require(request.version(), deps.version(), "this restore");
     if (request.idCount() < 0 || request.idCount() > MAX_IDS) {
       throw DbException.outOfRange("id count", request.idCount(), 0, MAX_IDS);
     }

@@ -30,8 +30,7 @@ public record SegmentRecord(
   public static final SegmentId NO_ROWS = new SegmentId(-1);
 
   public SegmentRecord {
-    // Earlier builds stored 0 for a live segment.
-    replacedBy = replacedBy.stream().filter(id -> id.value() != 0).toList();
+    replacedBy = List.copyOf(replacedBy);
     attempts = attempts == null ? List.of() : List.copyOf(attempts);
   }
 

@@ -12,6 +12,7 @@ import io.elanus.role.coord.context.FencedStore;
 import io.elanus.role.coord.context.Leadership;
 import io.elanus.role.coord.context.Timeline;
 import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.TsoService;
 import io.micrometer.core.instrument.FunctionCounter;
@@ -97,7 +98,7 @@ public final class Tso implements TsoService, AutoCloseable {
   /// Confined to the loop.
   private CompletableFuture<Void> lastChange = CompletableFuture.completedFuture(null);
 
-  /// Explains why the start did not apply `elanus.clock.resetOn`, or is empty.
+  /// Explains why the start did not or could not apply `elanus.clock.resetOn`, or is empty.
   private volatile String ignoredReset = "";
 
   private volatile boolean open;
@@ -145,7 +146,8 @@ public final class Tso implements TsoService, AutoCloseable {
   /// completes.
   ///
   /// @param resetOn the date in UTC on which timestamps that are far ahead of the clock are reset
-  public CompletableFuture<Void> start(String resetOn) {
+  /// @param clusterVersion must be at least [ClusterVersion#ERAS] for a reset
+  public CompletableFuture<Void> start(String resetOn, int clusterVersion) {
     CompletableFuture<Void> timestamps =
         store
             .get(TIMELINE_KEY)
@@ -155,7 +157,7 @@ public final class Tso implements TsoService, AutoCloseable {
             })
             .thenCompose(bound -> {
               lastTimestamp.set(Math.max(0, bound - 1));
-              return save(timelineAtStart(resetOn));
+              return save(timelineAtStart(resetOn, clusterVersion));
             })
             .thenCompose(_ -> timestampBound.extend(Math.max(lastTimestamp.get(), now()) + 2));
     CompletableFuture<Void> ids =
@@ -172,7 +174,7 @@ public final class Tso implements TsoService, AutoCloseable {
         });
   }
 
-  private Timeline timelineAtStart(String resetOn) {
+  private Timeline timelineAtStart(String resetOn, int clusterVersion) {
     long nowMs = clock.wallMs();
     // A predecessor may have stopped between storing a timeline and storing its bound.
     lastTimestamp.accumulateAndGet(timeline.reset().value(), Math::max);
@@ -182,8 +184,13 @@ public final class Tso implements TsoService, AutoCloseable {
       ignoredReset =
           ". elanus.clock.resetOn=%s was ignored, because the date in UTC at the start was %s"
               .formatted(resetOn, today);
-    }
-    if (leadMs() > HybridTs.MAX_LEAD_MS && last.era() < HybridTs.MAX_ERA && resetOn.equals(today)) {
+    } else if (clusterVersion < ClusterVersion.ERAS) {
+      ignoredReset =
+          ". A reset requires cluster version %d; run 'elanus upgrade' before that restart"
+              .formatted(ClusterVersion.ERAS);
+    } else if (leadMs() > HybridTs.MAX_LEAD_MS
+        && last.era() < HybridTs.MAX_ERA
+        && resetOn.equals(today)) {
       log.atWarn().addKeyValue("leadMs", leadMs()).log("resetting the timestamps to the clock");
       Timeline reset = timeline.resetAfter(last, nowMs);
       lastTimestamp.set(reset.reset().value());

@@ -14,6 +14,7 @@ import io.elanus.engine.storage.meta.FaultyMetaStore;
 import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.engine.storage.object.ObjectVerifier;
+import io.elanus.role.coord.context.ClusterVersionStore;
 import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.role.coord.context.CoordinatorDeps;
 import io.elanus.role.coord.context.FencedStore;
@@ -215,7 +216,11 @@ class ChannelAssignerTest {
                 new CoordinatorDeps.Environment(
                     threads, threads.clock(), new Rng(1), new SimpleMeterRegistry(), Tracer.NONE),
                 new CoordinatorDeps.Stores(
-                    meta, new MemoryObjectStore(), MetadataGuard.NONE, ObjectVerifier.NONE),
+                    meta,
+                    new MemoryObjectStore(),
+                    MetadataGuard.NONE,
+                    ClusterVersionStore.LATEST,
+                    ObjectVerifier.NONE),
                 new CoordinatorDeps.Nodes(
                     members,
                     new FakeServiceRegistry<>(),

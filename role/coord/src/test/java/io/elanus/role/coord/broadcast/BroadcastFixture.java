@@ -1,7 +1,5 @@
 package io.elanus.role.coord.broadcast;
 
-import io.elanus.base.bytes.ByteReader;
-import io.elanus.base.bytes.ByteWriter;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.PartitionId;
@@ -27,13 +25,13 @@ import io.elanus.testkit.TestThreads;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.LockPattern;
 import io.elanus.wire.message.Message;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.service.CallContext;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /// Runs successive broadcasters on a shared metadata store and a fake WAL. Test messages have a
@@ -93,7 +91,7 @@ final class BroadcastFixture {
       threads.await(store.acquireTerm());
       Tso tso =
           new Tso(threads, store, new ChannelTerms(), Leadership.SOLE, new SimpleMeterRegistry());
-      threads.await(tso.start(/* resetOn= */ ""));
+      threads.await(tso.start(/* resetOn= */ "", ClusterVersion.LATEST));
       AckCallbacks callbacks = new AckCallbacks();
       callbacks.on(Message.DropPartition.class, this::apply);
       callbacks.on(Message.AlterReplicateConfig.class, (m, _) -> alterReplication(m.after()));
@@ -201,24 +199,5 @@ final class BroadcastFixture {
 
   List<BroadcastTaskCodec.Stored> tasks() {
     return stored(BroadcastTaskCodec.PREFIX).stream().map(BroadcastTaskCodec::decode).toList();
-  }
-
-  /// Rewrites all stored tasks in format version 1, which kept the message inside the tombstone.
-  void rewriteInVersion1() {
-    for (KeyValue task : stored(BroadcastTaskCodec.PREFIX)) {
-      byte[] current = task.value();
-      ByteReader in = new ByteReader(current);
-      int headerBytes = 3; // Version, state and kind.
-      in.skip(headerBytes);
-      byte[] message = in.blob();
-      String messageKey = task.key().replace("/task/", "/message/");
-      Optional<KeyValue> separateMessage = backingStore.get(messageKey).join();
-      ByteWriter out = new ByteWriter(1024).u8(1).raw(current, 1, headerBytes - 1);
-      out.blob(separateMessage.map(KeyValue::value).orElse(message));
-      out.raw(current, in.position(), in.remaining());
-      backingStore
-          .txn(Txn.builder().put(task.key(), out.toArray()).delete(messageKey).build())
-          .join();
-    }
   }
 }

@@ -868,26 +868,6 @@ class BroadcasterTest {
   }
 
   @Test
-  void recoversTasksStoredInVersion1() {
-    BroadcastFixture.Instance first = start();
-    BroadcastResult finished = first.threads.await(first.send("a", keyed("7", "done")));
-    fixture.wal.failBefore(_ -> true);
-    first.send("b", keyed("8", "open"));
-    first.threads.pump();
-    fixture.rewriteInVersion1();
-
-    fixture.wal.failBefore(_ -> false);
-    BroadcastFixture.Instance second = start();
-    second.threads.advance(Duration.ofSeconds(1));
-
-    assertThat(second.applied).containsExactly("8");
-    BroadcastResult retry = second.threads.await(second.send("a", keyed("9", "done")));
-    assertThat(retry.id()).isEqualTo(finished.id());
-    assertThat(retry.copies()).isEqualTo(finished.copies());
-    assertThat(retry.duplicated()).isEqualTo(message("7").body());
-  }
-
-  @Test
   void storesKeyedMessageSeparatelyFromTombstone() {
     fixture.config =
         new CoordConfig.Broadcasts(

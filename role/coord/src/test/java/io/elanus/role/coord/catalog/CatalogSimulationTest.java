@@ -180,7 +180,6 @@ class CatalogSimulationTest {
           .load(
               new FencedStore(fixture.backingStore),
               new RbacDefaults(CoordConfig.DEFAULT, () -> new UserMeta("nobody", "", "")),
-              /* clusterId= */ "by-dev",
               HybridTs.ZERO)
           .join();
       assertThat(catalog.collections()).isEqualTo(stored.collections());

@@ -22,8 +22,6 @@ import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.role.coord.context.MetadataGuard;
 import io.elanus.role.coord.fixture.DataCoordFixture;
-import io.elanus.role.coord.segment.SegmentRecord;
-import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.FileResourceMeta;
 import io.elanus.wire.meta.IndexMeta;
@@ -35,7 +33,6 @@ import io.elanus.wire.service.DataCoordService.FlushResponse;
 import io.elanus.wire.service.DataCoordService.IndexStatus;
 import io.elanus.wire.service.DataCoordService.ListIndexes;
 import io.elanus.wire.service.StreamingService.UnflushedSegment;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -367,22 +364,6 @@ class DataCoordTest {
 
     assertThat(fixture.objects.list("indexes/")).isEmpty();
     assertThat(fixture.liveSegments().getFirst().indexes()).isEmpty();
-  }
-
-  /// `replacedBy` used to be one number: 0 for a live segment, -1 if compaction left no rows, or
-  /// else the successor's id.
-  @Test
-  void segmentRecordsOfOlderCatalogsAreRead() {
-    SegmentMeta meta = fixture.flush(1, /* rows= */ 100);
-    String before = new String(WireJson.write(SegmentRecord.live(meta)), StandardCharsets.UTF_8);
-    assertThat(before).endsWith(",\"replacedBy\":[]}");
-
-    for (long successor : new long[] {0, -1, 7}) {
-      String old = before.substring(0, before.length() - 3) + successor + "}";
-      SegmentRecord read = WireJson.read(old.getBytes(StandardCharsets.UTF_8), SegmentRecord.class);
-      assertThat(read.replacedBy())
-          .isEqualTo(successor == 0 ? List.of() : List.of(new SegmentId(successor)));
-    }
   }
 
   @Test

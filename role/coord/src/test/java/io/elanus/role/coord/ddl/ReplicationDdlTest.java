@@ -9,10 +9,8 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.time.HybridTs;
-import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.fixture.CoordinatorFixture;
 import io.elanus.role.coord.fixture.FakeWalConsumers;
-import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.meta.ReplicateConfig.Cluster;
 import io.elanus.wire.meta.ReplicateConfig.Connection;
@@ -135,23 +133,6 @@ class ReplicationDdlTest {
     alter(SECONDARY, /* forcePromote= */ false);
 
     assertThat(alter(SECONDARY.withoutTokens(), /* forcePromote= */ false)).isCompleted();
-  }
-
-  @Test
-  void secondaryOfAnEarlierBuildLoadsAndCanBePromoted() {
-    instance.threads.await(
-        fixture.meta.txn(
-            Txn.builder().put("catalog/replication", WireJson.write(SECONDARY)).build()));
-
-    instance = fixture.start();
-
-    assertThat(stored()).isEqualTo(SECONDARY.withoutTokens());
-    assertThat(instance.expectFailure(newCollection("a")).getMessage())
-        .contains("cluster is not primary");
-    assertThat(alter(LOCAL_ONLY, /* forcePromote= */ true)).isCompleted();
-    instance = fixture.start();
-    assertThat(stored()).isEqualTo(LOCAL_ONLY.withoutTokens());
-    instance.ddl(newCollection("a"));
   }
 
   @Test

@@ -68,7 +68,7 @@ public final class IndexBuildTask {
     SealedSegment segment =
         SealedSegment.open(store, request.segment().path(), SegmentMemory.mapped(store, workspace));
     try {
-      Column column = segment.hasTermFile(field.id()) ? null : segment.column(field.id());
+      Column column = segment.column(field.id());
       String path = column == null ? "" : request.path();
       long sizeBytes = column == null ? 0 : TermFile.write(store, path, field, column, workspace);
       return new SegmentIndexMeta(

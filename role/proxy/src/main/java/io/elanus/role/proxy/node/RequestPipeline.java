@@ -15,7 +15,6 @@ import io.elanus.role.proxy.quota.QuotaManager;
 import io.elanus.role.proxy.quota.QuotaRequest;
 import io.elanus.wire.access.Operation;
 import io.elanus.wire.access.RateClass;
-import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
@@ -147,13 +146,9 @@ final class RequestPipeline {
   /// it is looked up again.
   private CompletableFuture<CatalogService.CollectionView> findWritableCollection(
       CallContext context, QuotaRequest quota) {
-    int version = context.idempotencyKey().isEmpty() ? 0 : ClusterVersion.WRITE_SEMANTICS;
     return findCollection(context, quota)
         .thenCompose(cached -> {
-          if (cached.writeDenial() == null
-              && cached.fence() == null
-              && !cached.awaitsRestore()
-              && cached.clusterVersion() >= version) {
+          if (cached.writeDenial() == null && cached.fence() == null && !cached.awaitsRestore()) {
             return CompletableFuture.completedFuture(cached);
           }
           Supplier<CompletableFuture<CatalogService.CollectionView>> lookup =
@@ -165,8 +160,6 @@ final class RequestPipeline {
                 if (current.fence() != null) {
                   throw DbException.withExactMessage(ErrorCode.UNEXPECTED, current.fence());
                 }
-                ClusterVersion.require(
-                    version, current.clusterVersion(), "an idempotency key on a write");
                 String denial = current.writeDenial();
                 if (denial != null) {
                   throw DbException.withMessageSuffix(ErrorCode.MEMORY_LIMIT_EXCEEDED, denial);

@@ -154,11 +154,7 @@ public final class RecoveryStore {
     return out.toByteArray();
   }
 
-  /// Decompresses a snapshot, also accepting the plain JSON of earlier versions.
   private static byte[] decompress(byte[] stored) {
-    if (stored.length > 0 && stored[0] == '{') {
-      return stored;
-    }
     try (GZIPInputStream gzip = new GZIPInputStream(new ByteArrayInputStream(stored))) {
       return gzip.readAllBytes();
     } catch (IOException e) {

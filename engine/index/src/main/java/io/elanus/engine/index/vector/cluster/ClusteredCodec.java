@@ -25,7 +25,6 @@ import io.elanus.engine.index.vector.spi.IndexFileWriter;
 /// The norms and the outliers are stored by [DenseSections].
 final class ClusteredCodec implements IndexCodec {
   private static final int KIND = 13;
-  private static final int VERSION = 9;
 
   private static final int PARAM_LISTS = 0;
   private static final int PARAM_GROUPS = 1;
@@ -49,8 +48,7 @@ final class ClusteredCodec implements IndexCodec {
     Centroids centroids = index.centroids();
     int groups = index.rowIds().length() / RaBitQKernels.GROUP;
     int type = index.type() == IndexType.AUTOINDEX ? 0 : 1;
-    IndexFileWriter file =
-        new IndexFileWriter(index, KIND, VERSION, centroids.count(), groups, type);
+    IndexFileWriter file = new IndexFileWriter(index, KIND, centroids.count(), groups, type);
     DenseSections.writeRows(index.vectorRows(), file);
     file.addSection(SPACE, index.space().toStored());
     file.addSection(CENTROIDS, centroids.points());

@@ -28,9 +28,6 @@ import org.jspecify.annotations.Nullable;
 public final class Outliers {
   static final Outliers NONE = new Outliers(new IntArray(MemorySegment.NULL));
 
-  /// The format version that introduced the sections.
-  private static final int VERSION = 8;
-
   private static final int COUNT_SECTION = 2;
   private static final int ROWS_SECTION = 3;
 
@@ -137,7 +134,6 @@ public final class Outliers {
     if (count() > 0) {
       IntArray count = new IntArray(NativeMemory.allocate(Integer.BYTES));
       count.set(0, count());
-      file.requireVersion(VERSION);
       file.addSection(COUNT_SECTION, count.memory());
       file.addSection(ROWS_SECTION, rows.memory());
     }

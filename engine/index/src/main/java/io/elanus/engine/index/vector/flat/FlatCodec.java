@@ -11,7 +11,6 @@ import io.elanus.engine.index.vector.spi.IndexFileWriter;
 /// The *kind* is the number in the file header that identifies the layout; see [IndexCodec].
 final class FlatCodec implements IndexCodec {
   private static final int KIND = 1;
-  private static final int VERSION = 1;
 
   @Override
   public boolean reads(int kind) {
@@ -20,7 +19,7 @@ final class FlatCodec implements IndexCodec {
 
   @Override
   public IndexFileWriter encode(VectorIndex index) {
-    IndexFileWriter file = new IndexFileWriter(index, KIND, VERSION);
+    IndexFileWriter file = new IndexFileWriter(index, KIND);
     DenseSections.writeRows(((FlatIndex) index).vectorRows(), file);
     return file;
   }

@@ -38,8 +38,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: immutable except for a cache.
 public final class NearDuplicates {
-  /// The format version that introduced these sections.
-  public static final int VERSION = 7;
 
   private static final int COUNTS = 17;
   private static final int FAMILIES = 18;

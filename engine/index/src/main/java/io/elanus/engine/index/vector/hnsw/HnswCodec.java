@@ -61,12 +61,10 @@ final class HnswCodec implements IndexCodec {
           case DISKANN -> KIND_DISKANN;
           default -> KIND_QUANTIZED;
         };
-    int version = !hnsw.duplicates().isEmpty() ? NearDuplicates.VERSION : quantized == null ? 1 : 2;
     IndexFileWriter file =
         new IndexFileWriter(
             index,
             kind,
-            version,
             graph.m,
             graph.efConstruction,
             graph.upperCount,

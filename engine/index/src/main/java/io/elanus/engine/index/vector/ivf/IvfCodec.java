@@ -36,14 +36,13 @@ final class IvfCodec implements IndexCodec {
     IvfIndex ivf = (IvfIndex) index;
     IvfLists lists = ivf.lists();
     QuantizedVectors codes = ivf.codes();
-    IndexFileWriter file =
+    int kind =
         switch (codes) {
-          case null -> new IndexFileWriter(index, KIND_FLAT, /* version= */ 1, lists.nlist);
-          case RowMajorVectors _ ->
-              new IndexFileWriter(index, KIND_ROW_MAJOR, /* version= */ 2, lists.nlist);
-          case FastScanVectors _ ->
-              new IndexFileWriter(index, KIND_FAST_SCAN, /* version= */ 3, lists.nlist);
+          case null -> KIND_FLAT;
+          case RowMajorVectors _ -> KIND_ROW_MAJOR;
+          case FastScanVectors _ -> KIND_FAST_SCAN;
         };
+    IndexFileWriter file = new IndexFileWriter(index, kind, lists.nlist);
     DenseSections.writeRows(ivf.vectorRows(), file);
     file.addSection(CENTROIDS, lists.centroids);
     file.addSection(LIST_STARTS, lists.starts);

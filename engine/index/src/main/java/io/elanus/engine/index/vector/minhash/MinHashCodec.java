@@ -15,7 +15,6 @@ import java.util.Objects;
 /// The *kind* is the number in the file header that identifies the layout; see [IndexCodec].
 final class MinHashCodec implements IndexCodec {
   private static final int KIND = 10;
-  private static final int VERSION = 4;
   private static final int BAND_TABLES = 50;
 
   @Override
@@ -27,8 +26,7 @@ final class MinHashCodec implements IndexCodec {
   public IndexFileWriter encode(VectorIndex index) {
     MinHashIndex minHash = (MinHashIndex) index;
     IndexFileWriter file =
-        new IndexFileWriter(
-            index, KIND, VERSION, minHash.params.bandCount(), minHash.params.elementBytes());
+        new IndexFileWriter(index, KIND, minHash.params.bandCount(), minHash.params.elementBytes());
     file.addSection(BAND_TABLES, Objects.requireNonNull(minHash.entries));
     return file;
   }

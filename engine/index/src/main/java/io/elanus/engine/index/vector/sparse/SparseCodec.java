@@ -15,7 +15,6 @@ import io.elanus.engine.index.vector.spi.IndexFileWriter;
 /// The *kind* is the number in the file header that identifies the layout; see [IndexCodec].
 final class SparseCodec implements IndexCodec {
   private static final int KIND = 11;
-  private static final int VERSION = 5;
   private static final int FIRST_SECTION = 30;
 
   @Override
@@ -28,12 +27,7 @@ final class SparseCodec implements IndexCodec {
     SparsePostings postings = ((SparseIndex) index).postings();
     IndexFileWriter file =
         new IndexFileWriter(
-            index,
-            KIND,
-            VERSION,
-            postings.termCount,
-            postings.postingCount(),
-            postings.skipDataLength());
+            index, KIND, postings.termCount, postings.postingCount(), postings.skipDataLength());
     for (int i = 0; i < SparsePostings.SECTION_COUNT; i++) {
       if (SparsePostings.isPaged(i)) {
         file.addPagedSection(FIRST_SECTION + i, postings.sections[i]);

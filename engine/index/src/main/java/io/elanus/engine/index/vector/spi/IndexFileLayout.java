@@ -8,7 +8,7 @@ import java.util.List;
 /// | offset | bytes | content |
 /// | --- | --- | --- |
 /// | 0 | 8 | magic `ELANVIDX` |
-/// | 8 | 4 | oldest format version that can represent this index |
+/// | 8 | 4 | format version |
 /// | 12 | 4 | kind, which selects the [IndexCodec] |
 /// | 16 | 2 | metric: position in [#METRICS], from 1 |
 /// | 18 | 2 | data type number of the elements of an embedding list, otherwise 0 |
@@ -28,9 +28,6 @@ import java.util.List;
 final class IndexFileLayout {
   static final long MAGIC = 0x58444956_4E414C45L;
   static final int LATEST_VERSION = 9;
-
-  /// The version that introduced indexes over embedding lists.
-  static final int EMBEDDING_LIST_VERSION = 6;
 
   static final int PARAM_COUNT = 6;
   static final int SECTION_TABLE_OFFSET = 56;

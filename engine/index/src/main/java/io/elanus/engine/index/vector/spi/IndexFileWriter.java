@@ -24,7 +24,6 @@ public final class IndexFileWriter {
 
   private final VectorIndex index;
   private final int kind;
-  private int version;
   private final int[] params;
   private final List<Section> sections = new ArrayList<>();
 
@@ -33,19 +32,12 @@ public final class IndexFileWriter {
 
   /// Starts a file without sections.
   ///
-  /// @param version the format version that introduced `kind`
   /// @param params up to six header parameters; the rest are written as 0
-  public IndexFileWriter(VectorIndex index, int kind, int version, int... params) {
+  public IndexFileWriter(VectorIndex index, int kind, int... params) {
     Invariant.check(params.length <= IndexFileLayout.PARAM_COUNT, "too many header parameters");
     this.index = index;
     this.kind = kind;
-    this.version = version;
     this.params = Arrays.copyOf(params, IndexFileLayout.PARAM_COUNT);
-  }
-
-  /// Raises the file's version to `needed`, which introduced a section that readers cannot ignore.
-  public void requireVersion(int needed) {
-    version = Math.max(version, needed);
   }
 
   /// Appends a section without copying it. `bytes` must stay valid until the file is written.
@@ -109,8 +101,7 @@ public final class IndexFileWriter {
     int size = IndexFileLayout.headerBytes(sections.size());
     ByteBuffer header = ByteBuffer.allocate(size).order(ByteOrder.LITTLE_ENDIAN);
     header.putLong(IndexFileLayout.MAGIC);
-    header.putInt(
-        isEmbeddingList ? Math.max(version, IndexFileLayout.EMBEDDING_LIST_VERSION) : version);
+    header.putInt(IndexFileLayout.LATEST_VERSION);
     header.putInt(kind).putShort((short) metricId).putShort((short) elementType);
     header.putInt(index.dim()).putInt(index.rows());
     for (int param : params) {

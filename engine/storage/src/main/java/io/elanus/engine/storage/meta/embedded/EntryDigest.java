@@ -7,19 +7,15 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
-import org.rocksdb.TransactionLogIterator;
 import org.rocksdb.WriteBatch;
 
 /// Detects writes that are missing from the middle of a database's history. RocksDB does not notice
 /// when one of its older log files is gone.
 ///
 /// Every write stores the *digest*, the sum of a hash of each entry's key and revision. After the
-/// loss of an earlier write, the entries no longer add up to it. The digest is stored with its
-/// revision, because earlier versions write without updating it.
+/// loss of an earlier write, the entries no longer add up to it.
 final class EntryDigest {
   private static final byte[] KEY = "m/digest".getBytes(StandardCharsets.US_ASCII);
-  private static final byte[] REVISION_KEY =
-      "m/digest-revision".getBytes(StandardCharsets.US_ASCII);
 
   private EntryDigest() {}
 
@@ -50,34 +46,12 @@ final class EntryDigest {
   /// Adds a new revision of the store and its digest to `batch`.
   static void put(WriteBatch batch, long revision, long digest) throws RocksDBException {
     batch.put(EntryCodec.REVISION_KEY, EntryCodec.number(revision));
-    batch.put(REVISION_KEY, EntryCodec.number(revision));
     batch.put(KEY, EntryCodec.number(digest));
   }
 
   /// Returns whether writes are missing from a database whose entries have the given digest.
   static boolean hasLostWrites(RocksDB db, long digest) throws RocksDBException {
-    byte[] revision = db.get(EntryCodec.REVISION_KEY);
-    if (revision == null) {
-      return false;
-    }
-    if (Arrays.equals(revision, db.get(REVISION_KEY))) {
-      return !Arrays.equals(EntryCodec.number(digest), db.get(KEY));
-    }
-    // The format is the first write of every database.
-    return db.get(EntryCodec.FORMAT_KEY) == null || hasGapBetweenLogs(db);
-  }
-
-  /// The fallback for a database without a current digest.
-  private static boolean hasGapBetweenLogs(RocksDB db) {
-    try (TransactionLogIterator batches = db.getUpdatesSince(0)) {
-      while (batches.isValid()) {
-        batches.next();
-      }
-      batches.status();
-      return false;
-    } catch (RocksDBException e) {
-      // RocksDB has no code for a gap: it uses NotFound and Corruption, as for other conditions.
-      return String.valueOf(e.getMessage()).contains("Gap in sequence number");
-    }
+    return db.get(EntryCodec.REVISION_KEY) != null
+        && !Arrays.equals(EntryCodec.number(digest), db.get(KEY));
   }
 }

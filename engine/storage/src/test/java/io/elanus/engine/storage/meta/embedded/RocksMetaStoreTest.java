@@ -245,13 +245,11 @@ class RocksMetaStoreTest extends PersistentMetaStoreContract {
   }
 
   @ParameterizedTest
-  @CsvSource({"0, true", "1, true", "0, false", "1, false"})
-  void detectsMissingOlderLogUntilItIsPutBack(int index, boolean hasDigest) throws Exception {
+  @CsvSource({"0", "1"})
+  void detectsMissingOlderLogUntilItIsPutBack(int index) throws Exception {
     fillThreeLogs();
     Path log = logs().get(index);
-    if (!hasDigest) {
-      removeDigest();
-    }
+
     Path moved = Files.move(log, directory.resolve("moved"));
 
     assertCorrupt();
@@ -291,18 +289,9 @@ class RocksMetaStoreTest extends PersistentMetaStoreContract {
     assertThat(keys(KeyRange.ALL)).contains("after");
   }
 
-  /// Makes the database look as if an earlier version had written it.
-  private void removeDigest() throws RocksDBException {
-    try (Options options =
-            new Options().setAvoidFlushDuringRecovery(true).setAvoidFlushDuringShutdown(true);
-        RocksDB db = RocksDB.open(options, directory.resolve("meta/rocks").toString())) {
-      db.delete("m/digest-revision".getBytes(StandardCharsets.US_ASCII));
-    }
-  }
-
   /// The 20 restarts include one that flushes the logs.
   @Test
-  void databaseWithoutDigestOpensAfterTornWritesAndFlushes() throws Exception {
+  void opensAfterTornWritesAndFlushes() throws Exception {
     for (int i = 0; i < 20; i++) {
       put("kept" + i, "value");
       put("torn", "value");
@@ -313,7 +302,6 @@ class RocksMetaStoreTest extends PersistentMetaStoreContract {
       }
       Files.write(logs().getLast(), Arrays.copyOf(content, content.length - i % 2));
       Files.delete(directory.resolve("meta/revision.mark"));
-      removeDigest();
       store = open();
     }
 
