@@ -172,6 +172,11 @@ public final class ClusterNode extends ServerNode {
     }
   }
 
+  @Override
+  public NodeActivity activity() {
+    return process().activity();
+  }
+
   /// Refuses to join with a WAL or an object store that does not belong to the metadata.
   private void checkStores(StorageBackends storage) throws StartupException {
     if (roles.equals(List.of(Role.PROXY)) || settings.frontend().server().forceStart()) {

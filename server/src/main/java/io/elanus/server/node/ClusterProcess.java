@@ -111,6 +111,7 @@ public final class ClusterProcess implements AutoCloseable {
   private @Nullable StreamingNode streamingNode;
   private @Nullable Delegators shardDelegators;
   private @Nullable QueryNode queryNode;
+  private @Nullable QueryMetrics queryMetrics;
   private volatile @Nullable CoordinatorCandidate candidate;
 
   /// Creates the roles without starting them.
@@ -215,6 +216,7 @@ public final class ClusterProcess implements AutoCloseable {
     FilterCache filters = new FilterCache(host.memory().requestCache());
     HitWindowCache windows = HitWindowCache.of(host.memory());
     QueryMetrics metrics = new QueryMetrics(host.metrics());
+    queryMetrics = metrics;
     if (roles.contains(Role.QUERY_NODE)) {
       SegmentLoader loader =
           settings.workers().segmentLoader(cachedObjects(), host.memory(), metrics);
@@ -329,6 +331,10 @@ public final class ClusterProcess implements AutoCloseable {
   /// Returns whether the process is draining or has left.
   public boolean isStopping() {
     return session.isStopping();
+  }
+
+  NodeActivity activity() {
+    return NodeActivity.of(proxy, queryMetrics);
   }
 
   Membership members() {

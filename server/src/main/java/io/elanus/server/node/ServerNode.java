@@ -81,9 +81,7 @@ public abstract sealed class ServerNode implements AutoCloseable
     return startupMs;
   }
 
-  public NodeActivity activity() {
-    return NodeActivity.of(runtime.metrics());
-  }
+  public abstract NodeActivity activity();
 
   /// Lets the management port read and change the log level.
   public void serveLogLevel(LogLevel level) {

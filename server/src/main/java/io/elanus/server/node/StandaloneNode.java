@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -35,6 +36,8 @@ public final class StandaloneNode extends ServerNode {
 
   /// The path of the data directory, or `memory`.
   private final String data;
+
+  private @Nullable StandaloneRoles startedRoles;
 
   private StandaloneNode(String data, NodeSettings settings, Tracer tracer) {
     super(settings, tracer);
@@ -102,6 +105,7 @@ public final class StandaloneNode extends ServerNode {
     StandaloneRoles roles =
         runtime.register(new StandaloneRoles(runtime.host(runtime::onFault), storage, settings));
     await(roles);
+    startedRoles = roles;
     NodeStatus status = new Status(roles.coordinator(), runtime);
     NodeReporter reporter =
         newReporter(status, List.of(Role.values()), () -> address() + ":" + port());
@@ -193,6 +197,11 @@ public final class StandaloneNode extends ServerNode {
       Thread.currentThread().interrupt();
       throw new StartupException("interrupted while starting", e);
     }
+  }
+
+  @Override
+  public NodeActivity activity() {
+    return Objects.requireNonNull(startedRoles).activity();
   }
 
   /// Returns the path of the data directory, or `memory`.

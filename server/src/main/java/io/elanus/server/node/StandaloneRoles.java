@@ -51,6 +51,7 @@ public final class StandaloneRoles implements AutoCloseable {
   private final InferenceRuntime models;
   private final DataNode dataNode;
   private final ProxyNode proxy;
+  private final QueryMetrics queryMetrics;
   private final FileResourceCache.Registration fileResourceRegistration;
 
   /// Fails with the first permanent error of opening a channel, and never completes normally.
@@ -95,7 +96,7 @@ public final class StandaloneRoles implements AutoCloseable {
     FairPool searchPool = host.newSearchPool(/* remoteSegments= */ false);
     FilterCache filters = new FilterCache(growingRows.budget().requestCache());
     HitWindowCache windows = HitWindowCache.of(growingRows.budget());
-    QueryMetrics queryMetrics = new QueryMetrics(host.metrics());
+    queryMetrics = new QueryMetrics(host.metrics());
     SegmentLoader loader =
         settings.workers().segmentLoader(storage.objects(), host.memory(), queryMetrics);
     for (int i = 0; i < settings.frontend().server().queryNodes(); i++) {
@@ -176,6 +177,10 @@ public final class StandaloneRoles implements AutoCloseable {
     CompletableFuture<Void> ready =
         coordinator.start().thenCompose(_ -> coordinator.whenChannelsReady());
     return CompletableFuture.anyOf(ready, walFailure).thenAccept(_ -> {});
+  }
+
+  NodeActivity activity() {
+    return NodeActivity.of(proxy, queryMetrics);
   }
 
   Coordinator coordinator() {

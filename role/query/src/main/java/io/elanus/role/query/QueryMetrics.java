@@ -62,6 +62,16 @@ public final class QueryMetrics {
     registry.gauge(PREFIX + "read_task_unsolved_len", waiting);
   }
 
+  /// Returns how often delegators and QueryNodes have read segments.
+  public long executions() {
+    return (long) executions.count();
+  }
+
+  /// Returns the number of delegators.
+  public long openShards() {
+    return shards.get();
+  }
+
   private ReadMeters readMeters(String type) {
     return new ReadMeters(
         counter(type, "total"),

@@ -30,6 +30,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 final class ProxyMetrics {
+  private static final List<Operation> READS =
+      List.of(Operation.SEARCH, Operation.HYBRID_SEARCH, Operation.QUERY);
 
   private final MeterRegistry registry;
   private final Clock clock;
@@ -48,7 +50,7 @@ final class ProxyMetrics {
     this.cacheHits = cacheCounter("hit");
     this.cacheMisses = cacheCounter("miss");
     this.slowQueries = new SlowQueryLog(clock);
-    for (Operation read : List.of(Operation.SEARCH, Operation.HYBRID_SEARCH, Operation.QUERY)) {
+    for (Operation read : READS) {
       registerSuccessLatency(read, "milvus_proxy_sq_latency", "query_type");
       slowCounter(read);
     }
@@ -75,6 +77,10 @@ final class ProxyMetrics {
 
   private Counter slowCounter(Operation operation) {
     return registry.counter("milvus_proxy_slow_query_count", "msg_type", typeOf(operation));
+  }
+
+  long successfulReads() {
+    return READS.stream().map(successLatencies::get).mapToLong(Timer::count).sum();
   }
 
   List<SlowQuery> slowQueries() {

@@ -203,6 +203,11 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
     return metrics.slowQueries();
   }
 
+  /// Returns the number of searches and queries that have succeeded.
+  public long successfulReads() {
+    return metrics.successfulReads();
+  }
+
   /// Returns the recall that this proxy has measured for each collection.
   public List<SampledRecall> sampledRecalls() {
     return recall.results();
