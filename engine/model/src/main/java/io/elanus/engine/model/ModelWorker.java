@@ -2,6 +2,7 @@ package io.elanus.engine.model;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.engine.model.WorkerCommand.Argument;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
@@ -59,7 +60,8 @@ final class ModelWorker {
     try {
       new ModelWorker().serve(args);
     } catch (IOException e) {
-      WorkerCommand.delete(Path.of(args[8])); // The server has ended and cannot do it.
+      WorkerCommand.delete(
+          Path.of(Argument.TEMPORARY.in(args))); // The server has ended and cannot do it.
     } finally {
       // A regular exit would wait for native code that may never return.
       Runtime.getRuntime().halt(0);
@@ -84,21 +86,23 @@ final class ModelWorker {
 
   private static Transformer load(String[] args) {
     if (System.getProperty("os.name").equals("Linux")) {
-      limitMemory(Long.parseLong(args[0]));
+      limitMemory(Long.parseLong(Argument.MEMORY_BYTES.in(args)));
     }
     try {
       return Transformer.load(
-          args[1],
-          Path.of(args[2]),
-          Path.of(args[3]),
+          Argument.NAME.in(args),
+          Path.of(Argument.ONNX.in(args)),
+          Path.of(Argument.TOKENIZER.in(args)),
           new Transformer.Options(
-              Pooling.valueOf(args[4]),
-              Boolean.parseBoolean(args[5]),
-              new TextTruncator(Integer.parseInt(args[6]), Boolean.parseBoolean(args[7]))));
+              Pooling.valueOf(Argument.POOLING.in(args)),
+              Boolean.parseBoolean(Argument.NORMALIZES.in(args)),
+              new TextTruncator(
+                  Integer.parseInt(Argument.MAX_TOKENS.in(args)),
+                  Boolean.parseBoolean(Argument.TRUNCATES_LEFT.in(args)))));
     } catch (LinkageError e) {
       throw WorkerCommand.missingLibraries(e);
     } finally {
-      WorkerCommand.deleteExtracted(Path.of(args[8]));
+      WorkerCommand.deleteExtracted(Path.of(Argument.TEMPORARY.in(args)));
     }
   }
 

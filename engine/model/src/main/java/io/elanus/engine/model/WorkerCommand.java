@@ -56,6 +56,33 @@ final class WorkerCommand {
   private static final List<String> SERVER_VARIABLES =
       List.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS", "MALLOC_MMAP_THRESHOLD_");
 
+  /// The arguments of a worker, each of which is passed as `NAME=value`.
+  enum Argument {
+    MEMORY_BYTES,
+    NAME,
+    ONNX,
+    TOKENIZER,
+    POOLING,
+    NORMALIZES,
+    MAX_TOKENS,
+    TRUNCATES_LEFT,
+    TEMPORARY;
+
+    private String with(Object value) {
+      return name() + "=" + value;
+    }
+
+    /// Returns the value of this argument in a command line.
+    String in(String[] args) {
+      String prefix = with("");
+      return Stream.of(args)
+          .filter(each -> each.startsWith(prefix))
+          .findFirst()
+          .orElseThrow()
+          .substring(prefix.length());
+    }
+  }
+
   private WorkerCommand() {}
 
   /// Returns the command.
@@ -75,17 +102,17 @@ final class WorkerCommand {
       }
     }
     command.addAll(List.of("-cp", classPath(temporary), ModelWorker.class.getName()));
-    Stream.of(
-            limitBytes,
-            name,
-            files.onnx(),
-            files.tokenizer(),
-            files.pooling(),
-            files.normalizes(),
-            files.maxTokens(),
-            files.truncatesLeft(),
-            temporary)
-        .forEach(argument -> command.add(argument.toString()));
+    command.addAll(
+        List.of(
+            Argument.MEMORY_BYTES.with(limitBytes),
+            Argument.NAME.with(name),
+            Argument.ONNX.with(files.onnx()),
+            Argument.TOKENIZER.with(files.tokenizer()),
+            Argument.POOLING.with(files.pooling()),
+            Argument.NORMALIZES.with(files.normalizes()),
+            Argument.MAX_TOKENS.with(files.maxTokens()),
+            Argument.TRUNCATES_LEFT.with(files.truncatesLeft()),
+            Argument.TEMPORARY.with(temporary)));
     ProcessBuilder builder = new ProcessBuilder(command);
     builder.environment().keySet().removeIf(WorkerCommand::isServerVariable);
     builder.environment().put("MALLOC_ARENA_MAX", "1");
