@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 
@@ -22,6 +23,8 @@ public final class Launcher {
   private static final List<String> SERVER_VARIABLES =
       List.of("MALLOC_ARENA_MAX=2", "MALLOC_MMAP_THRESHOLD_=262144");
 
+  private static final String LOCALES = "/usr/lib/locale";
+
   /// How to start a JVM.
   ///
   /// @param variables the environment variables to add, as `NAME=value`
@@ -33,7 +36,8 @@ public final class Launcher {
   /// Prints the lines `variable NAME=VALUE`, `option OPTION` and `classpath PATH`.
   ///
   /// The arguments are the JDK, the directory that contains `lib`, the script, and then the user's
-  /// command line. The variable `USER_JVM_OPTIONS` has all JVM options from the user's environment.
+  /// command line. The variable `USER_JVM_OPTIONS` has all JVM options from the user's environment,
+  /// and `USER_LC_ALL` the user's `LC_ALL`.
   public static void main(String[] args) throws IOException {
     Plan plan =
         plan(
@@ -60,6 +64,11 @@ public final class Launcher {
     String command = arguments.isEmpty() ? "" : arguments.getFirst();
     UserOptions user = UserOptions.parse(environment.getOrDefault("USER_JVM_OPTIONS", ""));
     List<String> variables = new ArrayList<>();
+    if (needsUtf8Locale(environment)
+        && (new File(LOCALES, "C.utf8").isDirectory()
+            || new File(LOCALES, "C.UTF-8").isDirectory())) {
+      variables.add("LC_ALL=C.UTF-8");
+    }
     List<String> options = new ArrayList<>(Installation.COMMON_OPTIONS);
     // The JVM ignores this variable on Linux, and cannot load native libraries from a noexec /tmp.
     String temporary = environment.getOrDefault("TMPDIR", "");
@@ -90,5 +99,19 @@ public final class Launcher {
     }
     boolean withCluster = ROLES.contains(command) || CLUSTER_TOOLS.contains(command);
     return new Plan(variables, options, installation.classPath(withCluster));
+  }
+
+  /// On Linux, the JVM garbles arguments and file names outside ASCII if the locale is C, or if any
+  /// category names one that is not installed. A locale with another encoding is left alone.
+  static boolean needsUtf8Locale(Map<String, String> environment) {
+    for (String name : List.of("USER_LC_ALL", "LC_CTYPE", "LANG")) {
+      String locale = environment.getOrDefault(name, "");
+      if (!locale.isEmpty()) {
+        return locale.equals("C")
+            || locale.equals("POSIX")
+            || locale.toUpperCase(Locale.ROOT).contains("UTF");
+      }
+    }
+    return true;
   }
 }

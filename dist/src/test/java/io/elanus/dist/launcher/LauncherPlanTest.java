@@ -13,6 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests the launcher's decisions. `LauncherTest` has those that need the script or a second JVM.
@@ -23,6 +24,22 @@ class LauncherPlanTest {
   @BeforeEach
   void chooseCollector() {
     setUserOptions("-XX:+UseZGC");
+    environment.put("LANG", "en_US.ISO-8859-1");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "'', '', '', true",
+    "C, de_DE.ISO-8859-1, '', true",
+    "'', POSIX, de_DE.ISO-8859-1, true",
+    "'', '', xx_YY.utf8, true",
+    "ja_JP.eucJP, C, C, false",
+    "'', de_DE, en_US.UTF-8, false"
+  })
+  void replacesLocaleUnlessItHasAnotherEncoding(
+      String all, String type, String lang, boolean replaces) {
+    assertThat(Launcher.needsUtf8Locale(Map.of("USER_LC_ALL", all, "LC_CTYPE", type, "LANG", lang)))
+        .isEqualTo(replaces);
   }
 
   @Test
