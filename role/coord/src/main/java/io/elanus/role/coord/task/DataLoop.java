@@ -17,13 +17,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The coordinator's *data loop*: the event loop of `DataCoord`, `QueryCoord` and `ImportCoord`.
-/// Remote calls, blocking work and timers run off the loop, and each ends in exactly one callback
+/// Remote calls, blocking work and timers run off the loop, and end in futures that complete
 /// on it.
 ///
 /// Thread-safe.
@@ -177,76 +176,6 @@ public final class DataLoop {
         () ->
             DbException.withMessageSuffix(
                 ErrorCode.DEADLINE_EXCEEDED, description + " took more than " + timeout));
-  }
-
-  /// Passes the outcome of `future` to `callback` in a new task on the loop.
-  public <T> void whenComplete(CompletableFuture<T> future, Consumer<CallOutcome<T>> callback) {
-    future.whenComplete((value, failure) -> post(() -> callback.accept(outcome(value, failure))));
-  }
-
-  private static <T> CallOutcome<T> outcome(T value, Throwable failure) {
-    return failure == null
-        ? new CallOutcome.Success<>(value)
-        : new CallOutcome.Failure<>(Futures.errorOf(failure));
-  }
-
-  /// Calls another role and runs `callback` once on the loop. After `timeout` the outcome is
-  /// DEADLINE_EXCEEDED, and a late response is discarded.
-  ///
-  /// @param description identifies the call in logs and error messages
-  public <T> void call(
-      String description,
-      Duration timeout,
-      Function<CallContext, CompletableFuture<T>> call,
-      Consumer<CallOutcome<T>> callback) {
-    call(new CallContext(Deadline.after(clock, timeout), description), timeout, call, callback);
-  }
-
-  /// Like `call`, for a long-running task that stops when `cancellation` is cancelled. A failure or
-  /// timeout of the call cancels it too.
-  public <T> void callTask(
-      String description,
-      Duration timeout,
-      Cancellation cancellation,
-      Function<CallContext, CompletableFuture<T>> call,
-      Consumer<CallOutcome<T>> callback) {
-    CallContext context =
-        new CallContext(Deadline.after(clock, timeout), description).withCancellation(cancellation);
-    call(
-        context,
-        timeout,
-        call,
-        outcome -> {
-          if (outcome instanceof CallOutcome.Failure<T>(var error)) {
-            cancellation.cancel(error);
-          }
-          callback.accept(outcome);
-        });
-  }
-
-  private <T> void call(
-      CallContext context,
-      Duration timeout,
-      Function<CallContext, CompletableFuture<T>> call,
-      Consumer<CallOutcome<T>> callback) {
-    String description = context.requestId();
-    CompletableFuture<T> future;
-    try {
-      future = call.apply(context);
-    } catch (DbException e) {
-      post(() -> callback.accept(new CallOutcome.Failure<>(e)));
-      return;
-    }
-    Supplier<DbException> timedOut =
-        () ->
-            DbException.withMessageSuffix(
-                ErrorCode.DEADLINE_EXCEEDED, description + " took more than " + timeout);
-    whenComplete(timeouts.withTimeout(timeout, future, timedOut), callback);
-  }
-
-  /// Runs a blocking task off the loop, and `callback` on it.
-  public <T> void runBlocking(Supplier<T> task, Consumer<CallOutcome<T>> callback) {
-    whenComplete(blocking(task), callback);
   }
 
   /// Runs `task` on a thread that may block. The future does not complete on the loop.
