@@ -98,7 +98,8 @@ final class CacheFile implements AutoCloseable {
     }
 
     private static int checksumOf(ByteBuffer header) {
-      return Crc32c.of(MemorySegment.ofBuffer(header.slice(Integer.BYTES, HEADER_BYTES - Integer.BYTES)));
+      return Crc32c.of(
+          MemorySegment.ofBuffer(header.slice(Integer.BYTES, HEADER_BYTES - Integer.BYTES)));
     }
   }
 

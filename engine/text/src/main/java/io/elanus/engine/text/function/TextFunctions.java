@@ -120,11 +120,10 @@ public final class TextFunctions {
 
   /// Returns `rows` with the missing function outputs added. Existing values are kept.
   ///
-  /// @throws io.elanus.base.error.DbException `PARAMETER_TOO_LARGE` if a value exceeds its
-  ///   analyzer's expansion limit
-  ///
   /// @param reserve receives the additional heap bytes needed after every few rows, and may throw
   ///   to stop the computation
+  /// @throws io.elanus.base.error.DbException `PARAMETER_TOO_LARGE` if a value exceeds its
+  ///   analyzer's expansion limit
   public ColumnBatch complete(ColumnBatch rows, LongConsumer reserve) {
     expandingAnalyzers.forEach((field, analyzer) -> checkExpansion(rows.column(field), analyzer));
     if (functions.isEmpty()) {
