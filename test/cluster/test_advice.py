@@ -126,7 +126,7 @@ def test_advice_on_versions_and_undrop(tmp_path):
         server.command.remove(f"--set={old}")
         restart(server)
         assert "run 'elanus upgrade'" in server.output()
-        create(server, "notes", [1])
+        create(server, "notes", [1, 2])
         assert "add --yes" in server.run("upgrade").stdout
         server.run("upgrade", "--yes")
 
