@@ -1,6 +1,5 @@
 package io.elanus.dist.backup;
 
-import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.cli.Invocation;

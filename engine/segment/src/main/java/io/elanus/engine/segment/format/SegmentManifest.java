@@ -4,7 +4,6 @@ import io.elanus.base.bytes.ByteReader;
 import io.elanus.base.bytes.ByteWriter;
 import io.elanus.base.column.ContentSummary;
 import io.elanus.base.error.DbException;
-import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.FormatErrors;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.memory.Crc32c;

@@ -21,7 +21,6 @@ import io.elanus.role.coord.segment.DataCoordConfig;
 import io.elanus.role.coord.segment.SchedulerDeps;
 import io.elanus.role.coord.segment.SegmentCatalog;
 import io.elanus.role.coord.segment.SegmentChange;
-import io.elanus.role.coord.segment.SegmentDeletes;
 import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.role.coord.segment.TaskAttempts;
 import io.elanus.role.coord.task.DataLoop;

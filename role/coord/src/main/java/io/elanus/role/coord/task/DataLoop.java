@@ -22,8 +22,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The coordinator's *data loop*: the event loop of `DataCoord`, `QueryCoord` and `ImportCoord`.
-/// Remote calls, blocking work and timers run off the loop, and end in futures that complete
-/// on it.
+/// Remote calls, blocking work and timers run off the loop, and end in futures that complete on it.
 ///
 /// Thread-safe.
 public final class DataLoop {
