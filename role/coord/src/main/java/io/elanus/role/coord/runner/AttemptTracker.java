@@ -203,6 +203,12 @@ public final class AttemptTracker {
         .orElse(null);
   }
 
+  /// Returns whether a task has used up the attempts that need no [delay][TaskAttempts#quarantine].
+  boolean isQuarantined(AttemptLog log) {
+    return log.read().entrySet().stream()
+        .anyMatch(input -> !Duration.ZERO.equals(historyOf(input).quarantine()));
+  }
+
   /// Returns whether a task has failed so often that it may be what crashes the process.
   boolean isSuspect(AttemptLog log) {
     return log.read().entrySet().stream()

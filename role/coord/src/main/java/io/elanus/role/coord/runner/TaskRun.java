@@ -189,10 +189,12 @@ final class TaskRun<R> extends TaskQueue.Ticket {
     end(
         attempts.recordFailure(task.attempts, node, error, moves),
         () -> {
-          if (moves && attempts.storedFailureOf(task.attempts) == null) {
+          if (moves && !attempts.isQuarantined(task.attempts)) {
             enqueue();
           } else if (task.onFailure(error, errorCounts.merge(error.code(), 1, Integer::sum))) {
-            failedNodes.clear();
+            if (!moves) {
+              failedNodes.clear();
+            }
             enqueueWhenDue();
           } else {
             done.completeExceptionally(error);

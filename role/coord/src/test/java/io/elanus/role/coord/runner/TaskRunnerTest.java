@@ -256,6 +256,36 @@ class TaskRunnerTest {
   }
 
   @Test
+  void taskThatWasRejectedBeforeARestartTriesEachNodeOnce() {
+    FakeDataNode second = addNode();
+    TestTask task = submit(100, MINUTE);
+    task.log.history = TaskAttempts.none(0).rejectedFor("too large");
+    // The limit ends an immediate retry, which would otherwise never let the pump return.
+    task.errorOn = _ -> task.nodes.size() < 10 ? ErrorCode.MEMORY_LIMIT_EXCEEDED : null;
+
+    fixture.threads.pump();
+
+    assertThat(task.nodes).containsExactly(fixture.dataNode, second);
+    assertThat(task.result).isCompletedExceptionally();
+  }
+
+  @Test
+  void quarantinedTaskMovesAfterItsDelay() {
+    FakeDataNode healthy = addNode();
+    TestTask task = submit(100, SECOND);
+    for (int i = 0; i < 5; i++) {
+      task.log.history = task.log.history.failed("crashed");
+    }
+    task.errorOn = node -> node.equals(healthy) ? null : ErrorCode.DISK_LIMIT_EXCEEDED;
+
+    fixture.threads.advance(MINUTE);
+    assertThat(task.nodes).containsExactly(fixture.dataNode);
+
+    fixture.threads.advance(Duration.ofMinutes(10));
+    assertThat(task.nodes).containsExactly(fixture.dataNode, healthy);
+  }
+
+  @Test
   void backsOffOnceEveryNodeHasFailed() {
     addNode();
     TestTask task = submit(100, MINUTE);
