@@ -205,6 +205,14 @@ final class TaskQueue {
       slot.ticket()
           .interrupt(DbException.withFields(ErrorCode.NODE_NOT_AVAILABLE, "node", slot.node()));
     }
+    // A draining node does not wait for its tasks, and a call that it breaks counts as a crash.
+    List<NodeId> usable = usableNodes();
+    for (Slot slot : slots(each -> nodes.isStopping(each.node()))) {
+      if (nodes.contains(slot.node()) && !usable.contains(slot.node())) {
+        slot.ticket()
+            .interrupt(DbException.withMessageSuffix(ErrorCode.CANCELED, "the node is stopping"));
+      }
+    }
     List<TaskKind> kinds = new ArrayList<>(waiting.keySet());
     kinds.sort(Comparator.comparing(kind -> kind.after() != null));
     for (TaskKind kind : kinds) {

@@ -323,6 +323,23 @@ class TaskRunnerTest {
   }
 
   @Test
+  void leavesADrainingNodeWithoutAFailureOnceThereIsAnother() {
+    TestTask task = submit(100, FOREVER);
+    fixture.threads.pump();
+    fixture.dataNodes.stop(FIRST_NODE);
+    fixture.threads.advance(SECOND);
+    assertThat(task.nodes).containsExactly(fixture.dataNode);
+
+    FakeDataNode other = addNode();
+    fixture.threads.pump();
+    fixture.dataNodes.remove(FIRST_NODE);
+    fixture.threads.pump();
+
+    assertThat(task.nodes).containsExactly(fixture.dataNode, other);
+    assertThat(task.log.history.failures()).isZero();
+  }
+
+  @Test
   void cancellationReachesBackingOffRunningAndQueuedTasks() {
     submit(100, MINUTE).errorOn = _ -> ErrorCode.IO_FAILED;
     TestTask running = submit(100, MINUTE);
