@@ -158,16 +158,24 @@ public final class DataDirectory implements AutoCloseable {
   private static void rejectOldFormats(Path root) throws IOException, StartupException {
     try {
       int format = Files.exists(root.resolve("FORMAT")) ? readFormat(root) : ClusterVersion.LATEST;
-      if (format < ClusterVersion.INITIAL) {
+      File segments = root.resolve("objects").resolve(ObjectPaths.SEGMENTS).toFile();
+      // The first builds of the initial version create a directory with format 1, and raise that
+      // before they write data. A first start that failed leaves it there.
+      if (format < ClusterVersion.INITIAL && (segments.exists() || hasLogs(root))) {
         throw FormatErrors.tooOld("it has format " + format);
       }
       if (format == ClusterVersion.INITIAL) {
-        rejectOldSegments(root.resolve("objects").resolve(ObjectPaths.SEGMENTS).toFile());
+        rejectOldSegments(segments);
       }
     } catch (DbException e) {
       throw new StartupException(
           "data directory " + root + " is not supported: " + e.getMessage(), e);
     }
+  }
+
+  private static boolean hasLogs(Path root) {
+    File[] logs = root.resolve("wal").toFile().listFiles(File::isDirectory);
+    return logs != null && Stream.of(logs).anyMatch(log -> !log.getName().equals(LOST_AND_FOUND));
   }
 
   private static void rejectOldSegments(File directory) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.server.config.StartupException;
 import io.elanus.server.embedded.Elanus;
+import io.elanus.wire.meta.ClusterVersion;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -50,6 +51,20 @@ class DataDirectoryInputTest {
       Files.delete(data.resolve(name));
     }
     assertThat(outside).isEmptyDirectory();
+  }
+
+  @Test
+  void acceptsALowFormatOnlyWithoutData() throws IOException {
+    Files.writeString(data.resolve("FORMAT"), "1\n");
+    for (String name : List.of("wal/by-dev-rootcoord-dml_0", "objects/segments")) {
+      Path directory = Files.createDirectories(data.resolve(name));
+      assertRejected("development build");
+      Files.delete(directory);
+    }
+
+    Elanus.start(data).close();
+
+    assertThat(data.resolve("FORMAT")).hasContent(ClusterVersion.LATEST + "\n");
   }
 
   @Test
