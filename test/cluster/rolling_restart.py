@@ -70,9 +70,12 @@ def upgrade(cluster, workload, previous):
 
     node = cluster.of("datanode")[0]
     node.stop()
-    node.start([previous, *node.command[1:]])
-    if node.child.wait(60) == 0 or "start a newer release" not in node.output():
-        raise Failure(f"the previous build did not refuse the data; see {node.log}")
+    command = [previous, *node.command[1:]]
+    # The previous build compares the stores before the version, and cannot parse an identity with a checksum.
+    for options, message in ([], "identity of"), (["--set=elanus.storage.forceStart=true"], "start a newer release"):
+        node.start([*command, *options])
+        if node.child.wait(60) == 0 or message not in node.output():
+            raise Failure(f"the previous build did not refuse the data; see {node.log}")
 
 
 def main():
