@@ -45,6 +45,11 @@ public final class FilterResults {
     return null;
   }
 
+  /// Discards all results.
+  public synchronized void clear() {
+    cache.remove(key);
+  }
+
   /// Caches a result in place of the filter's previous one, or else of the oldest filter's.
   public synchronized void put(SegmentFilter filter, RowSet rows) {
     List<Entry> kept = new ArrayList<>(List.of(new Entry(new WeakReference<>(filter), rows)));

@@ -212,6 +212,11 @@ public final class GroupOrdinals {
       return groups;
     }
 
+    /// Discards all ordinals.
+    public synchronized void clear() {
+      shared.remove(slot);
+    }
+
     private synchronized void keep(GroupOrdinals used) {
       List<GroupOrdinals> kept =
           Stream.concat(Stream.of(used), recent()).distinct().limit(MAX_ENTRIES).toList();

@@ -63,6 +63,10 @@ final class SealedFilterEvaluator {
     return rows;
   }
 
+  void discardResults() {
+    cache.clear();
+  }
+
   private long[] executeOrScan(SegmentFilter filter, Segment segment) {
     IndexPlan plan = filter.predicate().plan(source);
     return plan == null ? scan(filter) : execute(plan, filter, segment);

@@ -88,6 +88,9 @@ public final class SealedSegment implements Segment {
 
   private volatile boolean wasRead;
 
+  /// The faults of `memory` at the last [#discardDerived].
+  private volatile long knownFaults;
+
   private SealedSegment(String path, SegmentManifest manifest, SegmentMemory memory) {
     this.manifest = manifest;
     this.path = path;
@@ -308,7 +311,28 @@ public final class SealedSegment implements Segment {
   /// Returns a number that differs before and after a read if the files that it used have turned
   /// out to be damaged or lost meanwhile.
   public long faults() {
-    return memory.faults() + (detectDamage() ? 1 : 0);
+    long faults = memory.faults();
+    if (faults != knownFaults) {
+      discardDerived();
+      knownFaults = faults;
+    }
+    return faults + (detectDamage() ? 1 : 0);
+  }
+
+  /// Discards what reads have cached, because they may have seen a damaged file before that was
+  /// noticed.
+  public void discardDerived() {
+    if (retain()) {
+      try {
+        filters.discardResults();
+        groups.clear();
+        onDemand.remove(_ -> true);
+        indexes.discardBruteForce();
+        interimIndexes = null;
+      } finally {
+        release();
+      }
+    }
   }
 
   /// Lets searches quantize the vectors of fields that are waiting for an index, after which they

@@ -88,6 +88,10 @@ final class SegmentIndexes {
         });
   }
 
+  void discardBruteForce() {
+    bruteForce.clear();
+  }
+
   void attachScalar(String name, FieldId field, LazyIndex<ScalarIndex> index) {
     synchronized (lock) {
       Map<String, ScalarEntry> next = new TreeMap<>(scalarIndexes);

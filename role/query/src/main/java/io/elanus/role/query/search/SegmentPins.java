@@ -50,7 +50,11 @@ public final class SegmentPins implements AutoCloseable {
   }
 
   private boolean isIntact(@Nullable Throwable failure) {
-    if (!segments.stream().allMatch(pinned -> pinned.segment.faults() == pinned.faults)) {
+    List<Pinned> damaged =
+        segments.stream().filter(pinned -> pinned.segment.faults() != pinned.faults).toList();
+    if (!damaged.isEmpty()) {
+      // This read may have cached something after another one noticed the damage.
+      damaged.forEach(pinned -> pinned.segment.discardDerived());
       return false;
     }
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {

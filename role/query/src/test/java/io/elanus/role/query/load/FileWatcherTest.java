@@ -15,6 +15,7 @@ import io.elanus.base.config.Settings;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.segment.ReadPoint;
+import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.engine.storage.object.LocalObjectStore;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.query.QueryMetrics;
@@ -35,6 +36,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -95,8 +97,12 @@ class FileWatcherTest {
   }
 
   private static int read(LoadedSegment segment) {
+    return read(segment, /* filter= */ null);
+  }
+
+  private static int read(LoadedSegment segment, @Nullable SegmentFilter filter) {
     try (SegmentPins pins = new SegmentPins(Stream.of(segment.segment()))) {
-      int rows = segment.segment().select(ReadPoint.of(new HybridTs(9), 0), null).cardinality();
+      int rows = segment.segment().select(ReadPoint.of(new HybridTs(9), 0), filter).cardinality();
       return pins.validate(CompletableFuture.completedFuture(rows)).join();
     }
   }
@@ -144,6 +150,20 @@ class FileWatcherTest {
     assertThat(loaded.segment().index(VECTOR_FIELD_A)).isNull();
     assertThat(loaded.segment().index(VECTOR_FIELD_B)).isNotNull();
     assertThat(read(loaded)).isEqualTo(QueryNodeFixture.ROWS);
+  }
+
+  @Test
+  void forgetsTheResultsOfAnOverwrittenIndex() throws IOException {
+    SegmentFilter filter =
+        SegmentFilter.compile("pk >= 700 and pk < 710", QueryNodeFixture.schema());
+    loaded.segment().openScalarIndex(keyIndex.path());
+    // The ends stay intact, so that only the timer notices it.
+    overwrite(keyIndex.path(), 512, new byte[(int) store.sizeOrFail(keyIndex.path()) - 1024]);
+    assertThat(read(loaded, filter)).isNotEqualTo(10);
+
+    awaitTimer();
+
+    assertThat(read(loaded, filter)).isEqualTo(10);
   }
 
   @Test

@@ -110,7 +110,7 @@ final class QueryNodeFixture {
     return new SegmentIndexMeta(new IndexId(id), field, path, /* sizeBytes= */ 1, ROWS);
   }
 
-  private static CollectionSchema schema() {
+  static CollectionSchema schema() {
     FieldSchema key =
         FieldSchema.of(KEY.value(), "pk", DataType.INT64).withFlags(FieldSchema.Flags.PRIMARY_KEY);
     FieldSchema ascending =
