@@ -201,11 +201,15 @@ public final class SealedSegment implements Segment {
 
   /// Throws DATA_INTEGRITY if the segment is truncated or quarantined.
   private void checkIntact() {
+    markRead();
+    detectDamage();
+    checkNotQuarantined();
+  }
+
+  private void markRead() {
     if (!wasRead) {
       wasRead = true;
     }
-    detectDamage();
-    checkNotQuarantined();
   }
 
   /// Throws DATA_INTEGRITY if the segment is quarantined.
@@ -450,6 +454,7 @@ public final class SealedSegment implements Segment {
   @Override
   public boolean mayMatch(@Nullable SegmentFilter filter) {
     if (filter != null) {
+      markRead();
       memory.repair();
     }
     try {

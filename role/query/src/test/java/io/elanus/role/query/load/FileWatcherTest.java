@@ -201,6 +201,15 @@ class FileWatcherTest {
   }
 
   @Test
+  void pruningCountsAsARead() {
+    loaded.segment().takeWasRead();
+    SegmentFilter filter = SegmentFilter.compile("pk < -1", QueryNodeFixture.schema());
+
+    assertThat(loaded.segment().mayMatch(filter)).isFalse();
+    assertThat(loaded.segment().takeWasRead()).isTrue();
+  }
+
+  @Test
   void readsLeaveTheChecksToTheTimerWhichBoundsThoseOfIdleSegments() {
     SegmentLoader loader = countingLoader();
     LoadSegment bare = new LoadSegment(meta, List.of(), LoadModes.UNSPECIFIED);
