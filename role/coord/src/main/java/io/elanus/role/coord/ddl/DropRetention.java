@@ -70,8 +70,14 @@ final class DropRetention implements CatalogListener {
   private final BooleanSupplier isSecondaryShort;
   private final ToLongFunction<CollectionId> storedBytes;
 
-  /// The end of the [#SETTLING_TIME] of the last deletion for a shortage.
+  /// The end of the [#SETTLING_TIME] of the last purge for a shortage.
   private Deadline settled;
+
+  /// The end of the [#SETTLING_TIME] of the last drop that a shortage made final. Until then, only
+  /// the database of that drop loses retentions.
+  private Deadline dropSettled;
+
+  private @Nullable DatabaseId droppedFrom;
 
   /// The number of collections to purge next for a shortage, which doubles while it lasts.
   private int shortageBatch = 1;
@@ -85,6 +91,7 @@ final class DropRetention implements CatalogListener {
       ToLongFunction<CollectionId> storedBytes) {
     this.storedBytes = storedBytes;
     this.settled = Deadline.after(deps.runtime().clock(), Duration.ZERO);
+    this.dropSettled = settled;
     this.tso = tso;
     this.isSecondaryShort = isSecondaryShort;
     this.catalog = catalog;
@@ -95,7 +102,7 @@ final class DropRetention implements CatalogListener {
 
   /// Returns the message that drops a collection, which retains it if possible.
   Message.DropCollection drop(CollectionMeta meta) {
-    String obstacle = shortageCausedBy(meta.id());
+    String obstacle = shortageCausedBy(meta);
     if (obstacle != null && config.retention().isPositive()) {
       log.atWarn()
           .addKeyValue("collection", meta.name())
@@ -109,10 +116,11 @@ final class DropRetention implements CatalogListener {
         retains ? deps.runtime().clock().wallMs() : 0);
   }
 
-  private @Nullable String shortageCausedBy(CollectionId id) {
+  private @Nullable String shortageCausedBy(CollectionMeta meta) {
     for (Shortage shortage : shortages()) {
-      if (causesOf(shortage).contains(id)) {
-        settled = Deadline.after(deps.runtime().clock(), SETTLING_TIME);
+      if (causesOf(shortage).contains(meta.id())) {
+        dropSettled = Deadline.after(deps.runtime().clock(), SETTLING_TIME);
+        droppedFrom = meta.owner().databaseId();
         return shortage.reason;
       }
     }
@@ -246,9 +254,11 @@ final class DropRetention implements CatalogListener {
   private CompletableFuture<Void> relieveShortage(List<Catalog.Retention> retained) {
     Map<CollectionId, Catalog.Retention> byId = new HashMap<>();
     retained.forEach(each -> byId.put(each.collectionId(), each));
+    boolean isSettled = dropSettled.hasPassed(deps.runtime().clock());
     for (Shortage shortage : shortages()) {
       List<Catalog.Retention> batch =
           causesOf(shortage).stream()
+              .filter(id -> isSettled || runner.budget().ownerOf(id).tenant().equals(droppedFrom))
               .map(byId::get)
               .filter(Objects::nonNull)
               .limit(shortageBatch)

@@ -268,6 +268,21 @@ class MetadataLimitTest {
   }
 
   @Test
+  void furtherDropsDoNotPostponeThePurgesOfAShortage() {
+    Instance instance = start(4L * LIMIT_BYTES);
+    createAndDrop(instance, DB, "first");
+    fill(instance, i -> newCollection("c" + i));
+    assertThat(retained(instance)).containsExactly("first");
+
+    for (int i = 0; i < 3; i++) {
+      instance.ddl(drop("c" + i));
+      instance.threads.advance(Duration.ofSeconds(2));
+    }
+
+    assertThat(retained(instance)).isEmpty();
+  }
+
+  @Test
   void largeCollectionsDoNotPurgeASmallOneOfTheirDatabase() {
     Instance instance = start(LIMIT_BYTES);
     createAndDrop(instance, DB, "small");
