@@ -231,11 +231,12 @@ final class CollectionDdl {
               + ")");
     }
     int perDatabase = maxCollectionsOf(database, limits.maxCollectionsPerDatabase());
-    if (catalog.collectionCountOf(database) + reservedCollections >= perDatabase) {
+    int held = catalog.collectionCountOf(database) + reservedCollections;
+    if (held >= perDatabase) {
       throw tooManyCollections(database, perDatabase);
     }
     if (catalog.collectionCount() + reservedCollections
-        >= Shares.limitFor(limits.maxCollections(), catalog.collectionCountOf(database))) {
+        >= Shares.limitFor(limits.maxCollections(), held)) {
       throw tooManyCollections(database, limits.maxCollections());
     }
     checkCapacity(catalog, config, database.id(), reservedCapacity + (long) shards * partitions);

@@ -294,8 +294,7 @@ class MetadataLimitTest {
     assertThat(retained(instance)).containsExactly("small");
   }
 
-  @Test
-  void countLimitsSpareTheDatabaseThatHoldsLittle() {
+  private Instance startWithCountLimits(int maxCapacity) {
     CoordConfig defaults = CoordConfig.DEFAULT;
     fixture.config =
         new CoordConfig(
@@ -303,9 +302,9 @@ class MetadataLimitTest {
             new CoordConfig.Limits(
                 /* maxPartitions= */ 1024,
                 /* maxDatabases= */ 2,
-                /* maxCapacity= */ 64,
+                maxCapacity,
                 /* maxCollections= */ 64,
-                /* maxCollectionsPerDatabase= */ 64,
+                /* maxCollectionsPerDatabase= */ 1024,
                 /* maxResourceGroups= */ 1),
             defaults.broadcasts(),
             defaults.users(),
@@ -314,7 +313,24 @@ class MetadataLimitTest {
             new CoordConfig.Drops(Duration.ofHours(1), /* maxCollections= */ 3),
             defaults.writes(),
             defaults.time());
-    Instance instance = fixture.start();
+    return fixture.start();
+  }
+
+  @Test
+  void concurrentCreationsOfOneDatabaseDoNotUseTheReserve() {
+    Instance instance = startWithCountLimits(/* maxCapacity= */ 1024);
+
+    var responses =
+        IntStream.range(0, 72).mapToObj(i -> instance.send(newCollection("c" + i))).toList();
+
+    assertThat(responses)
+        .filteredOn(response -> instance.threads.await(response.handle((_, e) -> e == null)))
+        .hasSize(64);
+  }
+
+  @Test
+  void countLimitsSpareTheDatabaseThatHoldsLittle() {
+    Instance instance = startWithCountLimits(/* maxCapacity= */ 64);
     instance.ddl(new DdlRequest.CreateDatabase("ann", Map.of()));
     createAndDrop(instance, DB, "first");
 
