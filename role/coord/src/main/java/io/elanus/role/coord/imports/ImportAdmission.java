@@ -74,10 +74,8 @@ public final class ImportAdmission {
   /// @throws DbException MEMORY_LIMIT_EXCEEDED if it may not
   public void checkRoomForJob(CollectionId collection) {
     long limit = budget.limitBytes(Share.IMPORTS);
-    long used = budget.usedBytes(Share.IMPORTS);
-    if (used > limit / 2
-        && bytesOf(used > limit / 4 * 3 ? sharesDatabaseWith(collection) : collection::equals)
-            > limit / SMALL_PART_DIVISOR) {
+    if (budget.usedBytes(Share.IMPORTS) > limit / 2
+        && (bytesOf(collection::equals) > limit / SMALL_PART_DIVISOR || !hasRoom(collection))) {
       throw budget.exceeded(Share.IMPORTS);
     }
   }
@@ -88,12 +86,13 @@ public final class ImportAdmission {
       return budget.exceeded(Share.SEGMENTS).getMessage();
     }
     boolean hasRoom =
-        budget.usedBytes(Share.IMPORTS) <= budget.limitBytes(Share.IMPORTS)
-            || budget.hasRoom(
-                Share.IMPORTS,
-                bytesOf(collection::equals),
-                () -> bytesOf(sharesDatabaseWith(collection)));
+        budget.usedBytes(Share.IMPORTS) <= budget.limitBytes(Share.IMPORTS) || hasRoom(collection);
     return hasRoom ? null : budget.exceeded(Share.IMPORTS).getMessage();
+  }
+
+  private boolean hasRoom(CollectionId collection) {
+    return budget.hasRoom(
+        Share.IMPORTS, bytesOf(collection::equals), () -> bytesOf(sharesDatabaseWith(collection)));
   }
 
   private Predicate<CollectionId> sharesDatabaseWith(CollectionId collection) {

@@ -205,6 +205,17 @@ class MetadataLimitTest {
   }
 
   @Test
+  void importsThatFillTheirShareLeaveRoomForAnotherCollectionOfTheDatabase() {
+    Instance instance = start(2L * LIMIT_BYTES);
+    instance.ddl(newCollection("a"));
+    instance.ddl(newCollection("b"));
+    fill(instance, _ -> importInto("a", Map.of("auto_commit", "false")));
+
+    // The lower limit stands in for the growth of these jobs.
+    assertThat(start(LIMIT_BYTES).ddl(importInto("b", Map.of())).jobId()).isPositive();
+  }
+
+  @Test
   void jobLimitHasAReserveForOtherCollections() {
     fixture.options =
         new Coordinator.Options(
