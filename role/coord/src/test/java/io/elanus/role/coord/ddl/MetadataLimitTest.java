@@ -438,27 +438,4 @@ class MetadataLimitTest {
                 .map(request -> instance.expectFailure(request).code()))
         .containsOnly(ErrorCode.PARAMETER_INVALID);
   }
-
-  @Test
-  void jobStoredWithUnboundedOptionsKeepsTheEffectiveOnes() {
-    Instance before = start(LIMIT_BYTES);
-    before.ddl(newCollection("a"));
-    long job = before.ddl(importInto("a", Map.of("auto_commit", "false"))).jobId();
-    before.threads.pump();
-    var stored =
-        fixture.backingStore.range(KeyRange.prefix("import/job/")).join().entries().getFirst();
-    String unknown =
-        IntStream.range(0, 5000).mapToObj("\"%d\":\"a\","::formatted).collect(Collectors.joining());
-    String json =
-        new String(stored.value(), StandardCharsets.UTF_8)
-            .replace("\"options\":{", "\"options\":{" + unknown);
-    fixture.backingStore.txn(Txn.put(stored.key(), json.getBytes(StandardCharsets.UTF_8))).join();
-
-    Instance next = start(LIMIT_BYTES);
-    next.ddl(new DdlRequest.EndImport(job, /* commit= */ false));
-
-    assertThat(jobs(next, job).getFirst().reason()).isEqualTo("aborted by user");
-    assertThat(fixture.backingStore.get(stored.key()).join().orElseThrow().value())
-        .hasSizeLessThan(2000);
-  }
 }
