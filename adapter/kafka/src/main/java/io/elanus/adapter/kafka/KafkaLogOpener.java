@@ -111,12 +111,14 @@ final class KafkaLogOpener {
       epochs.add(epochs.getLast().truncatedAt(bounds.gap()));
     }
     epochs.add(new WriterEpoch(number, term, markerMetadata.offset()));
-    producer.send(
+    ProducerRecord<byte[], byte[]> epochList =
         new ProducerRecord<>(
             KafkaTopics.epochsPartition(pchannel).topic(),
             0,
             EPOCHS_KEY,
-            WriterEpoch.encode(trimmed(epochs, begin))));
+            WriterEpoch.encode(trimmed(epochs, begin)));
+    // A commit can succeed without this record, and then no reader would accept the epoch's writes.
+    producer.send(epochList).get(config.requestTimeout().toMillis(), TimeUnit.MILLISECONDS);
     producer.commitTransaction();
     return new Opened(epochs, begin, bounds.first(), bounds.last());
   }
