@@ -37,7 +37,6 @@ public final class FunctionBackfill {
 
   private final Function<TextFunction, List<ColumnBatch>> rows;
   private final Map<FieldId, TextFunction> functions = new ConcurrentHashMap<>();
-  private final Map<FieldId, GrowingColumn> columns = new ConcurrentHashMap<>();
   private final Map<FieldId, Computation> computations = new ConcurrentHashMap<>();
   private final SegmentAllocator arena;
   private final Cancellation cancellation;
@@ -130,12 +129,13 @@ public final class FunctionBackfill {
     if (function == null) {
       return null;
     }
-    GrowingColumn complete = columns.get(id);
-    if (complete == null) {
-      complete = computations.computeIfAbsent(id, _ -> new Computation(function)).finish();
-      columns.put(id, complete);
-    }
-    return complete;
+    Computation computation = computations.computeIfAbsent(id, _ -> new Computation(function));
+    return computation.isComplete ? computation.column : computation.finish();
+  }
+
+  /// Lets later readers compute the columns again. The old ones stay valid, and stay allocated.
+  public void discard() {
+    computations.clear();
   }
 
   /// The resumable computation of one output column.
@@ -143,6 +143,7 @@ public final class FunctionBackfill {
     private final TextFunction function;
     private final GrowingColumn column;
     private int position;
+    private volatile boolean isComplete;
 
     Computation(TextFunction function) {
       this.function = function;
@@ -165,6 +166,7 @@ public final class FunctionBackfill {
         }
         firstRow += batch.rows();
       }
+      isComplete = true;
       return column;
     }
 
@@ -197,6 +199,8 @@ public final class FunctionBackfill {
   }
 
   public long sizeBytes() {
-    return columns.values().stream().mapToLong(GrowingColumn::sizeBytes).sum();
+    return computations.values().stream()
+        .mapToLong(each -> each.isComplete ? each.column.sizeBytes() : 0)
+        .sum();
   }
 }

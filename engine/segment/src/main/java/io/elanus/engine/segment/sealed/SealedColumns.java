@@ -45,6 +45,7 @@ final class SealedColumns {
   private final Map<FieldId, Column> columns = new ConcurrentHashMap<>();
   private final Map<FieldId, ZoneMap> zones = new ConcurrentHashMap<>();
   private final Map<FieldId, TermIndex> terms = new ConcurrentHashMap<>();
+  private final Map<FieldId, MappedFile> termFiles = new ConcurrentHashMap<>();
   private volatile @Nullable SortedKeyIndex keyIndex;
   private volatile @Nullable Column timestamps;
 
@@ -104,20 +105,34 @@ final class SealedColumns {
   /// Returns the term index of a field. If no term file is attached, the terms are computed in
   /// memory on demand.
   TermIndex terms(FieldId id) {
-    return terms.computeIfAbsent(id, _ -> TermIndex.allocatingFrom(arena, manifest.rows()));
+    return terms.computeIfAbsent(id, this::openTerms);
+  }
+
+  private TermIndex openTerms(FieldId id) {
+    MappedFile file = termFiles.get(id);
+    return file == null
+        ? TermIndex.allocatingFrom(arena, rows())
+        : new TermIndex(rows(), block -> TermFile.read(file, block));
   }
 
   void attachTerms(MappedFile file) {
     // Term files keep the analyzer version in the dimension field.
     if (file.entry().dim() == PackedTerms.VERSION) {
-      terms.put(
-          file.entry().field(),
-          new TermIndex(manifest.rows(), block -> TermFile.read(file, block)));
+      termFiles.put(file.entry().field(), file);
+      terms.remove(file.entry().field());
     }
   }
 
   void detachTerms(FieldId field) {
+    termFiles.remove(field);
     terms.remove(field);
+  }
+
+  /// Forgets what reads have computed from the files. Its memory is freed by [#close].
+  void discardDerived() {
+    terms.clear();
+    backfill.discard();
+    minSourceTimeMs = 0;
   }
 
   Stream<MappedFile> allFiles() {
@@ -178,9 +193,10 @@ final class SealedColumns {
 
   /// Returns the earliest source time of a replicated row, or `Long.MAX_VALUE` if there is none.
   long minSourceTimeMs() {
-    if (minSourceTimeMs == 0) {
+    long earliest = minSourceTimeMs;
+    if (earliest == 0) {
       IntToLongFunction times = sourceTimes();
-      minSourceTimeMs =
+      earliest =
           times == null
               ? Long.MAX_VALUE
               : IntStream.range(0, rows())
@@ -188,8 +204,9 @@ final class SealedColumns {
                   .filter(time -> time != 0)
                   .min()
                   .orElse(Long.MAX_VALUE);
+      minSourceTimeMs = earliest;
     }
-    return minSourceTimeMs;
+    return earliest;
   }
 
   private Column timestamps() {

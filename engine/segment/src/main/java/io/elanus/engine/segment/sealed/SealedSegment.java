@@ -328,6 +328,7 @@ public final class SealedSegment implements Segment {
   public void discardDerived() {
     if (retain()) {
       try {
+        columns.discardDerived();
         filters.discardResults();
         groups.clear();
         onDemand.remove(_ -> true);

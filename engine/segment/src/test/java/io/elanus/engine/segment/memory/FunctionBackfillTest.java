@@ -1,5 +1,6 @@
 package io.elanus.engine.segment.memory;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.util.Objects.requireNonNull;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -33,6 +34,13 @@ import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.engine.text.analyzer.TermId;
 import io.elanus.engine.text.function.TextFunctions;
+import io.elanus.engine.segment.SegmentFilter;
+import io.elanus.engine.storage.object.LocalObjectStore;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import org.junit.jupiter.api.io.TempDir;
 import java.lang.foreign.ValueLayout;
 import java.util.Collections;
 import java.util.List;
@@ -160,6 +168,33 @@ class FunctionBackfillTest {
     Segment segment = stored(OLD, rows());
     segment.updateSchema(NEW);
 
+    assertHasOutputs(segment);
+  }
+
+  @Test
+  void discardsWhatWasComputedFromAnOverwrittenFile(@TempDir Path directory) throws IOException {
+    FieldSchema matched =
+        TEXT.withTypeParams(Map.of("enable_analyzer", "true", "enable_match", "true"));
+    CollectionSchema schema = OLD.nextVersion(List.of(KEY, matched), List.of(), List.of());
+    LocalObjectStore files = new LocalObjectStore(directory);
+    SegmentWriter writer = new SegmentWriter(files, "segments/1", OLD);
+    writer.add(rows(), TICK);
+    writer.finish();
+    SealedSegment segment = SealedSegment.open(files, "segments/1");
+    segment.updateSchema(NEW);
+    segment.verifyAll();
+    SegmentFilter rare = SegmentFilter.compile("text_match(text, 'rare')", schema);
+    Path file = directory.resolve("segments/1/compound");
+    String intact = Files.readString(file, ISO_8859_1);
+
+    Files.writeString(file, intact.replace("rare", "ripe"), ISO_8859_1, StandardOpenOption.WRITE);
+    assertThat(segment.select(TICK, rare).isEmpty()).isTrue();
+    segment.fetch(new int[] {4}, List.of(TERMS, SIGNATURE));
+    // The block cache repairs a file in place, and then reports a fault.
+    Files.writeString(file, intact, ISO_8859_1, StandardOpenOption.WRITE);
+    segment.discardDerived();
+
+    assertThat(segment.select(TICK, rare).cardinality()).isEqualTo(WITH_TERM);
     assertHasOutputs(segment);
   }
 
