@@ -4,16 +4,12 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
 import io.elanus.wire.message.Message;
-import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.AliasMeta;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
-import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest.AlterAlias;
 import io.elanus.wire.service.DdlRequest.CreateAlias;
 import io.elanus.wire.service.DdlRequest.DropAlias;
-import java.util.concurrent.CompletableFuture;
 
 /// Creates, alters and drops aliases. Each operation locks the database exclusively, so a name
 /// cannot concurrently become both a collection and an alias.
@@ -24,23 +20,12 @@ import java.util.concurrent.CompletableFuture;
 /// Thread-safe: validation runs on the broadcaster's event loop.
 final class AliasDdl {
   private final Catalog catalog;
-  private final DdlRunner runner;
 
-  AliasDdl(Catalog catalog, DdlRunner runner) {
+  AliasDdl(Catalog catalog) {
     this.catalog = catalog;
-    this.runner = runner;
   }
 
-  CompletableFuture<DdlResponse> create(CallContext context, CreateAlias request) {
-    return runner.run(
-        context,
-        request,
-        DdlLocks.database(request.database()),
-        DdlIdempotency.inDatabase(MessageType.ALTER_ALIAS, request.database()),
-        () -> checkCreate(request));
-  }
-
-  private DdlPlan checkCreate(CreateAlias request) {
+  DdlPlan create(CreateAlias request) {
     DatabaseMeta database = catalog.requireDatabase(request.database());
     checkNoCollectionNamed(database, request.alias());
     CollectionMeta target = catalog.requireCollection(request.database(), request.collection());
@@ -66,19 +51,10 @@ final class AliasDdl {
   /// creation time is filled in when it is applied.
   private DdlPlan planAlias(DatabaseMeta database, String alias, CollectionMeta target) {
     AliasMeta meta = new AliasMeta(database.id(), alias, target.id(), HybridTs.ZERO);
-    return DdlPlan.change(runner.route(new Message.AlterAlias(meta)));
+    return DdlPlan.change(new Message.AlterAlias(meta));
   }
 
-  CompletableFuture<DdlResponse> alter(CallContext context, AlterAlias request) {
-    return runner.run(
-        context,
-        request,
-        DdlLocks.database(request.database()),
-        DdlIdempotency.inDatabase(MessageType.ALTER_ALIAS, request.database()),
-        () -> checkAlter(request));
-  }
-
-  private DdlPlan checkAlter(AlterAlias request) {
+  DdlPlan alter(AlterAlias request) {
     DatabaseMeta database = catalog.requireDatabase(request.database());
     checkNoCollectionNamed(database, request.alias());
     CollectionMeta target = catalog.requireCollection(request.database(), request.collection());
@@ -91,20 +67,11 @@ final class AliasDdl {
         : planAlias(database, request.alias(), target);
   }
 
-  CompletableFuture<DdlResponse> drop(CallContext context, DropAlias request) {
-    return runner.run(
-        context,
-        request,
-        DdlLocks.database(request.database()),
-        DdlIdempotency.inDatabase(MessageType.DROP_ALIAS, request.database()),
-        () -> checkDrop(request));
-  }
-
-  private DdlPlan checkDrop(DropAlias request) {
+  DdlPlan drop(DropAlias request) {
     DatabaseMeta database = catalog.database(request.database());
     if (database == null || catalog.alias(database, request.alias()) == null) {
       return DdlPlan.NO_OP;
     }
-    return DdlPlan.change(runner.route(new Message.DropAlias(database.id(), request.alias())));
+    return DdlPlan.change(new Message.DropAlias(database.id(), request.alias()));
   }
 }

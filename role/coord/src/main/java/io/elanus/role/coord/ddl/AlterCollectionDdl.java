@@ -14,13 +14,10 @@ import io.elanus.role.coord.catalog.CatalogErrors;
 import io.elanus.role.coord.catalog.ReplicaProperties;
 import io.elanus.role.coord.imports.ImportAdmission;
 import io.elanus.wire.message.Message;
-import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.TtlValidator;
 import io.elanus.wire.meta.WarmupPolicy;
 import io.elanus.wire.meta.WritePolicy;
-import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest.AddField;
 import io.elanus.wire.service.DdlRequest.AddStruct;
 import io.elanus.wire.service.DdlRequest.AlterCollection;
@@ -30,7 +27,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 
 /// Alters collection and field properties, and adds fields.
 ///
@@ -55,25 +51,14 @@ final class AlterCollectionDdl {
   private final Catalog catalog;
   private final FileResourceDdl files;
   private final LoadDdl loads;
-  private final DdlRunner runner;
   private final ImportAdmission imports;
 
   AlterCollectionDdl(
-      Catalog catalog,
-      FileResourceDdl files,
-      LoadDdl loads,
-      DdlRunner runner,
-      ImportAdmission imports) {
+      Catalog catalog, FileResourceDdl files, LoadDdl loads, ImportAdmission imports) {
     this.imports = imports;
     this.catalog = catalog;
     this.files = files;
     this.loads = loads;
-    this.runner = runner;
-  }
-
-  private DdlPlan planAlter(CollectionMeta before, CollectionMeta after, boolean schemaChanged) {
-    return DdlPlan.change(
-        runner.route(new Message.AlterCollection(after, before.name(), schemaChanged), before));
   }
 
   private static void checkEitherSetOrDelete(Map<String, String> set, List<String> deleteKeys) {
@@ -85,17 +70,7 @@ final class AlterCollectionDdl {
     }
   }
 
-  CompletableFuture<DdlResponse> alterProperties(CallContext context, AlterCollection request) {
-    return runner.runOnCollection(
-        context,
-        request,
-        MessageType.ALTER_COLLECTION,
-        request.database(),
-        request.name(),
-        () -> checkCollection(request));
-  }
-
-  private DdlPlan checkCollection(AlterCollection request) {
+  DdlPlan alterProperties(AlterCollection request) {
     checkEitherSetOrDelete(request.set(), request.deleteKeys());
     PropertyKeys.checkTimezone(request.set());
     CollectionMeta meta = catalog.requireCollection(request.database(), request.name());
@@ -164,13 +139,13 @@ final class AlterCollectionDdl {
     }
     if (!WritePolicy.of(after).equals(WritePolicy.of(meta))) {
       // The shards then reject the writes that a proxy has prepared under the previous policy.
-      return planAlter(
-          meta,
-          after.withSchema(
-              schema.nextVersion(schema.fields(), schema.structs(), schema.functions())),
-          /* schemaChanged= */ true);
+      return DdlPlan.alterSchema(
+          after, schema.nextVersion(schema.fields(), schema.structs(), schema.functions()));
     }
-    return after.equals(meta) ? DdlPlan.NO_OP : planAlter(meta, after, /* schemaChanged= */ false);
+    return after.equals(meta)
+        ? DdlPlan.NO_OP
+        : DdlPlan.change(
+            new Message.AlterCollection(after, meta.name(), /* schemaChanged= */ false));
   }
 
   private DdlPlan checkDynamicField(CollectionMeta meta, Map<String, String> set) {
@@ -192,23 +167,10 @@ final class AlterCollectionDdl {
     // Existing rows have no dynamic values, so the field must be nullable.
     FieldSchema field =
         SchemaAssembler.dynamicField(meta.schema().nextFieldId(), /* nullable= */ true);
-    return planAlter(
-        meta,
-        meta.withSchema(SchemaAssembler.withField(meta.schema(), field)),
-        /* schemaChanged= */ true);
+    return DdlPlan.alterSchema(meta, SchemaAssembler.withField(meta.schema(), field));
   }
 
-  CompletableFuture<DdlResponse> alterField(CallContext context, AlterField request) {
-    return runner.runOnCollection(
-        context,
-        request,
-        MessageType.ALTER_COLLECTION,
-        request.database(),
-        request.collection(),
-        () -> checkField(request));
-  }
-
-  private DdlPlan checkField(AlterField request) {
+  DdlPlan alterField(AlterField request) {
     checkEitherSetOrDelete(request.set(), request.deleteKeys());
     CollectionMeta meta = catalog.requireCollection(request.database(), request.collection());
     checkFieldKeys(meta, request);
@@ -235,10 +197,7 @@ final class AlterCollectionDdl {
             : struct);
     return fields.equals(schema.fields()) && structs.equals(schema.structs())
         ? DdlPlan.NO_OP
-        : planAlter(
-            meta,
-            meta.withSchema(schema.nextVersion(fields, structs, schema.functions())),
-            /* schemaChanged= */ true);
+        : DdlPlan.alterSchema(meta, schema.nextVersion(fields, structs, schema.functions()));
   }
 
   private static Map<String, String> applyChanges(
@@ -293,37 +252,14 @@ final class AlterCollectionDdl {
     }
   }
 
-  CompletableFuture<DdlResponse> addField(CallContext context, AddField request) {
-    return runner.runOnCollection(
-        context,
-        request,
-        MessageType.ALTER_COLLECTION,
-        request.database(),
-        request.collection(),
-        () -> checkAddField(request));
-  }
-
-  private DdlPlan checkAddField(AddField request) {
+  DdlPlan addField(AddField request) {
     CollectionMeta meta = catalog.requireCollection(request.database(), request.collection());
     checkNewField(request.field(), meta.schema());
     FieldSchema added = files.bindResources(request.field().withId(meta.schema().nextFieldId()));
-    return planAlter(
-        meta,
-        meta.withSchema(SchemaAssembler.withField(meta.schema(), added)),
-        /* schemaChanged= */ true);
+    return DdlPlan.alterSchema(meta, SchemaAssembler.withField(meta.schema(), added));
   }
 
-  CompletableFuture<DdlResponse> addStruct(CallContext context, AddStruct request) {
-    return runner.runOnCollection(
-        context,
-        request,
-        MessageType.ALTER_COLLECTION,
-        request.database(),
-        request.collection(),
-        () -> checkAddStruct(request));
-  }
-
-  private DdlPlan checkAddStruct(AddStruct request) {
+  DdlPlan addStruct(AddStruct request) {
     CollectionMeta meta = catalog.requireCollection(request.database(), request.collection());
     CollectionSchema schema = meta.schema();
     String name = request.struct().name();
@@ -333,7 +269,7 @@ final class AlterCollectionDdl {
     CollectionSchema after =
         SchemaAssembler.withStruct(schema, request.struct(), request.members());
     checkFieldCount(after, /* added= */ 0);
-    return planAlter(meta, meta.withSchema(after), /* schemaChanged= */ true);
+    return DdlPlan.alterSchema(meta, after);
   }
 
   private static void checkFieldCount(CollectionSchema schema, int added) {

@@ -2,6 +2,7 @@ package io.elanus.role.coord.ddl;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.schema.PropertyKeys;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
@@ -11,7 +12,6 @@ import io.elanus.role.coord.datacoord.DataCoord;
 import io.elanus.role.coord.imports.ImportCoord;
 import io.elanus.role.coord.resourcegroup.ResourceGroupViews;
 import io.elanus.wire.message.Message;
-import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.AliasMeta;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
@@ -85,24 +85,22 @@ final class CatalogServiceImpl implements CatalogService {
     this.serving = serving;
     this.groups = deps.groups();
     this.importCoord = deps.importCoord();
-    this.loads = new LoadDdl(catalog, groups.manager(), runner);
-    this.databases = new DatabaseDdl(catalog, loads, runner, config);
+    this.loads = new LoadDdl(catalog, groups.manager());
+    this.databases = new DatabaseDdl(catalog, loads, config);
     SnapshotDdl.Services services = deps.snapshotServices();
     this.files =
         new FileResourceDdl(
             catalog, runner, services.objects(), services.blocking(), services.tso());
-    this.collections = new CollectionDdl(catalog, files, runner, deps.placer(), retention, config);
-    this.alterations =
-        new AlterCollectionDdl(catalog, files, loads, runner, importCoord.admission());
-    this.fieldDrops = new DropFieldDdl(catalog, runner);
-    this.functions = new FunctionDdl(catalog, runner);
+    this.collections = new CollectionDdl(catalog, files, deps.placer(), retention, config);
+    this.alterations = new AlterCollectionDdl(catalog, files, loads, importCoord.admission());
+    this.fieldDrops = new DropFieldDdl(catalog);
+    this.functions = new FunctionDdl(catalog);
     this.fences = new WriteFences(catalog, runner);
-    this.partitions = new PartitionDdl(catalog, runner, config);
-    this.aliases = new AliasDdl(catalog, runner);
-    this.indexes = new IndexDdl(catalog, runner);
+    this.partitions = new PartitionDdl(catalog, config);
+    this.aliases = new AliasDdl(catalog);
+    this.indexes = new IndexDdl(catalog);
     this.resourceGroups =
-        new ResourceGroupDdl(
-            catalog, groups.manager(), runner, config.limits().maxResourceGroups());
+        new ResourceGroupDdl(catalog, groups.manager(), config.limits().maxResourceGroups());
     this.access = deps.access();
     this.replication = deps.replication();
     this.imports = new ImportDdl(catalog, runner, importCoord, services.objects().disk());
@@ -112,48 +110,47 @@ final class CatalogServiceImpl implements CatalogService {
 
   @Override
   public CompletableFuture<DdlResponse> ddl(CallContext context, DdlRequest request) {
-    if (!serving.getAsBoolean()) {
-      return CompletableFuture.failedFuture(notServing());
-    }
-    try {
-      // Verify early as well: imports and snapshots use their collection before locking it.
-      runner.verifyBindings(context.caller());
-      rejectIfFenced(request);
-    } catch (DbException e) {
-      return CompletableFuture.failedFuture(e);
-    }
+    return callIfServing(() -> dispatch(context, request));
+  }
+
+  private CompletableFuture<DdlResponse> dispatch(CallContext context, DdlRequest request) {
+    // Verify early as well: imports and snapshots use their collection before locking it.
+    runner.verifyBindings(context.caller());
+    rejectIfFenced(request);
     return switch (request) {
-      case DdlRequest.FlushAll r -> flushAll(context, r);
-      case DdlRequest.CreateDatabase r -> databases.create(context, r);
-      case DdlRequest.AlterDatabase r -> databases.alter(context, r);
-      case DdlRequest.DropDatabase r -> databases.drop(context, r);
-      case DdlRequest.CreateCollection r -> collections.create(context, r);
-      case DdlRequest.DropCollection r -> collections.drop(context, r);
-      case DdlRequest.UndropCollection r -> collections.undrop(context, r);
-      case DdlRequest.PurgeCollection r -> retention.purge(context, r);
-      case DdlRequest.TruncateCollection r -> collections.truncate(context, r);
-      case DdlRequest.RenameCollection r -> collections.rename(context, r);
-      case DdlRequest.AlterCollection r -> alterations.alterProperties(context, r);
-      case DdlRequest.AlterField r -> alterations.alterField(context, r);
-      case DdlRequest.AddField r -> alterations.addField(context, r);
-      case DdlRequest.AddStruct r -> alterations.addStruct(context, r);
-      case DdlRequest.FieldDrops r -> fieldDrops.drop(context, r);
-      case DdlRequest.Functions r -> functions.alter(context, r);
+      case DdlRequest.FlushAll r ->
+          runner.run(context, r, _ -> DdlPlan.change(new Message.FlushAll()));
+      case DdlRequest.CreateDatabase r -> runner.run(context, r, databases::create);
+      case DdlRequest.AlterDatabase r -> runner.run(context, r, databases::alter);
+      case DdlRequest.DropDatabase r -> runner.run(context, r, databases::drop);
+      case DdlRequest.CreateCollection r -> runner.run(context, r, collections::create);
+      case DdlRequest.DropCollection r -> runner.run(context, r, collections::drop);
+      case DdlRequest.UndropCollection r -> runner.run(context, r, collections::undrop);
+      case DdlRequest.PurgeCollection r -> runner.run(context, r, retention::purge);
+      case DdlRequest.TruncateCollection r -> runner.run(context, r, collections::truncate);
+      case DdlRequest.RenameCollection r -> runner.run(context, r, collections::rename);
+      case DdlRequest.AlterCollection r -> runner.run(context, r, alterations::alterProperties);
+      case DdlRequest.AlterField r -> runner.run(context, r, alterations::alterField);
+      case DdlRequest.AddField r -> runner.run(context, r, alterations::addField);
+      case DdlRequest.AddStruct r -> runner.run(context, r, alterations::addStruct);
+      case DdlRequest.FieldDrops r -> runner.run(context, r, fieldDrops::drop);
+      case DdlRequest.Functions r -> runner.run(context, r, functions::alter);
       case DdlRequest.FenceWrites r -> fences.alter(context, r);
-      case DdlRequest.CreatePartition r -> partitions.create(context, r);
-      case DdlRequest.DropPartition r -> partitions.drop(context, r);
-      case DdlRequest.CreateAlias r -> aliases.create(context, r);
-      case DdlRequest.AlterAlias r -> aliases.alter(context, r);
-      case DdlRequest.DropAlias r -> aliases.drop(context, r);
-      case DdlRequest.CreateIndex r -> indexes.create(context, r);
-      case DdlRequest.AlterIndex r -> indexes.alter(context, r);
-      case DdlRequest.DropIndex r -> indexes.drop(context, r);
-      case DdlRequest.Load r -> loads.load(context, r);
-      case DdlRequest.Release r -> loads.release(context, r);
-      case DdlRequest.Access r -> access.alter(context, r);
-      case DdlRequest.ResourceGroups r -> resourceGroups.alter(context, r);
-      case DdlRequest.TransferReplica r -> resourceGroups.transfer(context, r);
-      case DdlRequest.FileResources r -> files.alter(context, r);
+      case DdlRequest.CreatePartition r -> runner.run(context, r, partitions::create);
+      case DdlRequest.DropPartition r -> runner.run(context, r, partitions::drop);
+      case DdlRequest.CreateAlias r -> runner.run(context, r, aliases::create);
+      case DdlRequest.AlterAlias r -> runner.run(context, r, aliases::alter);
+      case DdlRequest.DropAlias r -> runner.run(context, r, aliases::drop);
+      case DdlRequest.CreateIndex r -> runner.run(context, r, indexes::create);
+      case DdlRequest.AlterIndex r -> runner.run(context, r, indexes::alter);
+      case DdlRequest.DropIndex r -> runner.run(context, r, indexes::drop);
+      case DdlRequest.Load r -> runner.run(context, r, loads::load);
+      case DdlRequest.Release r -> runner.run(context, r, loads::release);
+      case DdlRequest.Access r -> runner.run(context, r, access::alter);
+      case DdlRequest.ResourceGroups r -> runner.run(context, r, resourceGroups::alter);
+      case DdlRequest.TransferReplica r -> runner.run(context, r, resourceGroups::transfer);
+      case DdlRequest.AddFileResource r -> files.add(context, r);
+      case DdlRequest.RemoveFileResource r -> runner.run(context, r, files::remove);
       case DdlRequest.AlterReplication r -> replication.alter(context, r);
       case DdlRequest.Import r -> imports.start(context, r);
       case DdlRequest.EndImport r -> imports.end(context, r);
@@ -181,29 +178,16 @@ final class CatalogServiceImpl implements CatalogService {
     }
   }
 
-  private CompletableFuture<DdlResponse> flushAll(
-      CallContext context, DdlRequest.FlushAll request) {
-    return runner.run(
-        context,
-        request,
-        DdlLocks.CLUSTER,
-        DdlIdempotency.inCluster(MessageType.FLUSH_ALL),
-        () -> DdlPlan.change(runner.route(new Message.FlushAll())));
-  }
-
-  private static DbException notServing() {
-    return DbException.withMessageSuffix(ErrorCode.SERVICE_NOT_READY, "coordinator is not serving");
+  private <T> CompletableFuture<T> callIfServing(Supplier<CompletableFuture<T>> call) {
+    if (!serving.getAsBoolean()) {
+      return CompletableFuture.failedFuture(
+          DbException.withMessageSuffix(ErrorCode.SERVICE_NOT_READY, "coordinator is not serving"));
+    }
+    return Futures.call(call);
   }
 
   private <T> CompletableFuture<T> ifServing(Supplier<T> read) {
-    if (!serving.getAsBoolean()) {
-      return CompletableFuture.failedFuture(notServing());
-    }
-    try {
-      return CompletableFuture.completedFuture(read.get());
-    } catch (DbException e) {
-      return CompletableFuture.failedFuture(e);
-    }
+    return callIfServing(() -> CompletableFuture.completedFuture(read.get()));
   }
 
   private CollectionView view(CollectionMeta meta) {
@@ -268,35 +252,30 @@ final class CatalogServiceImpl implements CatalogService {
 
   @Override
   public CompletableFuture<FilePart> readFile(CallContext context, ReadFile request) {
-    return ifServing(() -> files.read(request)).thenCompose(read -> read);
+    return callIfServing(() -> files.read(request));
   }
 
   @Override
   public CompletableFuture<ImportList> imports(CallContext context, FindImports request) {
-    return serving.getAsBoolean()
-        ? importCoord.list(context, request)
-        : CompletableFuture.failedFuture(notServing());
+    return callIfServing(() -> importCoord.list(context, request));
   }
 
   @Override
   public CompletableFuture<SnapshotExported> exportSnapshot(
       CallContext context, ExportSnapshot request) {
-    return ifServing(() -> snapshots.export(request)).thenCompose(exported -> exported);
+    return callIfServing(() -> snapshots.export(request));
   }
 
   @Override
   public CompletableFuture<ExportedCollection> exportedCollection(
       CallContext context, SnapshotExported export) {
-    return ifServing(() -> snapshots.readExport(export.uri()))
-        .thenCompose(read -> read)
+    return callIfServing(() -> snapshots.readExport(export.uri()))
         .thenApply(snapshot -> new ExportedCollection(snapshot.collection(), snapshot.indexes()));
   }
 
   @Override
   public CompletableFuture<RestoreList> restores(CallContext context, FindImports request) {
-    return serving.getAsBoolean()
-        ? importCoord.restores(request)
-        : CompletableFuture.failedFuture(notServing());
+    return callIfServing(() -> importCoord.restores(request));
   }
 
   @Override
@@ -349,7 +328,7 @@ final class CatalogServiceImpl implements CatalogService {
   @Override
   public CompletableFuture<ResourceGroupList> resourceGroups(
       CallContext context, FindResourceGroups request) {
-    return ifServing(() -> groups.find(request.name())).thenCompose(found -> found);
+    return callIfServing(() -> groups.find(request.name()));
   }
 
   @Override
@@ -365,6 +344,6 @@ final class CatalogServiceImpl implements CatalogService {
 
   @Override
   public CompletableFuture<VersionStatus> version(CallContext context, FindVersion request) {
-    return ifServing(() -> versions.serve(request.raise())).thenCompose(status -> status);
+    return callIfServing(() -> versions.serve(request.raise()));
   }
 }

@@ -13,22 +13,18 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.work.Shares;
-import io.elanus.role.coord.broadcast.BroadcastMessage;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
 import io.elanus.role.coord.catalog.ChannelPlacer;
 import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.Message.CreateCollection.Restore;
-import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.meta.SnapshotMeta;
 import io.elanus.wire.meta.WritePolicy;
-import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.DdlRequest.CreateCollection;
 import io.elanus.wire.service.DdlRequest.DropCollection;
@@ -39,7 +35,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// Creates, drops, undrops, truncates and renames collections.
@@ -54,7 +49,6 @@ final class CollectionDdl {
 
   private final Catalog catalog;
   private final FileResourceDdl files;
-  private final DdlRunner runner;
   private final ChannelPlacer placer;
   private final CoordConfig config;
   private final DropRetention retention;
@@ -66,30 +60,17 @@ final class CollectionDdl {
   CollectionDdl(
       Catalog catalog,
       FileResourceDdl files,
-      DdlRunner runner,
       ChannelPlacer placer,
       DropRetention retention,
       CoordConfig config) {
     this.retention = retention;
     this.catalog = catalog;
     this.files = files;
-    this.runner = runner;
     this.placer = placer;
     this.config = config;
   }
 
-  CompletableFuture<DdlResponse> create(CallContext context, CreateCollection request) {
-    String database = request.database();
-    String name = request.schema().name();
-    return runner.run(
-        context,
-        request,
-        DdlLocks.collectionName(database, name),
-        DdlIdempotency.inDatabase(MessageType.CREATE_COLLECTION, database),
-        () -> checkCreate(request));
-  }
-
-  private DdlPlan checkCreate(CreateCollection request) {
+  DdlPlan create(CreateCollection request) {
     DatabaseMeta database = catalog.requireDatabase(request.database());
     CollectionSchema schema = files.bindResources(SchemaAssembler.assemble(request.schema()));
     String name = schema.name();
@@ -300,7 +281,7 @@ final class CollectionDdl {
   }
 
   /// Builds the message, assigning consecutive ids in the order of [Draft#idCount].
-  private BroadcastMessage build(
+  private Message.CreateCollection build(
       Draft draft, CollectionMeta.Options options, List<PChannel> pchannels, long firstId) {
     CollectionId id = new CollectionId(firstId);
     List<VChannel> vchannels = new ArrayList<>(pchannels.size());
@@ -324,7 +305,7 @@ final class CollectionDdl {
             HybridTs.ZERO);
     long next = firstId + 1 + partitions.size();
     Restore restore = draft.source() == null ? null : restore(draft.source(), id, next);
-    return runner.route(new Message.CreateCollection(meta, restore), meta);
+    return new Message.CreateCollection(meta, restore);
   }
 
   /// Describes a restore. Its job takes `firstId`, and its indexes take the following ids.
@@ -351,19 +332,9 @@ final class CollectionDdl {
         source.exported() ? snapshot : null);
   }
 
-  CompletableFuture<DdlResponse> drop(CallContext context, DropCollection request) {
-    String database = request.database();
+  DdlPlan drop(DropCollection request) {
     String name = request.name();
-    return runner.run(
-        context,
-        request,
-        DdlLocks.collectionName(database, name),
-        DdlIdempotency.inDatabase(MessageType.DROP_COLLECTION, database),
-        () -> checkDrop(database, name));
-  }
-
-  private DdlPlan checkDrop(String databaseName, String name) {
-    DatabaseMeta database = catalog.database(databaseName);
+    DatabaseMeta database = catalog.database(request.database());
     if (database == null) {
       return DdlPlan.NO_OP;
     }
@@ -383,19 +354,10 @@ final class CollectionDdl {
               + CatalogErrors.formatList(aliases)
               + ", please remove all aliases before dropping the collection");
     }
-    return DdlPlan.change(runner.route(retention.drop(meta), meta));
+    return DdlPlan.change(retention.drop(meta));
   }
 
-  CompletableFuture<DdlResponse> undrop(CallContext context, DdlRequest.UndropCollection request) {
-    return runner.run(
-        context,
-        request,
-        DdlLocks.retained(request.id(), request.database(), request.name()),
-        DdlIdempotency.inCluster(MessageType.UNDROP_COLLECTION),
-        () -> checkUndrop(request));
-  }
-
-  private DdlPlan checkUndrop(DdlRequest.UndropCollection request) {
+  DdlPlan undrop(DdlRequest.UndropCollection request) {
     CollectionMeta meta = retention.require(request.id());
     DatabaseMeta database =
         catalog.requireDatabase(
@@ -422,34 +384,17 @@ final class CollectionDdl {
     checkLimits(database, meta.shards(), meta.partitions().size());
     CollectionMeta.Owner owner =
         new CollectionMeta.Owner(database.id(), database.name(), meta.id());
-    return DdlPlan.change(runner.route(new Message.UndropCollection(owner, name)));
+    return DdlPlan.change(new Message.UndropCollection(owner, name));
   }
 
-  CompletableFuture<DdlResponse> truncate(CallContext context, TruncateCollection request) {
-    return runner.runOnCollection(
-        context,
-        request,
-        MessageType.TRUNCATE_COLLECTION,
-        request.database(),
-        request.name(),
-        () -> {
-          CollectionMeta meta = catalog.requireCollection(request.database(), request.name());
-          return DdlPlan.change(runner.route(new Message.TruncateCollection(meta.id()), meta));
-        });
+  DdlPlan truncate(TruncateCollection request) {
+    CollectionMeta meta = catalog.requireCollection(request.database(), request.name());
+    return DdlPlan.change(new Message.TruncateCollection(meta.id()));
   }
 
-  CompletableFuture<DdlResponse> rename(CallContext context, RenameCollection request) {
-    String source = request.database();
-    String target = request.newDatabase().isEmpty() ? source : request.newDatabase();
-    return runner.run(
-        context,
-        request,
-        DdlLocks.rename(source, target),
-        DdlIdempotency.inDatabase(MessageType.ALTER_COLLECTION, source),
-        () -> checkRename(request, target));
-  }
-
-  private DdlPlan checkRename(RenameCollection request, String targetName) {
+  DdlPlan rename(RenameCollection request) {
+    String targetName =
+        request.newDatabase().isEmpty() ? request.database() : request.newDatabase();
     String newName = request.newName();
     if (newName.isEmpty()) {
       throw DbException.invalid("new collection name should not be empty");
@@ -492,7 +437,6 @@ final class CollectionDdl {
     CollectionMeta.Owner owner = new CollectionMeta.Owner(target.id(), target.name(), meta.id());
     CollectionMeta after = meta.withSchema(meta.schema().withName(newName)).withOwner(owner);
     return DdlPlan.change(
-        runner.route(
-            new Message.AlterCollection(after, meta.name(), /* schemaChanged= */ false), meta));
+        new Message.AlterCollection(after, meta.name(), /* schemaChanged= */ false));
   }
 }

@@ -9,16 +9,12 @@ import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.ReplicaProperties;
 import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.wire.message.Message;
-import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.DatabaseMeta;
-import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest.AlterDatabase;
 import io.elanus.wire.service.DdlRequest.CreateDatabase;
 import io.elanus.wire.service.DdlRequest.DropDatabase;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 
 /// Creates, alters and drops databases.
 ///
@@ -29,29 +25,18 @@ import java.util.concurrent.CompletableFuture;
 final class DatabaseDdl {
   private final Catalog catalog;
   private final LoadDdl loads;
-  private final DdlRunner runner;
   private final CoordConfig config;
 
   /// In-flight creations, which count against the database limit.
   private int reservedDatabases;
 
-  DatabaseDdl(Catalog catalog, LoadDdl loads, DdlRunner runner, CoordConfig config) {
+  DatabaseDdl(Catalog catalog, LoadDdl loads, CoordConfig config) {
     this.catalog = catalog;
     this.loads = loads;
-    this.runner = runner;
     this.config = config;
   }
 
-  CompletableFuture<DdlResponse> create(CallContext context, CreateDatabase request) {
-    return runner.run(
-        context,
-        request,
-        DdlLocks.database(request.name()),
-        DdlIdempotency.inCluster(MessageType.CREATE_DATABASE),
-        () -> checkCreate(request));
-  }
-
-  private DdlPlan checkCreate(CreateDatabase request) {
+  DdlPlan create(CreateDatabase request) {
     if (catalog.database(request.name()) != null) {
       throw DbException.invalid("database already exist: " + request.name());
     }
@@ -64,23 +49,13 @@ final class DatabaseDdl {
     return new DdlPlan.Change(
         /* idCount= */ 1,
         id ->
-            runner.route(
-                new Message.CreateDatabase(
-                    new DatabaseMeta(
-                        new DatabaseId(id), request.name(), request.properties(), HybridTs.ZERO))),
+            new Message.CreateDatabase(
+                new DatabaseMeta(
+                    new DatabaseId(id), request.name(), request.properties(), HybridTs.ZERO)),
         () -> reservedDatabases--);
   }
 
-  CompletableFuture<DdlResponse> alter(CallContext context, AlterDatabase request) {
-    return runner.run(
-        context,
-        request,
-        DdlLocks.database(request.name()),
-        DdlIdempotency.inCluster(MessageType.ALTER_DATABASE),
-        () -> checkAlter(request));
-  }
-
-  private DdlPlan checkAlter(AlterDatabase request) {
+  DdlPlan alter(AlterDatabase request) {
     if (request.set().isEmpty() && request.deleteKeys().isEmpty()) {
       throw DbException.invalid(
           "alter database with empty properties and delete keys, expected to set either"
@@ -101,19 +76,11 @@ final class DatabaseDdl {
     DatabaseMeta after =
         new DatabaseMeta(before.id(), before.name(), properties, before.createdTs());
     loads.checkReplicaChanges(ReplicaProperties.changes(catalog, after));
-    return DdlPlan.change(runner.route(new Message.AlterDatabase(after)));
+    return DdlPlan.change(new Message.AlterDatabase(after));
   }
 
-  CompletableFuture<DdlResponse> drop(CallContext context, DropDatabase request) {
-    return runner.run(
-        context,
-        request,
-        DdlLocks.database(request.name()),
-        DdlIdempotency.inCluster(MessageType.DROP_DATABASE),
-        () -> checkDrop(request.name()));
-  }
-
-  private DdlPlan checkDrop(String name) {
+  DdlPlan drop(DropDatabase request) {
+    String name = request.name();
     if (name.equals(DatabaseMeta.DEFAULT_NAME)) {
       throw DbException.invalid("can not drop default database");
     }
@@ -125,6 +92,6 @@ final class DatabaseDdl {
       throw DbException.invalid(
           "database:" + name + " not empty, must drop all collections before drop database");
     }
-    return DdlPlan.change(runner.route(new Message.DropDatabase(database.id(), name)));
+    return DdlPlan.change(new Message.DropDatabase(database.id(), name));
   }
 }

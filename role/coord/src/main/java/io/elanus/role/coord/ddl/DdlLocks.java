@@ -23,6 +23,11 @@ interface DdlLocks {
   /// Returns the keys for the current state of `catalog`.
   List<ResourceKey> resolve(Catalog catalog);
 
+  /// Returns the keys that lock `collection` under its current name.
+  static List<ResourceKey> keysOf(CollectionMeta collection) {
+    return LockPattern.COLLECTION.of(collection.owner().databaseName(), collection.name());
+  }
+
   /// Locks a database exclusively.
   static DdlLocks database(String database) {
     return _ -> LockPattern.DATABASE.of(database, /* collection= */ "");
@@ -56,9 +61,12 @@ interface DdlLocks {
   }
 
   /// Locks both databases of a rename exclusively, and RBAC because grants follow the collection.
-  static DdlLocks rename(String sourceDatabase, String targetDatabase) {
-    DdlLocks source = _ -> LockPattern.RENAME.of(sourceDatabase, /* collection= */ "");
-    return source.and(_ -> LockPattern.RENAME.of(targetDatabase, /* collection= */ ""));
+  /// An empty `target` stands for `source`.
+  static DdlLocks rename(String source, String target) {
+    DdlLocks from = _ -> LockPattern.RENAME.of(source, /* collection= */ "");
+    return target.isEmpty()
+        ? from
+        : from.and(_ -> LockPattern.RENAME.of(target, /* collection= */ ""));
   }
 
   /// Returns the union of these locks and `other`.

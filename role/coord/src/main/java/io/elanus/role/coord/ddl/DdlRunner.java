@@ -36,6 +36,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -103,13 +104,15 @@ final class DdlRunner {
   /// @param check validates the request with the locks held; its exception fails the request
   /// @return completes when the change is visible on all proxies. Fails with DEADLINE_EXCEEDED at
   ///   the deadline, but a broadcast that has started still completes.
-  CompletableFuture<DdlResponse> run(
-      CallContext context,
-      DdlRequest request,
-      DdlLocks locks,
-      DdlIdempotency idempotency,
-      Supplier<DdlPlan> check) {
-    Ddl ddl = new Ddl(context, request, locks, idempotency, check);
+  <R extends DdlRequest> CompletableFuture<DdlResponse> run(
+      CallContext context, R request, Function<R, DdlPlan> check) {
+    return run(context, request, DdlScope.of(request), check);
+  }
+
+  /// Like the other `run`, for a request that does not determine its `scope`.
+  <R extends DdlRequest> CompletableFuture<DdlResponse> run(
+      CallContext context, R request, DdlScope scope, Function<R, DdlPlan> check) {
+    Ddl ddl = new Ddl(context, request, scope, () -> check.apply(request));
     // The TSO reports a lasting fault of the metadata store, whose end a broadcast would wait for.
     CompletableFuture<DdlResponse> response =
         tso.allocTimestamp(context, new AllocTimestamp(1, /* tickFor= */ null))
@@ -123,23 +126,6 @@ final class DdlRunner {
     return scheduler().withDeadline(deadline, work);
   }
 
-  /// Runs the most common kind of operation: one that locks a single collection and scopes its
-  /// idempotency keys to the database.
-  CompletableFuture<DdlResponse> runOnCollection(
-      CallContext context,
-      DdlRequest request,
-      MessageType type,
-      String database,
-      String nameOrAlias,
-      Supplier<DdlPlan> check) {
-    return run(
-        context,
-        request,
-        DdlLocks.collection(database, nameOrAlias),
-        DdlIdempotency.inDatabase(type, database),
-        check);
-  }
-
   /// Unwraps a failure and reports a rejection by the event loop as a closed coordinator.
   private static CompletableFuture<DdlResponse> translateFailure(Throwable failure) {
     Throwable cause = Futures.unwrap(failure);
@@ -151,20 +137,16 @@ final class DdlRunner {
   }
 
   private record Ddl(
-      CallContext context,
-      DdlRequest request,
-      DdlLocks locks,
-      DdlIdempotency idempotency,
-      Supplier<DdlPlan> check) {}
+      CallContext context, DdlRequest request, DdlScope scope, Supplier<DdlPlan> check) {}
 
   /// Acquires the locks, and starts over if the names resolve to other keys once they are held.
   private CompletableFuture<DdlResponse> run(Ddl ddl, int relocks) {
-    List<ResourceKey> keys = ddl.locks().resolve(catalog);
+    List<ResourceKey> keys = ddl.scope().locks().resolve(catalog);
     return lock(ddl, keys)
         .thenComposeAsync(
             handle -> {
               try {
-                if (relocks < MAX_RELOCKS && !ddl.locks().resolve(catalog).equals(keys)) {
+                if (relocks < MAX_RELOCKS && !ddl.scope().locks().resolve(catalog).equals(keys)) {
                   handle.close();
                   return run(ddl, relocks + 1);
                 }
@@ -187,9 +169,10 @@ final class DdlRunner {
   /// Deduplicates, validates and broadcasts a request whose locks `handle` holds.
   private CompletableFuture<DdlResponse> execute(Ddl ddl, BroadcastHandle handle) {
     CallContext context = ddl.context();
-    Map<String, String> properties = ddl.idempotency().properties(catalog, context, ddl.request());
+    DdlIdempotency idempotency = ddl.scope().idempotency();
+    Map<String, String> properties = idempotency.properties(catalog, context, ddl.request());
     if (!properties.isEmpty()) {
-      for (MessageType type : ddl.idempotency().types()) {
+      for (MessageType type : idempotency.types()) {
         CompletableFuture<BroadcastResult> original = handle.findOriginal(type, properties);
         if (original != null) {
           return original.thenApply(DdlRunner::responseOf);
@@ -252,7 +235,9 @@ final class DdlRunner {
                 .thenApply(TsoService.IdRange::first);
     return first
         .thenComposeAsync(
-            id -> admitAndBroadcast(handle, change.message().apply(id).withProperties(properties)),
+            id ->
+                admitAndBroadcast(
+                    handle, route(change.message().apply(id)).withProperties(properties)),
             broadcaster.executor())
         .whenCompleteAsync(
             (_, _) -> {
@@ -326,12 +311,20 @@ final class DdlRunner {
             : null);
   }
 
-  /// Routes a message that does not target a collection's shards.
-  BroadcastMessage route(Message.Broadcast message) {
-    return router.route(message, List.of());
-  }
-
-  BroadcastMessage route(Message.Broadcast message, CollectionMeta collection) {
-    return router.route(message, collection.vchannels());
+  /// Routes a message, if its type requires so, to the shards of the collection that it changes.
+  private BroadcastMessage route(Message.Broadcast message) {
+    CollectionMeta collection =
+        switch (message) {
+          case Message.CreateCollection m -> m.collection();
+          case Message.AlterCollection m -> m.after();
+          case Message.DropCollection m -> catalog.storedCollection(m.collectionId());
+          case Message.TruncateCollection m -> catalog.collection(m.collectionId());
+          case Message.CreatePartition m -> catalog.collection(m.collectionId());
+          case Message.DropPartition m -> catalog.collection(m.collectionId());
+          case Message.Import m -> catalog.collection(m.collectionId());
+          case Message.CommitImport m -> catalog.collection(m.collectionId());
+          default -> null;
+        };
+    return router.route(message, collection == null ? List.of() : collection.vchannels());
   }
 }

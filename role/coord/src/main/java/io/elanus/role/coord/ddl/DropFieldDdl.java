@@ -7,16 +7,11 @@ import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.schema.StructSchema;
 import io.elanus.role.coord.catalog.Catalog;
-import io.elanus.wire.message.Message;
-import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.WritePolicy;
-import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 
 /// Drops fields. Their columns remain in segments until compaction, but are unreachable because
 /// field ids are never reused.
@@ -24,35 +19,20 @@ import java.util.concurrent.CompletableFuture;
 /// Thread-safe: validation runs on the broadcaster's event loop.
 final class DropFieldDdl {
   private final Catalog catalog;
-  private final DdlRunner runner;
 
-  DropFieldDdl(Catalog catalog, DdlRunner runner) {
+  DropFieldDdl(Catalog catalog) {
     this.catalog = catalog;
-    this.runner = runner;
   }
 
-  CompletableFuture<DdlResponse> drop(CallContext context, DdlRequest.FieldDrops request) {
-    return runner.runOnCollection(
-        context,
-        request,
-        MessageType.ALTER_COLLECTION,
-        request.database(),
-        request.collection(),
-        () -> check(request));
-  }
-
-  private DdlPlan check(DdlRequest.FieldDrops request) {
+  DdlPlan drop(DdlRequest.FieldDrops request) {
     CollectionMeta before = catalog.requireCollection(request.database(), request.collection());
-    CollectionMeta after =
-        before.withSchema(
-            switch (request) {
-              case DdlRequest.DropField drop -> withoutField(before, drop);
-              case DdlRequest.DropFunctionFields drop ->
-                  withoutFunction(before.schema(), drop.function());
-            });
-    return DdlPlan.change(
-        runner.route(
-            new Message.AlterCollection(after, before.name(), /* schemaChanged= */ true), before));
+    CollectionSchema after =
+        switch (request) {
+          case DdlRequest.DropField drop -> withoutField(before, drop);
+          case DdlRequest.DropFunctionFields drop ->
+              withoutFunction(before.schema(), drop.function());
+        };
+    return DdlPlan.alterSchema(before, after);
   }
 
   private static CollectionSchema withoutField(CollectionMeta meta, DdlRequest.DropField drop) {

@@ -14,7 +14,6 @@ import io.elanus.role.coord.context.CoordinatorDeps;
 import io.elanus.role.coord.context.MetadataBudget;
 import io.elanus.role.coord.tso.Tso;
 import io.elanus.wire.message.Message;
-import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
@@ -196,27 +195,10 @@ final class DropRetention implements CatalogListener {
     return meta;
   }
 
-  CompletableFuture<CatalogService.DdlResponse> purge(
-      CallContext context, DdlRequest.PurgeCollection request) {
-    return purge(context, request, () -> true);
-  }
-
-  private CompletableFuture<CatalogService.DdlResponse> purge(
-      CallContext context, DdlRequest.PurgeCollection request, BooleanSupplier isDue) {
-    return runner.run(
-        context,
-        request,
-        DdlLocks.retained(request.id(), "", ""),
-        DdlIdempotency.inCluster(MessageType.DROP_COLLECTION),
-        () -> {
-          CollectionMeta meta = require(request.id());
-          return isDue.getAsBoolean()
-              ? DdlPlan.change(
-                  runner.route(
-                      new Message.DropCollection(meta.owner().databaseId(), meta.id(), meta.name()),
-                      meta))
-              : DdlPlan.NO_OP;
-        });
+  DdlPlan purge(DdlRequest.PurgeCollection request) {
+    CollectionMeta meta = require(request.id());
+    return DdlPlan.change(
+        new Message.DropCollection(meta.owner().databaseId(), meta.id(), meta.name()));
   }
 
   @Override
@@ -282,9 +264,9 @@ final class DropRetention implements CatalogListener {
         .addKeyValue("collection", retention.collectionId())
         .log("purging a dropped collection, because {}", reason);
     // It can be undropped and dropped again before the lock is granted.
-    return purge(
+    return runner.run(
         CallContext.background("purge"),
         new DdlRequest.PurgeCollection(retention.collectionId()),
-        () -> catalog.retentions().contains(retention));
+        request -> catalog.retentions().contains(retention) ? purge(request) : DdlPlan.NO_OP);
   }
 }

@@ -12,7 +12,6 @@ import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.context.MetadataBudget;
 import io.elanus.role.coord.tso.Tso;
 import io.elanus.wire.message.Message;
-import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.FileResourceMeta;
 import io.elanus.wire.service.CallContext;
@@ -20,7 +19,6 @@ import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.CatalogService.FilePart;
 import io.elanus.wire.service.CatalogService.ReadFile;
 import io.elanus.wire.service.DdlRequest.AddFileResource;
-import io.elanus.wire.service.DdlRequest.FileResources;
 import io.elanus.wire.service.DdlRequest.RemoveFileResource;
 import io.elanus.wire.service.TsoService.AllocId;
 import java.util.ArrayList;
@@ -64,34 +62,15 @@ final class FileResourceDdl {
     this.tso = tso;
   }
 
-  CompletableFuture<DdlResponse> alter(CallContext context, FileResources request) {
-    return switch (request) {
-      case AddFileResource r -> add(context, r);
-      case RemoveFileResource r ->
-          runner.run(
-              context,
-              r,
-              DdlLocks.CLUSTER,
-              DdlIdempotency.inCluster(MessageType.REMOVE_FILE_RESOURCE),
-              () -> checkRemove(r.name()));
-    };
-  }
-
   /// Copies the file before acquiring the cluster lock, so that the I/O does not block other DDL.
-  private CompletableFuture<DdlResponse> add(CallContext context, AddFileResource request) {
+  CompletableFuture<DdlResponse> add(CallContext context, AddFileResource request) {
     FileResourceMeta existing = catalog.fileResource(request.name());
     if (existing != null && existing.path().equals(request.path())) {
       return runner.noOpResponse(context);
     }
     return CompletableFuture.supplyAsync(() -> read(request), blocking)
         .thenCompose(bytes -> storeUnderNewId(context, request, bytes))
-        .thenCompose(added ->
-            runner.run(
-                context,
-                request,
-                DdlLocks.CLUSTER,
-                DdlIdempotency.inCluster(MessageType.ADD_FILE_RESOURCE),
-                () -> checkAdd(added)));
+        .thenCompose(added -> runner.run(context, request, _ -> checkAdd(added)));
   }
 
   private CompletableFuture<FileResourceMeta> storeUnderNewId(
@@ -156,7 +135,7 @@ final class FileResourceDdl {
 
     FileResourceMeta existing = catalog.fileResource(added.name());
     if (existing == null) {
-      return DdlPlan.change(runner.route(new Message.AddFileResource(added)));
+      return DdlPlan.change(new Message.AddFileResource(added));
     }
     if (existing.path().equals(added.path())) {
       return DdlPlan.NO_OP;
@@ -164,7 +143,8 @@ final class FileResourceDdl {
     throw DbException.invalid("file resource " + added.name() + " already exists");
   }
 
-  private DdlPlan checkRemove(String name) {
+  DdlPlan remove(RemoveFileResource request) {
+    String name = request.name();
     FileResourceMeta resource = catalog.fileResource(name);
     if (resource == null) {
       return DdlPlan.NO_OP;
@@ -173,7 +153,7 @@ final class FileResourceDdl {
     if (references > 0) {
       throw DbException.invalid("file resource " + name + " is still in use: " + references);
     }
-    return DdlPlan.change(runner.route(new Message.RemoveFileResource(name)));
+    return DdlPlan.change(new Message.RemoveFileResource(name));
   }
 
   /// Returns whether the collection or one of its snapshots uses the resource. A snapshot may

@@ -9,16 +9,12 @@ import io.elanus.base.schema.FunctionType;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.wire.message.Message;
-import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
-import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// Adds, alters and drops functions. Changing a text embedding function leaves stored vectors
@@ -29,24 +25,12 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe: validation runs on the broadcaster's event loop.
 final class FunctionDdl {
   private final Catalog catalog;
-  private final DdlRunner runner;
 
-  FunctionDdl(Catalog catalog, DdlRunner runner) {
+  FunctionDdl(Catalog catalog) {
     this.catalog = catalog;
-    this.runner = runner;
   }
 
-  CompletableFuture<DdlResponse> alter(CallContext context, DdlRequest.Functions request) {
-    return runner.runOnCollection(
-        context,
-        request,
-        MessageType.ALTER_COLLECTION,
-        request.database(),
-        request.collection(),
-        () -> check(request));
-  }
-
-  private DdlPlan check(DdlRequest.Functions request) {
+  DdlPlan alter(DdlRequest.Functions request) {
     CollectionMeta before = catalog.requireCollection(request.database(), request.collection());
     List<FunctionSchema> functions = before.schema().functions();
     return switch (request) {
@@ -130,23 +114,19 @@ final class FunctionDdl {
     // Segments of earlier schema versions lack the output, which is then computed for them.
     functions.add(function.since(schema.version() + 1));
     CollectionMeta after = before.withSchema(SchemaAssembler.withField(schema, field, functions));
-    return DdlPlan.change(
-        /* idCount= */ 1,
-        id ->
-            runner.route(
-                new Message.AlterCollection(
-                    after,
-                    before.name(),
-                    /* schemaChanged= */ true,
-                    new IndexMeta(
-                        new IndexId(id),
-                        before.id(),
-                        field.id(),
-                        name,
-                        add.index().userParams(),
-                        add.index().buildParams(),
-                        HybridTs.ZERO)),
-                before));
+    return DdlPlan.withNewId(id ->
+        new Message.AlterCollection(
+            after,
+            before.name(),
+            /* schemaChanged= */ true,
+            new IndexMeta(
+                new IndexId(id),
+                before.id(),
+                field.id(),
+                name,
+                add.index().userParams(),
+                add.index().buildParams(),
+                HybridTs.ZERO)));
   }
 
   static @Nullable FunctionSchema findByName(List<FunctionSchema> functions, String name) {
@@ -178,10 +158,7 @@ final class FunctionDdl {
       }
       functions.add(added);
     }
-    CollectionMeta after = before.withSchema(withFunctions(before.schema(), functions));
-    return DdlPlan.change(
-        runner.route(
-            new Message.AlterCollection(after, before.name(), /* schemaChanged= */ true), before));
+    return DdlPlan.alterSchema(before, withFunctions(before.schema(), functions));
   }
 
   private static CollectionSchema withFunctions(

@@ -9,7 +9,6 @@ import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
 import io.elanus.role.coord.imports.ImportCoord;
 import io.elanus.role.coord.imports.ImportRequestValidator;
-import io.elanus.wire.message.LockPattern;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
@@ -43,19 +42,15 @@ final class ImportDdl {
   }
 
   CompletableFuture<DdlResponse> start(CallContext context, Import request) {
-    CollectionMeta collection;
-    try {
-      collection = catalog.requireCollection(request.database(), request.collection());
-      resolvePartition(collection, request.partition());
-      ImportRequestValidator.validate(
-          request.files(), request.options(), imports.config().maxFiles());
-      imports.admission().acquire(collection.id());
-    } catch (DbException e) {
-      return CompletableFuture.failedFuture(e);
-    }
+    CollectionMeta collection = catalog.requireCollection(request.database(), request.collection());
+    resolvePartition(collection, request.partition());
+    ImportRequestValidator.validate(
+        request.files(), request.options(), imports.config().maxFiles());
+    imports.admission().acquire(collection.id());
     // Stays 0 if the request is a retry, which receives the original job's id.
     AtomicLong createdJobId = new AtomicLong();
-    return run(context, request, createdJobId)
+    return runner
+        .run(context, request, _ -> check(request, createdJobId))
         .whenComplete((response, failure) -> {
           imports.admission().release(collection.id());
           if (failure == null && response.jobId() != createdJobId.get()) {
@@ -85,21 +80,16 @@ final class ImportDdl {
 
   private CompletableFuture<DdlResponse> broadcastEnd(
       CallContext context, EndImport request, CollectionId collection) {
+    DdlLocks locks = _ -> DdlLocks.keysOf(require(collection));
     return runner.run(
         context,
         request,
-        _ -> {
-          CollectionMeta meta = require(collection);
-          return LockPattern.COLLECTION.of(meta.owner().databaseName(), meta.name());
-        },
-        DdlIdempotency.inCluster(MessageType.END_IMPORT),
-        () ->
+        DdlScope.inCluster(MessageType.END_IMPORT, locks),
+        _ ->
             DdlPlan.change(
                 request.commit() && catalog.replicationState().hasSecondaries()
-                    ? runner.route(
-                        new Message.CommitImport(request.jobId(), collection), require(collection))
-                    : runner.route(
-                        new Message.EndImport(request.jobId(), collection, request.commit()))));
+                    ? new Message.CommitImport(request.jobId(), collection)
+                    : new Message.EndImport(request.jobId(), collection, request.commit())));
   }
 
   private CollectionMeta require(CollectionId id) {
@@ -108,24 +98,6 @@ final class ImportDdl {
       throw DbException.withMessagePrefix(ErrorCode.IMPORT_FAILED, "the collection was dropped");
     }
     return meta;
-  }
-
-  private CompletableFuture<DdlResponse> run(
-      CallContext context, Import request, AtomicLong createdJobId) {
-    try {
-      return runner.run(
-          context,
-          request,
-          DdlLocks.collection(request.database(), request.collection()),
-          DdlIdempotency.inCollection(
-              MessageType.IMPORT,
-              request.database(),
-              request.collection(),
-              new Import("", "", request.partition(), request.files(), request.options())),
-          () -> check(request, createdJobId));
-    } catch (DbException e) {
-      return CompletableFuture.failedFuture(e); // The collection was dropped concurrently.
-    }
   }
 
   private DdlPlan check(Import request, AtomicLong createdJobId) {
@@ -142,14 +114,10 @@ final class ImportDdl {
           throw DbException.withMessageSuffix(ErrorCode.DISK_LIMIT_EXCEEDED, shortage);
         });
     PartitionId partition = resolvePartition(meta, request.partition());
-    return DdlPlan.change(
-        /* idCount= */ 1,
-        id -> {
-          createdJobId.set(id);
-          return runner.route(
-              new Message.Import(id, meta.id(), partition, request.files(), request.options()),
-              meta);
-        });
+    return DdlPlan.withNewId(id -> {
+      createdJobId.set(id);
+      return new Message.Import(id, meta.id(), partition, request.files(), request.options());
+    });
   }
 
   /// Returns the target partition, or `HASHED` if the partition key distributes the rows. An empty

@@ -12,11 +12,8 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
 import io.elanus.wire.message.Message;
-import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
-import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest.AlterIndex;
 import io.elanus.wire.service.DdlRequest.CreateIndex;
 import io.elanus.wire.service.DdlRequest.DropIndex;
@@ -25,7 +22,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// Creates, alters and drops index definitions. A field has at most one index, except that a JSON
@@ -44,33 +40,12 @@ final class IndexDdl {
       Set.of(PropertyKeys.MMAP, IndexParamKeys.OFFSET_CACHE, PropertyKeys.WARMUP);
 
   private final Catalog catalog;
-  private final DdlRunner runner;
 
-  IndexDdl(Catalog catalog, DdlRunner runner) {
+  IndexDdl(Catalog catalog) {
     this.catalog = catalog;
-    this.runner = runner;
   }
 
-  CompletableFuture<DdlResponse> create(CallContext context, CreateIndex request) {
-    return runner.run(
-        context,
-        request,
-        DdlLocks.collection(request.database(), request.collection()),
-        DdlIdempotency.inCollection(
-            MessageType.CREATE_INDEX,
-            request.database(),
-            request.collection(),
-            new CreateIndex(
-                "",
-                "",
-                request.field(),
-                request.indexName(),
-                request.userParams(),
-                request.buildParams())),
-        () -> checkCreate(request));
-  }
-
-  private DdlPlan checkCreate(CreateIndex request) {
+  DdlPlan create(CreateIndex request) {
     CollectionMeta meta = catalog.requireCollection(request.database(), request.collection());
     DdlPropertyRules.checkIndexProperties(request.userParams());
     DdlPropertyRules.checkOffsetCache(request.buildParams());
@@ -107,19 +82,16 @@ final class IndexDdl {
     }
     String indexName = name;
     FieldId fieldId = field.id();
-    return DdlPlan.change(
-        /* idCount= */ 1,
-        id ->
-            runner.route(
-                new Message.CreateIndex(
-                    new IndexMeta(
-                        new IndexId(id),
-                        meta.id(),
-                        fieldId,
-                        indexName,
-                        userParams,
-                        request.buildParams(),
-                        HybridTs.ZERO))));
+    return DdlPlan.withNewId(id ->
+        new Message.CreateIndex(
+            new IndexMeta(
+                new IndexId(id),
+                meta.id(),
+                fieldId,
+                indexName,
+                userParams,
+                request.buildParams(),
+                HybridTs.ZERO)));
   }
 
   /// Adds the alterable properties of `current` that its replacement does not set. The offset cache
@@ -157,16 +129,13 @@ final class IndexDdl {
     if (buildParams.equals(pending == null ? current.buildParams() : pending.buildParams())) {
       return DdlPlan.NO_OP;
     }
-    return DdlPlan.change(
-        /* idCount= */ 1,
-        id ->
-            runner.route(
-                new Message.AlterIndex(
-                    current.withReplacement(
-                        buildParams.equals(current.buildParams())
-                            ? null
-                            : new IndexMeta.Replacement(
-                                new IndexId(id), userParams, buildParams, HybridTs.ZERO)))));
+    return DdlPlan.withNewId(id ->
+        new Message.AlterIndex(
+            current.withReplacement(
+                buildParams.equals(current.buildParams())
+                    ? null
+                    : new IndexMeta.Replacement(
+                        new IndexId(id), userParams, buildParams, HybridTs.ZERO))));
   }
 
   /// Returns the named field, or the dynamic field if the request indexes one of its keys.
@@ -207,20 +176,7 @@ final class IndexDdl {
     return remaining;
   }
 
-  CompletableFuture<DdlResponse> alter(CallContext context, AlterIndex request) {
-    return runner.run(
-        context,
-        request,
-        DdlLocks.collection(request.database(), request.collection()),
-        DdlIdempotency.inCollection(
-            MessageType.ALTER_INDEX,
-            request.database(),
-            request.collection(),
-            new AlterIndex("", "", request.indexName(), request.set(), request.deleteKeys())),
-        () -> checkAlter(request));
-  }
-
-  private DdlPlan checkAlter(AlterIndex request) {
+  DdlPlan alter(AlterIndex request) {
     if (request.indexName().isEmpty()) {
       throw DbException.invalid("index name is empty");
     }
@@ -254,9 +210,7 @@ final class IndexDdl {
             applyChanges(before.buildParams(), request),
             before.createdTs());
     DdlPropertyRules.checkOffsetCache(after.buildParams());
-    return after.equals(before)
-        ? DdlPlan.NO_OP
-        : DdlPlan.change(runner.route(new Message.AlterIndex(after)));
+    return after.equals(before) ? DdlPlan.NO_OP : DdlPlan.change(new Message.AlterIndex(after));
   }
 
   private static void checkAlterable(Iterable<String> keys) {
@@ -283,20 +237,7 @@ final class IndexDdl {
     return null;
   }
 
-  CompletableFuture<DdlResponse> drop(CallContext context, DropIndex request) {
-    return runner.run(
-        context,
-        request,
-        DdlLocks.collection(request.database(), request.collection()),
-        DdlIdempotency.inCollection(
-            MessageType.DROP_INDEX,
-            request.database(),
-            request.collection(),
-            new DropIndex("", "", request.indexName())),
-        () -> checkDrop(request));
-  }
-
-  private DdlPlan checkDrop(DropIndex request) {
+  DdlPlan drop(DropIndex request) {
     CollectionMeta meta = catalog.requireCollection(request.database(), request.collection());
     String name = request.indexName();
     List<IndexMeta> matching =
@@ -320,6 +261,6 @@ final class IndexDdl {
       throw DbException.withFields(ErrorCode.INDEX_DUPLICATE, "indexName", name);
     }
     List<IndexId> ids = matching.stream().map(IndexMeta::id).toList();
-    return DdlPlan.change(runner.route(new Message.DropIndex(meta.id(), ids)));
+    return DdlPlan.change(new Message.DropIndex(meta.id(), ids));
   }
 }

@@ -5,7 +5,6 @@ import io.elanus.base.loop.Futures;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.context.CatalogListener;
 import io.elanus.wire.message.Message;
-import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.service.CallContext;
@@ -76,21 +75,16 @@ final class IndexReplacer implements CatalogListener {
 
   private CompletableFuture<?> complete(CollectionMeta collection, IndexMeta next) {
     String database = collection.owner().databaseName();
-    return runner.runOnCollection(
+    return runner.run(
         CONTEXT,
         new DdlRequest.AlterIndex(database, collection.name(), next.name(), Map.of(), List.of()),
-        MessageType.ALTER_INDEX,
-        database,
-        collection.name(),
-        () -> {
+        _ -> {
           // The collection can be renamed, or the replacement cancelled, before the lock is
           // granted.
           boolean isPending =
               catalog.indexes(catalog.requireCollection(database, collection.name()).id()).stream()
                   .anyMatch(index -> index.successor().equals(Optional.of(next)));
-          return isPending
-              ? DdlPlan.change(runner.route(new Message.AlterIndex(next)))
-              : DdlPlan.NO_OP;
+          return isPending ? DdlPlan.change(new Message.AlterIndex(next)) : DdlPlan.NO_OP;
         });
   }
 }

@@ -10,20 +10,16 @@ import io.elanus.role.coord.catalog.CatalogErrors;
 import io.elanus.role.coord.catalog.ReplicaProperties;
 import io.elanus.role.coord.resourcegroup.ResourceGroupManager;
 import io.elanus.wire.message.Message;
-import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.LoadMeta;
 import io.elanus.wire.meta.PartitionMeta;
-import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest.Load;
 import io.elanus.wire.service.DdlRequest.Release;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// Validates load and release requests and records the load configuration. QueryCoord loads the
@@ -36,25 +32,13 @@ import org.jspecify.annotations.Nullable;
 final class LoadDdl {
   private final Catalog catalog;
   private final ResourceGroupManager groups;
-  private final DdlRunner runner;
 
-  LoadDdl(Catalog catalog, ResourceGroupManager groups, DdlRunner runner) {
+  LoadDdl(Catalog catalog, ResourceGroupManager groups) {
     this.catalog = catalog;
     this.groups = groups;
-    this.runner = runner;
   }
 
-  CompletableFuture<DdlResponse> load(CallContext context, Load request) {
-    return runner.runOnCollection(
-        context,
-        request,
-        MessageType.ALTER_LOAD_CONFIG,
-        request.database(),
-        request.collection(),
-        () -> checkLoad(request));
-  }
-
-  private DdlPlan checkLoad(Load request) {
+  DdlPlan load(Load request) {
     CollectionMeta meta = catalog.requireCollection(request.database(), request.collection());
     boolean wholeCollection = request.partitions().isEmpty();
     if (!wholeCollection) {
@@ -78,18 +62,14 @@ final class LoadDdl {
             wholeCollection || (current != null && current.wholeCollection()),
             wholeCollection
                 ? meta.partitions().stream().map(PartitionMeta::id).toList()
-                : inOrder(toLoad),
+                : List.copyOf(toLoad),
             fields,
             replicaGroups.size(),
             replicaGroups,
             current == null ? HybridTs.ZERO : current.createdTs());
     return after.equals(current)
         ? DdlPlan.NO_OP
-        : DdlPlan.change(runner.route(new Message.AlterLoadConfig(after)));
-  }
-
-  private static List<PartitionId> inOrder(Set<PartitionId> ids) {
-    return List.copyOf(new TreeSet<>(ids));
+        : DdlPlan.change(new Message.AlterLoadConfig(after));
   }
 
   private static List<PartitionId> partitionsOf(CollectionMeta meta, List<String> names) {
@@ -186,22 +166,7 @@ final class LoadDdl {
     }
   }
 
-  CompletableFuture<DdlResponse> release(CallContext context, Release request) {
-    DdlIdempotency idempotency =
-        DdlIdempotency.inDatabase(MessageType.DROP_LOAD_CONFIG, request.database());
-    if (!request.partitions().isEmpty()) {
-      // The original altered the load instead of dropping it if other partitions stayed loaded.
-      idempotency = idempotency.withAlternativeType(MessageType.ALTER_LOAD_CONFIG);
-    }
-    return runner.run(
-        context,
-        request,
-        DdlLocks.collection(request.database(), request.collection()),
-        idempotency,
-        () -> checkRelease(request));
-  }
-
-  private DdlPlan checkRelease(Release request) {
+  DdlPlan release(Release request) {
     CollectionMeta meta = catalog.requireCollection(request.database(), request.collection());
     boolean wholeCollection = request.partitions().isEmpty();
     if (!wholeCollection) {
@@ -218,9 +183,9 @@ final class LoadDdl {
       return DdlPlan.NO_OP;
     }
     if (wholeCollection || remaining.isEmpty()) {
-      return DdlPlan.change(runner.route(new Message.DropLoadConfig(meta.id())));
+      return DdlPlan.change(new Message.DropLoadConfig(meta.id()));
     }
-    LoadMeta after = current.withPartitions(/* whole= */ false, inOrder(remaining));
-    return DdlPlan.change(runner.route(new Message.AlterLoadConfig(after)));
+    LoadMeta after = current.withPartitions(/* whole= */ false, List.copyOf(remaining));
+    return DdlPlan.change(new Message.AlterLoadConfig(after));
   }
 }

@@ -6,15 +6,11 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.wire.message.Message;
-import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.LoadMeta;
 import io.elanus.wire.meta.PartitionMeta;
-import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest.CreatePartition;
 import io.elanus.wire.service.DdlRequest.DropPartition;
-import java.util.concurrent.CompletableFuture;
 
 /// Creates and drops partitions.
 ///
@@ -24,12 +20,10 @@ import java.util.concurrent.CompletableFuture;
 /// Thread-safe: validation runs on the broadcaster's event loop.
 final class PartitionDdl {
   private final Catalog catalog;
-  private final DdlRunner runner;
   private final CoordConfig config;
 
-  PartitionDdl(Catalog catalog, DdlRunner runner, CoordConfig config) {
+  PartitionDdl(Catalog catalog, CoordConfig config) {
     this.catalog = catalog;
-    this.runner = runner;
     this.config = config;
   }
 
@@ -40,17 +34,7 @@ final class PartitionDdl {
     }
   }
 
-  CompletableFuture<DdlResponse> create(CallContext context, CreatePartition request) {
-    return runner.runOnCollection(
-        context,
-        request,
-        MessageType.CREATE_PARTITION,
-        request.database(),
-        request.collection(),
-        () -> checkCreate(request));
-  }
-
-  private DdlPlan checkCreate(CreatePartition request) {
+  DdlPlan create(CreatePartition request) {
     CollectionMeta meta = catalog.requireCollection(request.database(), request.collection());
     checkNoPartitionKey(meta, "create partition");
     if (meta.partition(request.partition()) != null) {
@@ -68,27 +52,12 @@ final class PartitionDdl {
     }
     // Capacity counts shard-partition pairs, of which a new partition adds one per shard.
     CollectionDdl.checkCapacity(catalog, config, meta.owner().databaseId(), meta.shards());
-    return DdlPlan.change(
-        /* idCount= */ 1,
-        id ->
-            runner.route(
-                new Message.CreatePartition(
-                    meta.id(),
-                    new PartitionMeta(new PartitionId(id), request.partition(), HybridTs.ZERO)),
-                meta));
+    return DdlPlan.withNewId(id ->
+        new Message.CreatePartition(
+            meta.id(), new PartitionMeta(new PartitionId(id), request.partition(), HybridTs.ZERO)));
   }
 
-  CompletableFuture<DdlResponse> drop(CallContext context, DropPartition request) {
-    return runner.runOnCollection(
-        context,
-        request,
-        MessageType.DROP_PARTITION,
-        request.database(),
-        request.collection(),
-        () -> checkDrop(request));
-  }
-
-  private DdlPlan checkDrop(DropPartition request) {
+  DdlPlan drop(DropPartition request) {
     if (request.partition().equals(PartitionMeta.DEFAULT_NAME)) {
       throw DbException.invalid("default partition cannot be deleted");
     }
@@ -103,6 +72,6 @@ final class PartitionDdl {
       throw DbException.invalid(
           "partition cannot be dropped, partition is loaded, please release it first");
     }
-    return DdlPlan.change(runner.route(new Message.DropPartition(meta.id(), partition.id()), meta));
+    return DdlPlan.change(new Message.DropPartition(meta.id(), partition.id()));
   }
 }

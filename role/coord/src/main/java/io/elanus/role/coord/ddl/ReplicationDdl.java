@@ -6,14 +6,12 @@ import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.replication.Replicator;
 import io.elanus.role.coord.replication.TopologyChecks;
 import io.elanus.role.coord.tso.Tso;
-import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest.AlterReplication;
 import io.elanus.wire.service.TsoService.AllocTimestamp;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -63,10 +61,7 @@ final class ReplicationDdl {
   private CompletableFuture<DdlResponse> promote(CallContext context, AlterReplication request) {
     return tso.advanceIdsToNow()
         .thenCompose(_ ->
-            run(
-                context,
-                request,
-                () -> DdlPlan.change(runner.route(checks.promotion(request.config())))))
+            runner.run(context, request, _ -> DdlPlan.change(checks.promotion(request.config()))))
         .thenApply(response -> {
           log.atWarn()
               .addKeyValue("formerPrimary", catalog.replicationState().promotedFrom())
@@ -87,7 +82,7 @@ final class ReplicationDdl {
             .thenCompose(
                 _ -> tso.allocTimestamp(context, new AllocTimestamp(1, /* tickFor= */ null)))
             .thenCompose(
-                now -> run(context, request, () -> checkChange(before, after, now.first())));
+                now -> runner.run(context, request, _ -> checkChange(before, after, now.first())));
     return changed.thenCompose(_ -> checks.awaitLinks(context)).thenCompose(_ -> changed);
   }
 
@@ -95,20 +90,10 @@ final class ReplicationDdl {
     if (!catalog.replication().equals(before)) {
       throw changedConcurrently();
     }
-    return DdlPlan.change(runner.route(checks.change(after, now)));
+    return DdlPlan.change(checks.change(after, now));
   }
 
   private static DbException changedConcurrently() {
     return DbException.invalid("the topology was changed concurrently; check it and try again");
-  }
-
-  private CompletableFuture<DdlResponse> run(
-      CallContext context, AlterReplication request, Supplier<DdlPlan> check) {
-    return runner.run(
-        context,
-        request,
-        DdlLocks.CLUSTER,
-        DdlIdempotency.inCluster(MessageType.ALTER_REPLICATE_CONFIG),
-        check);
   }
 }

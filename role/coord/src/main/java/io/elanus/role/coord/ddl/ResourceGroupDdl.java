@@ -7,19 +7,15 @@ import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
 import io.elanus.role.coord.resourcegroup.ResourceGroupManager;
 import io.elanus.wire.message.Message;
-import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.LoadMeta;
 import io.elanus.wire.meta.ResourceGroupMeta;
-import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 
 /// Creates, updates and drops resource groups, and transfers nodes and replicas between them.
 ///
@@ -29,29 +25,15 @@ import java.util.concurrent.CompletableFuture;
 final class ResourceGroupDdl {
   private final Catalog catalog;
   private final ResourceGroupManager groups;
-  private final DdlRunner runner;
   private final int maxGroups;
 
-  ResourceGroupDdl(Catalog catalog, ResourceGroupManager groups, DdlRunner runner, int maxGroups) {
+  ResourceGroupDdl(Catalog catalog, ResourceGroupManager groups, int maxGroups) {
     this.catalog = catalog;
     this.groups = groups;
-    this.runner = runner;
     this.maxGroups = maxGroups;
   }
 
-  CompletableFuture<DdlResponse> alter(CallContext context, DdlRequest.ResourceGroups request) {
-    return runner.run(
-        context,
-        request,
-        DdlLocks.CLUSTER,
-        DdlIdempotency.inCluster(
-            request instanceof DdlRequest.DropResourceGroup
-                ? MessageType.DROP_RESOURCE_GROUP
-                : MessageType.ALTER_RESOURCE_GROUPS),
-        () -> check(request));
-  }
-
-  private DdlPlan check(DdlRequest.ResourceGroups request) {
+  DdlPlan alter(DdlRequest.ResourceGroups request) {
     return switch (request) {
       case DdlRequest.CreateResourceGroup create -> checkCreate(create);
       case DdlRequest.UpdateResourceGroups update -> checkUpdate(update.configs());
@@ -92,7 +74,7 @@ final class ResourceGroupDdl {
   }
 
   private DdlPlan put(List<ResourceGroupMeta> changed) {
-    return DdlPlan.change(runner.route(new Message.AlterResourceGroups(changed)));
+    return DdlPlan.change(new Message.AlterResourceGroups(changed));
   }
 
   private void checkConfig(String name, ResourceGroupMeta.Config config) {
@@ -151,7 +133,7 @@ final class ResourceGroupDdl {
       checkNotReferenced(name, other, "TransferFrom", other.config().transferFrom());
       checkNotReferenced(name, other, "TransferTo", other.config().transferTo());
     }
-    return DdlPlan.change(runner.route(new Message.DropResourceGroup(name)));
+    return DdlPlan.change(new Message.DropResourceGroup(name));
   }
 
   private static void checkNotReferenced(
@@ -201,17 +183,7 @@ final class ResourceGroupDdl {
     }
   }
 
-  CompletableFuture<DdlResponse> transfer(CallContext context, DdlRequest.TransferReplica request) {
-    return runner.runOnCollection(
-        context,
-        request,
-        MessageType.ALTER_LOAD_CONFIG,
-        request.database(),
-        request.collection(),
-        () -> checkTransfer(request));
-  }
-
-  private DdlPlan checkTransfer(DdlRequest.TransferReplica request) {
+  DdlPlan transfer(DdlRequest.TransferReplica request) {
     groups.require(request.source());
     groups.require(request.target());
     checkDistinct(request.source(), request.target());
@@ -237,6 +209,6 @@ final class ResourceGroupDdl {
     }
     after.addAll(Collections.nCopies(count, request.target()));
     after.sort(null);
-    return DdlPlan.change(runner.route(new Message.AlterLoadConfig(load.withGroups(after))));
+    return DdlPlan.change(new Message.AlterLoadConfig(load.withGroups(after)));
   }
 }

@@ -179,7 +179,7 @@ public final class RootCoord {
             deps.runtime().threads(),
             store.budget());
     ReplicationDdl replication = new ReplicationDdl(catalog, runner, replicator, tso);
-    RbacDdl access = new RbacDdl(catalog, runner, deps.config(), defaults.builtInRoleNames());
+    RbacDdl access = new RbacDdl(catalog, deps.config(), defaults.builtInRoleNames());
     DropRetention retention =
         new DropRetention(
             catalog,

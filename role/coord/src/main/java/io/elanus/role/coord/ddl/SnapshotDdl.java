@@ -15,7 +15,6 @@ import io.elanus.role.coord.datacoord.DataCoord;
 import io.elanus.role.coord.tso.Tso;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.Message;
-import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.PartitionMeta;
@@ -103,18 +102,14 @@ final class SnapshotDdl {
       ClusterVersionStore version) {}
 
   CompletableFuture<DdlResponse> alter(CallContext context, Snapshots request) {
-    try {
-      return switch (request) {
-        case CreateSnapshot r -> create(context, r);
-        case DropSnapshot r -> drop(context, r);
-        case PinSnapshotData r -> pins.pin(context, r);
-        case UnpinSnapshotData r -> pins.unpin(context, r);
-        case RestoreSnapshot r -> restore(context, r);
-        case RestoreExternalSnapshot r -> restore(context, r);
-      };
-    } catch (DbException e) {
-      return CompletableFuture.failedFuture(e);
-    }
+    return switch (request) {
+      case CreateSnapshot r -> create(context, r);
+      case DropSnapshot r -> runner.run(context, r, this::checkDrop);
+      case PinSnapshotData r -> runner.run(context, r, pins::pin);
+      case UnpinSnapshotData r -> pins.unpin(context, r);
+      case RestoreSnapshot r -> runner.run(context, r, this::checkRestore);
+      case RestoreExternalSnapshot r -> restore(context, r);
+    };
   }
 
   private CompletableFuture<DdlResponse> create(CallContext context, CreateSnapshot request) {
@@ -130,22 +125,7 @@ final class SnapshotDdl {
     return dataCoord
         .capture(context, collection, asOf)
         .thenCompose(contents ->
-            runner.run(
-                context,
-                request,
-                DdlLocks.collection(request.database(), request.collection()),
-                DdlIdempotency.inCollection(
-                    MessageType.CREATE_SNAPSHOT,
-                    request.database(),
-                    request.collection(),
-                    new CreateSnapshot(
-                        "",
-                        "",
-                        request.name(),
-                        request.description(),
-                        request.asOf(),
-                        /* isTimeOfDay= */ false)),
-                () -> checkCreate(request, collection, contents)));
+            runner.run(context, request, _ -> checkCreate(request, collection, contents)));
   }
 
   private DdlPlan checkCreate(
@@ -166,8 +146,7 @@ final class SnapshotDdl {
             contents,
             List.of());
     checkSize(snapshot, SnapshotMeta.MAX_BYTES);
-    return DdlPlan.change(
-        /* idCount= */ 1, id -> runner.route(new Message.CreateSnapshot(snapshot.withId(id))));
+    return DdlPlan.withNewId(id -> new Message.CreateSnapshot(snapshot.withId(id)));
   }
 
   private static void checkSize(SnapshotMeta snapshot, int limit) {
@@ -195,19 +174,6 @@ final class SnapshotDdl {
   }
 
   /// Drops a snapshot. Succeeds if it does not exist.
-  private CompletableFuture<DdlResponse> drop(CallContext context, DropSnapshot request) {
-    return runner.run(
-        context,
-        request,
-        DdlLocks.collection(request.database(), request.collection()),
-        DdlIdempotency.inCollection(
-            MessageType.DROP_SNAPSHOT,
-            request.database(),
-            request.collection(),
-            new DropSnapshot("", "", request.name())),
-        () -> checkDrop(request));
-  }
-
   private DdlPlan checkDrop(DropSnapshot request) {
     CollectionMeta collection = catalog.requireCollection(request.database(), request.collection());
     SnapshotMeta snapshot = catalog.snapshot(collection.id(), request.name());
@@ -220,19 +186,7 @@ final class SnapshotDdl {
       throw DbException.withFields(ErrorCode.SNAPSHOT_PINNED, "snapshot", snapshot.name())
           .inContext("active pins exist, unpin before dropping");
     }
-    return DdlPlan.change(runner.route(new Message.DropSnapshot(collection.id(), snapshot.id())));
-  }
-
-  /// Locks the source as well as the target, so the snapshot cannot be dropped before the job is
-  /// registered.
-  private CompletableFuture<DdlResponse> restore(CallContext context, RestoreSnapshot request) {
-    return runner.run(
-        context,
-        request,
-        DdlLocks.collection(request.database(), request.collection())
-            .and(DdlLocks.collectionName(request.targetDatabase(), request.target())),
-        DdlIdempotency.inDatabase(MessageType.CREATE_COLLECTION, request.targetDatabase()),
-        () -> checkRestore(request));
+    return DdlPlan.change(new Message.DropSnapshot(collection.id(), snapshot.id()));
   }
 
   private DdlPlan checkRestore(RestoreSnapshot request) {
@@ -310,9 +264,7 @@ final class SnapshotDdl {
     return runner.run(
         context,
         request,
-        DdlLocks.collectionName(request.targetDatabase(), request.target()),
-        DdlIdempotency.inDatabase(MessageType.CREATE_COLLECTION, request.targetDatabase()),
-        () ->
+        _ ->
             collections.restore(
                 snapshot, /* exported= */ true, request.targetDatabase(), request.target()));
   }

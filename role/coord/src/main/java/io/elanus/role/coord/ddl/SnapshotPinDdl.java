@@ -4,7 +4,6 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.time.Clock;
 import io.elanus.role.coord.catalog.Catalog;
-import io.elanus.wire.message.LockPattern;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
@@ -16,6 +15,7 @@ import io.elanus.wire.service.DdlRequest.PinSnapshotData;
 import io.elanus.wire.service.DdlRequest.UnpinSnapshotData;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
 /// Pins and unpins snapshots. A pin prevents DropSnapshot while a client reads the files. Expired
@@ -48,36 +48,22 @@ final class SnapshotPinDdl {
     return snapshot.pins().stream().filter(pin -> pin.isActiveAt(now)).toList();
   }
 
-  CompletableFuture<DdlResponse> pin(CallContext context, PinSnapshotData request) {
-    return runner.run(
-        context,
-        request,
-        DdlLocks.collection(request.database(), request.collection()),
-        DdlIdempotency.inCollection(
-            MessageType.PIN_SNAPSHOT,
-            request.database(),
-            request.collection(),
-            new PinSnapshotData("", "", request.name(), request.ttlSeconds())),
-        () -> {
-          CollectionMeta collection =
-              catalog.requireCollection(request.database(), request.collection());
-          SnapshotMeta snapshot = SnapshotDdl.require(catalog, collection, request.name());
-          if (activePins(snapshot).size() >= MAX_PINS) {
-            throw DbException.withMessagePrefix(
-                ErrorCode.RESOURCE_INSUFFICIENT,
-                "snapshot " + snapshot.name() + " has " + MAX_PINS + " pins already");
-          }
-          long ttlMs = request.ttlSeconds() * 1000;
-          // Zero means that the pin never expires.
-          long untilMs = ttlMs == 0 ? 0 : clock.wallMs() + ttlMs;
-          return DdlPlan.change(
-              /* idCount= */ 1,
-              id -> {
-                List<Pin> pins = new ArrayList<>(activePins(snapshot));
-                pins.add(new Pin(id, untilMs));
-                return runner.route(new Message.PinSnapshot(collection.id(), snapshot.id(), pins));
-              });
-        });
+  DdlPlan pin(PinSnapshotData request) {
+    CollectionMeta collection = catalog.requireCollection(request.database(), request.collection());
+    SnapshotMeta snapshot = SnapshotDdl.require(catalog, collection, request.name());
+    if (activePins(snapshot).size() >= MAX_PINS) {
+      throw DbException.withMessagePrefix(
+          ErrorCode.RESOURCE_INSUFFICIENT,
+          "snapshot " + snapshot.name() + " has " + MAX_PINS + " pins already");
+    }
+    long ttlMs = request.ttlSeconds() * 1000;
+    // Zero means that the pin never expires.
+    long untilMs = ttlMs == 0 ? 0 : clock.wallMs() + ttlMs;
+    return DdlPlan.withNewId(id -> {
+      List<Pin> pins = new ArrayList<>(activePins(snapshot));
+      pins.add(new Pin(id, untilMs));
+      return new Message.PinSnapshot(collection.id(), snapshot.id(), pins);
+    });
   }
 
   /// Removes a pin. Succeeds if it does not exist.
@@ -86,16 +72,14 @@ final class SnapshotPinDdl {
     if (pinned == null) {
       return runner.noOpResponse(context);
     }
+    CollectionMeta former = pinned.collection();
+    DdlLocks locks =
+        _ -> DdlLocks.keysOf(Objects.requireNonNullElse(catalog.collection(former.id()), former));
     return runner.run(
         context,
         request,
-        _ -> {
-          CollectionMeta current = catalog.collection(pinned.collection().id());
-          CollectionMeta meta = current == null ? pinned.collection() : current;
-          return LockPattern.COLLECTION.of(meta.owner().databaseName(), meta.name());
-        },
-        DdlIdempotency.inCluster(MessageType.PIN_SNAPSHOT),
-        () -> checkUnpin(request.pinId()));
+        DdlScope.inCluster(MessageType.PIN_SNAPSHOT, locks),
+        _ -> checkUnpin(request.pinId()));
   }
 
   private DdlPlan checkUnpin(long pinId) {
@@ -105,7 +89,6 @@ final class SnapshotPinDdl {
     }
     List<Pin> remaining = activePins(snapshot).stream().filter(pin -> pin.id() != pinId).toList();
     return DdlPlan.change(
-        runner.route(
-            new Message.PinSnapshot(snapshot.collection().id(), snapshot.id(), remaining)));
+        new Message.PinSnapshot(snapshot.collection().id(), snapshot.id(), remaining));
   }
 }

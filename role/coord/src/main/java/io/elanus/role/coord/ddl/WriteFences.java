@@ -3,8 +3,6 @@ package io.elanus.role.coord.ddl;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.role.coord.catalog.Catalog;
-import io.elanus.wire.message.Message;
-import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.DdlResponse;
@@ -41,13 +39,7 @@ final class WriteFences {
       lift(fences.remove(key));
       return runner.noOpResponse(context);
     }
-    return runner.runOnCollection(
-        context,
-        request,
-        MessageType.ALTER_COLLECTION,
-        request.database(),
-        request.collection(),
-        () -> raise(context, key));
+    return runner.run(context, request, _ -> raise(context, key));
   }
 
   private DdlPlan raise(CallContext context, Key key) {
@@ -57,11 +49,8 @@ final class WriteFences {
     lift(fences.put(key, fence));
     var _ = fence.lifted().whenComplete((_, _) -> fences.remove(key, fence));
     CollectionSchema schema = meta.schema();
-    CollectionMeta after =
-        meta.withSchema(schema.nextVersion(schema.fields(), schema.structs(), schema.functions()));
-    return DdlPlan.change(
-        runner.route(
-            new Message.AlterCollection(after, meta.name(), /* schemaChanged= */ true), meta));
+    return DdlPlan.alterSchema(
+        meta, schema.nextVersion(schema.fields(), schema.structs(), schema.functions()));
   }
 
   private static void lift(@Nullable Fence fence) {
