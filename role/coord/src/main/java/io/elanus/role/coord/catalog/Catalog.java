@@ -30,6 +30,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// The in-memory copy of the catalog; [CatalogKeys] describes its stored form. Ack callbacks update
@@ -418,16 +419,14 @@ public final class Catalog implements CatalogView {
     databases.remove(name);
   }
 
-  private static long shardPartitionCountOf(CollectionMeta meta) {
-    return (long) meta.shards() * meta.partitions().size();
-  }
-
+  /// Adds a collection to the totals if `sign` is 1, and subtracts it if it is -1.
   @SuppressWarnings("NonAtomicVolatileUpdate") // There is a single writer.
-  private void addToTotals(CollectionMeta meta) {
-    collectionCount++;
-    shardPartitionCount += shardPartitionCountOf(meta);
-    shardPartitionCounts.add(meta.owner().databaseId(), shardPartitionCountOf(meta));
-    collectionCounts.merge(meta.owner().databaseId(), 1, Integer::sum);
+  private void count(CollectionMeta meta, int sign) {
+    long shardPartitions = (long) sign * meta.shards() * meta.partitions().size();
+    collectionCount += sign;
+    shardPartitionCount += shardPartitions;
+    shardPartitionCounts.add(meta.owner().databaseId(), shardPartitions);
+    collectionCounts.merge(meta.owner().databaseId(), sign, Integer::sum);
   }
 
   void putCollection(CollectionMeta meta) {
@@ -436,22 +435,14 @@ public final class Catalog implements CatalogView {
       return;
     }
     if (before != null) {
-      subtractFromTotals(before);
+      count(before, /* sign= */ -1);
     }
-    addToTotals(meta);
+    count(meta, /* sign= */ 1);
     Name name = nameOf(meta);
     names.put(name, meta.id());
     if (before != null && !nameOf(before).equals(name)) {
       names.remove(nameOf(before), meta.id());
     }
-  }
-
-  @SuppressWarnings("NonAtomicVolatileUpdate") // There is a single writer.
-  private void subtractFromTotals(CollectionMeta meta) {
-    collectionCount--;
-    shardPartitionCount -= shardPartitionCountOf(meta);
-    shardPartitionCounts.add(meta.owner().databaseId(), -shardPartitionCountOf(meta));
-    collectionCounts.merge(meta.owner().databaseId(), -1, Integer::sum);
   }
 
   private static Name nameOf(CollectionMeta meta) {
@@ -462,7 +453,7 @@ public final class Catalog implements CatalogView {
     CollectionId id = retention.collectionId();
     CollectionMeta before = collections.get(id);
     if (retained.putIfAbsent(id, retention) == null && before != null) {
-      subtractFromTotals(before);
+      count(before, /* sign= */ -1);
       names.remove(nameOf(before), id);
     }
     loads.remove(id);
@@ -471,14 +462,14 @@ public final class Catalog implements CatalogView {
   void undrop(CollectionMeta meta) {
     collections.put(meta.id(), meta);
     retained.remove(meta.id());
-    addToTotals(meta);
+    count(meta, /* sign= */ 1);
     names.put(nameOf(meta), meta.id());
   }
 
   void removeCollection(CollectionId id) {
     CollectionMeta before = collections.remove(id);
     if (retained.remove(id) == null && before != null) {
-      subtractFromTotals(before);
+      count(before, /* sign= */ -1);
       names.remove(nameOf(before), id);
     }
     indexes.remove(id);
@@ -497,10 +488,13 @@ public final class Catalog implements CatalogView {
     if (before != null) {
       unlinkAlias(before);
     }
-    List<String> updated = new ArrayList<>(aliasesOf(meta.collectionId()));
-    updated.add(meta.alias());
-    updated.sort(null);
-    aliasesOf.put(meta.collectionId(), List.copyOf(updated));
+    update(
+        aliasesOf,
+        meta.collectionId(),
+        list -> {
+          list.add(meta.alias());
+          list.sort(null);
+        });
     return before;
   }
 
@@ -512,50 +506,45 @@ public final class Catalog implements CatalogView {
   }
 
   private void unlinkAlias(AliasMeta meta) {
-    List<String> remaining = new ArrayList<>(aliasesOf(meta.collectionId()));
-    remaining.remove(meta.alias());
-    if (remaining.isEmpty()) {
-      aliasesOf.remove(meta.collectionId());
-    } else {
-      aliasesOf.put(meta.collectionId(), List.copyOf(remaining));
-    }
+    update(aliasesOf, meta.collectionId(), list -> list.remove(meta.alias()));
   }
 
   void putIndex(IndexMeta meta) {
-    List<IndexMeta> updated = new ArrayList<>(indexes(meta.collectionId()));
-    updated.removeIf(index -> index.id().equals(meta.id()) || index.name().equals(meta.name()));
-    updated.add(meta);
-    updated.sort(Comparator.comparing(IndexMeta::id));
-    indexes.put(meta.collectionId(), List.copyOf(updated));
+    update(
+        indexes,
+        meta.collectionId(),
+        list -> {
+          list.removeIf(index -> index.id().equals(meta.id()) || index.name().equals(meta.name()));
+          list.add(meta);
+          list.sort(Comparator.comparing(IndexMeta::id));
+        });
   }
 
   void removeIndex(CollectionId collection, IndexId id) {
-    List<IndexMeta> remaining = new ArrayList<>(indexes(collection));
-    remaining.removeIf(index -> index.id().equals(id));
-    if (remaining.isEmpty()) {
-      indexes.remove(collection);
-    } else {
-      indexes.put(collection, List.copyOf(remaining));
-    }
+    update(indexes, collection, list -> list.removeIf(index -> index.id().equals(id)));
   }
 
   void putSnapshot(SnapshotMeta meta) {
-    CollectionId collection = meta.collection().id();
-    List<SnapshotMeta> updated = new ArrayList<>(snapshots(collection));
-    updated.removeIf(snapshot -> snapshot.id() == meta.id());
-    updated.add(meta);
-    updated.sort(Comparator.comparingLong(SnapshotMeta::id));
-    snapshots.put(collection, List.copyOf(updated));
+    update(
+        snapshots,
+        meta.collection().id(),
+        list -> {
+          list.removeIf(snapshot -> snapshot.id() == meta.id());
+          list.add(meta);
+          list.sort(Comparator.comparingLong(SnapshotMeta::id));
+        });
   }
 
   void removeSnapshot(CollectionId collection, long id) {
-    List<SnapshotMeta> remaining = new ArrayList<>(snapshots(collection));
-    remaining.removeIf(snapshot -> snapshot.id() == id);
-    if (remaining.isEmpty()) {
-      snapshots.remove(collection);
-    } else {
-      snapshots.put(collection, List.copyOf(remaining));
-    }
+    update(snapshots, collection, list -> list.removeIf(snapshot -> snapshot.id() == id));
+  }
+
+  /// Replaces the immutable list of a collection by a changed copy, or removes it if that is empty.
+  private static <T> void update(
+      Map<CollectionId, List<T>> lists, CollectionId id, Consumer<List<T>> change) {
+    List<T> copy = new ArrayList<>(lists.getOrDefault(id, List.of()));
+    change.accept(copy);
+    lists.compute(id, (_, _) -> copy.isEmpty() ? null : List.copyOf(copy));
   }
 
   void putFileResource(FileResourceMeta meta) {
