@@ -2,7 +2,6 @@ package io.elanus.role.coord.broadcast;
 
 import io.elanus.base.id.BroadcastId;
 import io.elanus.base.id.MessageId;
-import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.context.FencedStore;
@@ -70,35 +69,23 @@ final class AckTracker {
       return confirmTerm();
     }
     if (!copy.appended && !position.equals(MessageId.NONE)) {
-      copy.position = position;
-      copy.tick = message.timeTick();
-      copy.appended = true;
+      copy.markAppended(position, message.timeTick());
     }
     copy.ackReceived = true;
     return persist(task, copy);
   }
 
+  /// Makes an acknowledgement count once it is durable. If that fails, the consumer retries.
   private CompletableFuture<Done> persist(BroadcastTask task, BroadcastTask.Copy copy) {
-    CompletableFuture<Done> response = new CompletableFuture<>();
-    store
+    return store
         .put(BroadcastTaskCodec.key(task.id()), BroadcastTaskCodec.encode(task, task.state()))
-        .whenCompleteAsync(
-            (_, failure) -> {
-              if (failure != null) {
-                response.completeExceptionally(Futures.unwrap(failure)); // The consumer retries.
-                return;
-              }
-              copy.acked = true;
-              response.complete(Done.INSTANCE);
-              onProgress.accept(task);
-            },
-            loop)
-        .whenComplete((_, rejected) -> {
-          if (rejected != null) {
-            response.completeExceptionally(Broadcaster.closedError().causedBy(rejected));
-          }
-        });
-    return response;
+        .thenCompose(_ -> loop.submit(() -> onPersisted(task, copy), Broadcaster::closedError));
+  }
+
+  private CompletableFuture<Done> onPersisted(BroadcastTask task, BroadcastTask.Copy copy) {
+    copy.acked = true;
+    onProgress.accept(task);
+    return CompletableFuture.completedFuture(Done.INSTANCE);
   }
 
   /// Responds to a redundant acknowledgement. The empty metadata store transaction fails on a

@@ -11,14 +11,13 @@ import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.StreamingService.AppendRequest;
-import io.elanus.wire.service.StreamingService.AppendResponse;
 import io.elanus.wire.service.StreamingService.AppendResult;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Gatherers;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -92,17 +91,17 @@ final class AppendScheduler {
   /// are redundant, so they are paced to stay out of the way of recovery. The newest go first,
   /// because the previous coordinator is most likely to have missed those.
   void forgetGradually(List<BroadcastTaskCodec.Tombstone> tombstones) {
-    if (stopped) {
-      return;
-    }
-    int older = Math.max(0, tombstones.size() - FORGET_BATCH);
-    for (BroadcastTaskCodec.Tombstone tombstone : tombstones.subList(older, tombstones.size())) {
+    Futures.forEach(
+        tombstones.reversed().stream().gather(Gatherers.windowFixed(FORGET_BATCH)).toList(),
+        batch -> stopped ? Futures.done() : forgetAndPause(batch));
+  }
+
+  private CompletableFuture<Void> forgetAndPause(List<BroadcastTaskCodec.Tombstone> batch) {
+    for (BroadcastTaskCodec.Tombstone tombstone : batch.reversed()) {
       forget(
           tombstone.id(), tombstone.copies().stream().map(AckedBroadcast.Copy::vchannel).toList());
     }
-    if (older > 0) {
-      scheduler.schedule(FORGET_INTERVAL, () -> forgetGradually(tombstones.subList(0, older)));
-    }
+    return scheduler.delay(FORGET_INTERVAL);
   }
 
   void stop() {
@@ -122,54 +121,33 @@ final class AppendScheduler {
     CallContext context =
         new CallContext(deadline, "broadcast-" + task.id())
             .withSpan(task.message().header().resumeTrace(deps.telemetry().tracer()));
-    int[] outstanding = {1}; // The extra count covers a task with nothing left to append.
-
-    for (BroadcastTask.Copy copy : task.copies()) {
-      if (copy.appended) {
-        continue;
-      }
-      outstanding[0]++;
-      scheduler
-          .withDeadline(deadline, Futures.call(() -> append(context, task, copy)))
-          .whenCompleteAsync(
-              (response, failure) -> {
-                recordResponse(task, copy, response, failure);
-                countDown(task, outstanding);
-              },
-              loop);
-    }
-    countDown(task, outstanding);
+    List<BroadcastTask.Copy> missing =
+        task.copies().stream().filter(copy -> !copy.appended).toList();
+    Futures.allOf(missing, copy -> append(context, task, copy)).thenRun(() -> onAttempted(task));
   }
 
-  private CompletableFuture<AppendResponse> append(
+  /// Appends one copy. The future completes on the loop once the outcome is recorded in `task`.
+  private CompletableFuture<Void> append(
       CallContext context, BroadcastTask task, BroadcastTask.Copy copy) {
-    return wal.append(
-        context,
-        new AppendRequest(
-            copy.vchannel, List.of(task.copyFor(copy.vchannel)), /* atomic= */ false));
+    AppendRequest request =
+        new AppendRequest(copy.vchannel, List.of(task.copyFor(copy.vchannel)), /* atomic= */ false);
+    return scheduler
+        .withDeadline(context.deadline(), Futures.call(() -> wal.append(context, request)))
+        .handleAsync(
+            (response, failure) -> {
+              if (failure == null) {
+                AppendResult result = response.results().getFirst();
+                copy.markAppended(result.id(), result.timeTick());
+              } else {
+                task.lastError = Futures.unwrap(failure);
+              }
+              return null;
+            },
+            loop);
   }
 
-  private static void recordResponse(
-      BroadcastTask task,
-      BroadcastTask.Copy copy,
-      @Nullable AppendResponse response,
-      @Nullable Throwable failure) {
-    if (response == null || failure != null) {
-      task.lastError = failure == null ? null : Futures.unwrap(failure);
-      return;
-    }
-    AppendResult result = response.results().getFirst();
-    copy.position = result.id();
-    copy.tick = result.timeTick();
-    copy.appended = true;
-  }
-
-  /// Counts one append of an attempt as finished. The last one frees the task's slot and either
-  /// reports the task as appended or schedules a retry.
-  private void countDown(BroadcastTask task, int[] outstanding) {
-    if (--outstanding[0] > 0) {
-      return;
-    }
+  /// Frees the task's slot, and either reports the task as appended or schedules a retry.
+  private void onAttempted(BroadcastTask task) {
     running--;
     if (stopped) {
       return;

@@ -74,6 +74,12 @@ final class BroadcastTask {
     Copy(VChannel vchannel) {
       this.vchannel = vchannel;
     }
+
+    void markAppended(MessageId appendedPosition, HybridTs appendedTick) {
+      position = appendedPosition;
+      tick = appendedTick;
+      appended = true;
+    }
   }
 
   private final WalMessage message;

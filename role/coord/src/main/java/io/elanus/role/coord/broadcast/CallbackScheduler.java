@@ -1,6 +1,5 @@
 package io.elanus.role.coord.broadcast;
 
-import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.RetryPolicy;
 import io.elanus.base.loop.Scheduler;
@@ -126,58 +125,28 @@ final class CallbackScheduler {
     started.forEach(this::run);
   }
 
-  /// Computes the callback's effect, commits it with the tombstone, and then publishes it.
+  /// Commits the callback's effect and then publishes it. A failure repeats only its own step.
   private void run(BroadcastTask task) {
-    if (stopped) {
-      return;
-    }
-    AckCallback.Effect effect;
-    CompletableFuture<Void> committed;
-    try {
-      effect = task.ignored ? AckCallback.Effect.none() : callbacks.apply(task.toAcked());
-      BroadcastTaskCodec.putTombstone(effect, task);
-      committed = store.commit(effect.bulkChanges(), effect.changes(), loop);
-    } catch (RuntimeException e) {
-      retryLater(task, e, () -> run(task));
-      return;
-    }
-    committed.whenCompleteAsync(
-        (_, failure) -> {
-          if (failure == null) {
-            task.transitionTo(BroadcastTask.State.TOMBSTONE);
-            publish(task, effect.afterDurable());
-          } else {
-            retryLater(task, Futures.unwrap(failure), () -> run(task));
-          }
-        },
-        loop);
+    retry(task, () -> commit(task))
+        .thenCompose(effect -> publish(task, effect))
+        .thenRun(() -> finish(task));
   }
 
-  /// Runs the in-memory part of a committed effect. A failure repeats only this part.
-  private void publish(BroadcastTask task, Supplier<CompletableFuture<Void>> afterDurable) {
-    if (stopped) {
-      return;
-    }
-    CompletableFuture<Void> published = Futures.call(afterDurable);
-    if (published.isDone() && !published.isCompletedExceptionally()) {
-      finish(task);
-      return;
-    }
-    published.whenCompleteAsync(
-        (_, failure) -> {
-          if (failure == null) {
-            finish(task);
-          } else {
-            retryLater(task, Futures.unwrap(failure), () -> publish(task, afterDurable));
-          }
-        },
-        loop);
+  /// Computes the callback's effect and commits it with the tombstone.
+  private CompletableFuture<AckCallback.Effect> commit(BroadcastTask task) {
+    AckCallback.Effect effect =
+        task.ignored ? AckCallback.Effect.none() : callbacks.apply(task.toAcked());
+    BroadcastTaskCodec.putTombstone(effect, task);
+    return store.commit(effect.bulkChanges(), effect.changes(), loop).thenApply(_ -> effect);
+  }
+
+  /// Runs the in-memory part of a committed effect.
+  private CompletableFuture<Void> publish(BroadcastTask task, AckCallback.Effect effect) {
+    task.transitionTo(BroadcastTask.State.TOMBSTONE);
+    return retry(task, effect.afterDurable());
   }
 
   private void finish(BroadcastTask task) {
-    if (stopped) {
-      return;
-    }
     task.callbackSpan.with("retries", task.callbackAttempts).end();
     ResourceLockTable.Request held = task.callbackKeys;
     onFinished.accept(task);
@@ -187,10 +156,14 @@ final class CallbackScheduler {
     startReady();
   }
 
-  private void retryLater(BroadcastTask task, @Nullable Throwable cause, Runnable retry) {
+  private <T> CompletableFuture<T> retry(BroadcastTask task, Supplier<CompletableFuture<T>> step) {
+    return scheduler.retryWhile(() -> !stopped, step, (cause, _) -> onFailure(task, cause));
+  }
+
+  private @Nullable Duration onFailure(BroadcastTask task, Throwable cause) {
     if (store.isDeposed()) {
       onDeposed.run();
-      return;
+      return null;
     }
     task.lastError = cause;
     Duration delay = BACKOFF.jitteredDelay(task.callbackAttempts, deps.rng());
@@ -204,6 +177,6 @@ final class CallbackScheduler {
           .setCause(cause)
           .log("ack callback failed, retrying");
     }
-    scheduler.schedule(delay, retry);
+    return delay;
   }
 }

@@ -9,7 +9,6 @@ import io.elanus.wire.message.MessageHeader;
 import io.elanus.wire.message.MessageType;
 import io.elanus.wire.message.WalMessage;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -74,7 +73,7 @@ final class IdempotencyIndex {
     BroadcastTask task = running.get(key);
     if (task != null) {
       return isSameRequest(task.message(), properties)
-          ? task.done.thenApply(_ -> duplicateResult(task.id(), task.positions(), task.message()))
+          ? task.done.thenApply(_ -> new BroadcastResult(task.id(), task.positions(), task.body()))
           : CompletableFuture.failedFuture(keyReused(properties));
     }
     BroadcastId id = tombstones.get(key);
@@ -100,7 +99,7 @@ final class IdempotencyIndex {
       if (!isSameRequest(message, properties)) {
         throw keyReused(properties);
       }
-      return duplicateResult(id, original.copies(), message);
+      return new BroadcastResult(id, original.copies(), message.body());
     }
     throw DbException.withMessageSuffix(
         ErrorCode.SERVICE_UNAVAILABLE,
@@ -117,11 +116,6 @@ final class IdempotencyIndex {
     return DbException.invalid(
         "idempotency key was used for another request before; use a new key for this one: "
             + properties.get(MessageHeader.IDEMPOTENCY_KEY));
-  }
-
-  private static BroadcastResult duplicateResult(
-      BroadcastId id, List<AckedBroadcast.Copy> copies, WalMessage original) {
-    return new BroadcastResult(id, copies, original.body());
   }
 
   void add(BroadcastTask task) {

@@ -79,7 +79,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
   private final LoadConfig config;
   private final Leadership leadership;
   private final TreeMap<CollectionId, CollectionLoad> loads = new TreeMap<>();
-  private Timers.@Nullable Cancellable check;
+  private Timers.Cancellable check = () -> {};
 
   /// A timestamp allocated when this coordinator started.
   private HybridTs startedTs = HybridTs.MAX;
@@ -150,13 +150,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
         }
       }
     }
-    scheduleCheck();
-  }
-
-  private void scheduleCheck() {
-    if (!closed) {
-      check = loop.schedule(config.checkInterval(), this::checkNodes);
-    }
+    check = loop.scheduler().every(config.checkInterval(), this::checkNodes);
   }
 
   /// Runs on any thread. Events that arrive while one is queued are handled together.
@@ -210,7 +204,6 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
       topology.queryNodes().forEach(this::findStrays);
     }
     topology.stoppingNodes().forEach(this::findStrays);
-    scheduleCheck();
   }
 
   /// Returns whether every delegator has a call in flight, whose outcome will cause a step anyway.
@@ -314,9 +307,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
   public void close() {
     loop.post(() -> {
       closed = true;
-      if (check != null) {
-        check.cancel();
-      }
+      check.cancel();
       loads.values().forEach(CollectionLoad::stop);
       loads.clear();
     });

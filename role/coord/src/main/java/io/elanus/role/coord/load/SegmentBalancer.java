@@ -47,6 +47,10 @@ final class SegmentBalancer {
     boolean isFinished() {
       return isSuperseded() || load.isServed(replica, placed);
     }
+
+    boolean hasLostTarget() {
+      return !replica.nodes().contains(placed.node());
+    }
   }
 
   private final LoadContext context;
@@ -151,9 +155,7 @@ final class SegmentBalancer {
       replica.suspendBalancing(context.loop.nanoTime() + MANUAL_SUSPENSION.toNanos());
       load.step();
     }
-    CompletableFuture<Done> result = new CompletableFuture<>();
-    await(call, moves, result);
-    return result;
+    return await(call, moves);
   }
 
   private static List<Placed> requested(
@@ -171,26 +173,40 @@ final class SegmentBalancer {
     return placed.stream().filter(p -> named.isEmpty() || named.contains(p.segment())).toList();
   }
 
-  private void await(CallContext call, List<Move> moves, CompletableFuture<Done> result) {
-    for (Move move : moves) {
-      if (move.load.isReleasing()) {
-        result.completeExceptionally(
-            DbException.withFields(ErrorCode.COLLECTION_NOT_LOADED, "collection", move.load.id()));
-      } else if (!move.replica.nodes().contains(move.placed.node())) {
-        result.completeExceptionally(
-            nodeNotFound(move.placed.node(), "destination node left the replica"));
-      }
+  private CompletableFuture<Done> await(CallContext call, List<Move> moves) {
+    return context
+        .loop
+        .scheduler()
+        .poll(
+            POLL_INTERVAL,
+            () -> haveEnded(moves),
+            () -> call.cancellation().isCancelled() || isOverdue(moves.getFirst()))
+        .thenApply(_ -> outcomeOf(moves));
+  }
+
+  /// Returns whether a move has become impossible or all are finished, and removes finished ones.
+  private static boolean haveEnded(List<Move> moves) {
+    if (moves.stream().anyMatch(move -> move.load.isReleasing() || move.hasLostTarget())) {
+      return true;
     }
     moves.removeIf(Move::isFinished);
-    if (result.isDone() || moves.isEmpty()) {
-      result.complete(Done.INSTANCE);
-    } else if (call.cancellation().isCancelled() || isOverdue(moves.getFirst())) {
-      result.completeExceptionally(
-          DbException.withMessageSuffix(
-              ErrorCode.DEADLINE_EXCEEDED, moves.size() + " segments are still being moved"));
-    } else {
-      context.loop.schedule(POLL_INTERVAL, () -> await(call, moves, result));
+    return moves.isEmpty();
+  }
+
+  private static Done outcomeOf(List<Move> remaining) {
+    for (Move move : remaining) {
+      if (move.load.isReleasing()) {
+        throw DbException.withFields(ErrorCode.COLLECTION_NOT_LOADED, "collection", move.load.id());
+      }
+      if (move.hasLostTarget()) {
+        throw nodeNotFound(move.placed.node(), "destination node left the replica");
+      }
     }
+    if (!remaining.isEmpty()) {
+      throw DbException.withMessageSuffix(
+          ErrorCode.DEADLINE_EXCEEDED, remaining.size() + " segments are still being moved");
+    }
+    return Done.INSTANCE;
   }
 
   private static DbException nodeNotFound(NodeId node, String reason) {

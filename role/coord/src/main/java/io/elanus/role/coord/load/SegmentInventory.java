@@ -2,6 +2,7 @@ package io.elanus.role.coord.load;
 
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.loop.RetryPolicy;
 import io.elanus.wire.service.QueryNodeService.HeldSegment;
 import io.elanus.wire.service.QueryNodeService.ListHeldSegments;
 import io.elanus.wire.service.QueryNodeService.SegmentState;
@@ -14,7 +15,9 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -82,20 +85,25 @@ final class SegmentInventory {
   }
 
   private void survey(NodeId id, long untilNanos) {
-    long remainingNanos = untilNanos - context.loop.nanoTime();
-    if (remainingNanos <= 0 || !nodes.containsKey(id)) {
-      onSurveyed(id);
-      return;
-    }
-    list(
-        id,
-        Duration.ofNanos(remainingNanos),
-        /* withState= */ true,
-        held -> {
-          recordStates(id, held);
+    Supplier<Duration> remaining =
+        () -> Duration.ofNanos(Math.max(0, untilNanos - context.loop.nanoTime()));
+    RetryPolicy policy =
+        (_, _) ->
+            nodes.containsKey(id) && remaining.get().compareTo(SURVEY_RETRY_DELAY) > 0
+                ? SURVEY_RETRY_DELAY
+                : null;
+    context.loop.finish(
+        context
+            .loop
+            .scheduler()
+            .retry(() -> list(id, remaining.get(), /* withState= */ true), policy),
+        (held, error) -> {
+          if (error == null) {
+            onListed(id, held);
+            recordStates(id, held);
+          }
           onSurveyed(id);
-        },
-        () -> context.loop.schedule(SURVEY_RETRY_DELAY, () -> survey(id, untilNanos)));
+        });
   }
 
   private void recordStates(NodeId id, List<HeldSegment> held) {
@@ -158,9 +166,9 @@ final class SegmentInventory {
         });
   }
 
-  /// Passes a node's segments to `onListed` so that it can look for strays. Does nothing if the
-  /// node fails to respond, is being asked already, or is too new and not stopping.
-  void listForStrays(NodeId id, Duration timeout, Consumer<List<HeldSegment>> onListed) {
+  /// Passes a node's segments to `findStrays`. Does nothing if the node fails to respond, is being
+  /// asked already, or is too new and not stopping.
+  void listForStrays(NodeId id, Duration timeout, Consumer<List<HeldSegment>> findStrays) {
     Node node = nodes.get(id);
     if (node == null
         || node.isListing
@@ -169,46 +177,38 @@ final class SegmentInventory {
       return;
     }
     node.isListing = true;
-    list(
-        id,
-        timeout,
-        /* withState= */ false,
-        held -> {
-          node.states.clear(); // Copies that are still unclaimed may be released as strays.
-          node.isListing = false;
-          onListed.accept(held);
-        },
-        () -> node.isListing = false);
-  }
-
-  private void list(
-      NodeId id,
-      Duration timeout,
-      boolean withState,
-      Consumer<List<HeldSegment>> onListed,
-      Runnable onFailure) {
-    ListHeldSegments request = new ListHeldSegments(context.epoch, withState);
     context.loop.finish(
-        context.loop.rpc(
-            "segments of node " + id,
-            timeout,
-            call -> context.queryNodes.node(id).segments(call, request)),
+        list(id, timeout, /* withState= */ false),
         (held, error) -> {
+          node.isListing = false;
           if (error == null) {
-            record(id, held.segments().stream().map(HeldSegment::id).toList());
-            held.segments().stream()
-                .filter(HeldSegment::suspect)
-                .collect(
-                    Collectors.groupingBy(
-                        each -> each.location().collectionId(),
-                        TreeMap::new,
-                        Collectors.mapping(HeldSegment::id, Collectors.toSet())))
-                .forEach(context.dataCoord.scrubber()::suspect);
-            onListed.accept(held.segments());
-          } else {
-            onFailure.run();
+            onListed(id, held);
+            node.states.clear(); // Copies that are still unclaimed may be released as strays.
+            findStrays.accept(held);
           }
         });
+  }
+
+  private CompletableFuture<List<HeldSegment>> list(
+      NodeId id, Duration timeout, boolean withState) {
+    ListHeldSegments request = new ListHeldSegments(context.epoch, withState);
+    return context.loop.rpc(
+        "segments of node " + id,
+        timeout,
+        call ->
+            context.queryNodes.node(id).segments(call, request).thenApply(held -> held.segments()));
+  }
+
+  private void onListed(NodeId id, List<HeldSegment> held) {
+    record(id, held.stream().map(HeldSegment::id).toList());
+    held.stream()
+        .filter(HeldSegment::suspect)
+        .collect(
+            Collectors.groupingBy(
+                each -> each.location().collectionId(),
+                TreeMap::new,
+                Collectors.mapping(HeldSegment::id, Collectors.toSet())))
+        .forEach(context.dataCoord.scrubber()::suspect);
   }
 
   private void record(NodeId id, List<SegmentId> segments) {

@@ -1,6 +1,5 @@
 package io.elanus.role.coord.replication;
 
-import io.elanus.base.error.DbException;
 import io.elanus.base.id.BroadcastId;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.time.HybridTs;
@@ -10,8 +9,8 @@ import java.util.LinkedHashSet;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /// Holds a broadcast back from a secondary until the files that it refers to are there, or while
 /// the secondary captures a sync point that precedes it. Uploads continue across reconnects.
@@ -22,8 +21,7 @@ final class BroadcastGate {
   private static final int MAX_REMEMBERED = 256;
 
   private final FileShipper shipper;
-  private final Runnable onOpened;
-  private final Consumer<DbException> onFailed;
+  private final Consumer<CompletableFuture<?>> resumeAfter;
   private final Set<BroadcastId> preparing = new TreeSet<>();
   private final LinkedHashSet<BroadcastId> prepared = new LinkedHashSet<>();
   private long heldSyncPoint;
@@ -31,10 +29,10 @@ final class BroadcastGate {
   /// The tick of a copy of the held sync point, once one has been read.
   private HybridTs syncPointTick = HybridTs.MAX;
 
-  BroadcastGate(FileShipper shipper, Runnable onOpened, Consumer<DbException> onFailed) {
+  /// Creates a gate that passes to `resumeAfter` each future whose success admits more broadcasts.
+  BroadcastGate(FileShipper shipper, Consumer<CompletableFuture<?>> resumeAfter) {
     this.shipper = shipper;
-    this.onOpened = onOpened;
-    this.onFailed = onFailed;
+    this.resumeAfter = resumeAfter;
   }
 
   boolean isPreparing() {
@@ -50,7 +48,7 @@ final class BroadcastGate {
 
   void release() {
     holdAfter(0);
-    onOpened.run();
+    resumeAfter.accept(Futures.done());
   }
 
   /// Returns whether `copy` may be sent, and starts its uploads if necessary. All earlier
@@ -69,21 +67,19 @@ final class BroadcastGate {
       return true;
     }
     if (preparing.add(id)) {
-      shipper.prepare(body).whenComplete((_, failure) -> onPrepared(id, failure));
+      resumeAfter.accept(
+          shipper
+              .prepare(body)
+              .whenComplete((_, _) -> preparing.remove(id))
+              .thenRun(() -> remember(id)));
     }
     return false;
   }
 
-  private void onPrepared(BroadcastId id, @Nullable Throwable failure) {
-    preparing.remove(id);
-    if (failure != null) {
-      onFailed.accept(Futures.errorOf(failure));
-      return;
-    }
+  private void remember(BroadcastId id) {
     prepared.add(id);
     if (prepared.size() > MAX_REMEMBERED) {
       prepared.removeFirst();
     }
-    onOpened.run();
   }
 }

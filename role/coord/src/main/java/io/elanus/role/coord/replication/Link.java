@@ -15,7 +15,6 @@ import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.meta.ReplicationState.Target;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.ReplicationRequest.Describe;
 import io.elanus.wire.service.ReplicationRequest.Heartbeat;
 import io.elanus.wire.service.ReplicationResponse.ChannelLag;
 import io.elanus.wire.service.ReplicationResponse.ClusterState;
@@ -264,7 +263,7 @@ final class Link implements LogSession.Owner {
     follow(List.of());
     FileShipper shipper =
         new FileShipper(deps, epochWork, peer, mapping(), epoch, this::onTransferRetried);
-    gate = new BroadcastGate(shipper, this::step, this::onPreparationFailed);
+    gate = new BroadcastGate(shipper, this::stepAfter);
     return shipper;
   }
 
@@ -304,7 +303,7 @@ final class Link implements LogSession.Owner {
       end(DRAINED);
       return;
     }
-    describe(peer)
+    deps.call(lifetime, HEARTBEAT_TIMEOUT, peer::describe)
         .thenAccept(this::onDescribed)
         .whenComplete((_, failure) -> {
           if (failure != null) {
@@ -369,7 +368,7 @@ final class Link implements LogSession.Owner {
 
   private CompletableFuture<Boolean> fenceIfPromoted() {
     PeerClient probe = new PeerClient(deps, target.cluster(), deps.state().config());
-    return describe(probe)
+    return deps.call(lifetime, HEARTBEAT_TIMEOUT, probe::describe)
         .whenComplete((_, _) -> probe.close())
         .thenApply(remote -> {
           if (needsFence(remote)) {
@@ -377,13 +376,6 @@ final class Link implements LogSession.Owner {
           }
           return superseded;
         });
-  }
-
-  private CompletableFuture<ClusterState> describe(PeerClient client) {
-    return deps.call(
-        lifetime,
-        HEARTBEAT_TIMEOUT,
-        context -> client.call(context, new Describe(), ClusterState.class));
   }
 
   /// Makes this cluster reject writes, also after a restart, before the link reports the promotion.
@@ -650,10 +642,14 @@ final class Link implements LogSession.Owner {
     }
   }
 
-  private void onPreparationFailed(DbException error) {
-    if (session != null) {
-      onFailed(error);
-    }
+  private void stepAfter(CompletableFuture<?> preparation) {
+    preparation.whenComplete((_, failure) -> {
+      if (failure == null) {
+        step();
+      } else if (session != null) {
+        onFailed(Futures.errorOf(failure));
+      }
+    });
   }
 
   // Events of the session.

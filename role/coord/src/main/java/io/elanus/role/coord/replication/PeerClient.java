@@ -10,8 +10,10 @@ import io.elanus.wire.meta.ReplicateConfig.Connection;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReplicationConnector;
 import io.elanus.wire.service.ReplicationRequest;
+import io.elanus.wire.service.ReplicationRequest.Describe;
 import io.elanus.wire.service.ReplicationResponse;
 import io.elanus.wire.service.ReplicationResponse.Accepted;
+import io.elanus.wire.service.ReplicationResponse.ClusterState;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -72,6 +74,10 @@ final class PeerClient implements AutoCloseable {
 
   CompletableFuture<Accepted> send(CallContext context, ReplicationRequest request) {
     return call(context, request, Accepted.class);
+  }
+
+  CompletableFuture<ClusterState> describe(CallContext context) {
+    return call(context, new Describe(), ClusterState.class);
   }
 
   <R extends ReplicationResponse> CompletableFuture<R> call(

@@ -10,7 +10,6 @@ import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.meta.ReplicateConfig.Cluster;
 import io.elanus.wire.meta.ReplicationState;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.ReplicationRequest.Describe;
 import io.elanus.wire.service.ReplicationResponse.ClusterState;
 import io.elanus.wire.service.ReplicationResponse.LinkState;
 import io.elanus.wire.service.ReplicationResponse.LinkStatus;
@@ -81,10 +80,7 @@ public final class TopologyChecks {
   private CompletableFuture<Optional<String>> versionObstacle(Cluster target) {
     PeerClient peer = new PeerClient(deps, target, deps.state().config());
     return deps.loop()
-        .rpc(
-            "a replication call",
-            DESCRIBE_TIMEOUT,
-            context -> peer.call(context, new Describe(), ClusterState.class))
+        .rpc("a replication call", DESCRIBE_TIMEOUT, peer::describe)
         .handle((remote, failure) -> {
           peer.close();
           return Optional.ofNullable(
@@ -125,10 +121,7 @@ public final class TopologyChecks {
   /// accessible.
   CompletableFuture<ClusterState> describe(
       CallContext caller, PeerClient peer, Cluster target, ReplicateConfig topology) {
-    return deps.call(
-            caller,
-            DESCRIBE_TIMEOUT,
-            context -> peer.call(context, new Describe(), ClusterState.class))
+    return deps.call(caller, DESCRIBE_TIMEOUT, peer::describe)
         .exceptionallyCompose(failure ->
             CompletableFuture.failedFuture(
                 DbException.invalid(

@@ -3,13 +3,13 @@ package io.elanus.role.coord.tso;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
-import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Scheduler;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.role.coord.context.FencedStore;
 import io.elanus.wire.status.WireStatus;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -46,9 +46,6 @@ final class PersistedBound {
 
   @GuardedBy("lock")
   private boolean writing;
-
-  @GuardedBy("lock")
-  private int failures;
 
   /// Fails with the next failed write of a lasting fault, and never completes normally.
   @GuardedBy("lock")
@@ -105,31 +102,27 @@ final class PersistedBound {
     }
   }
 
-  /// Persists a bound that satisfies all current waiters, plus headroom.
+  /// Writes until an attempt succeeds. Must only be called if there are waiters.
   private void write() {
-    long target;
-    synchronized (lock) {
-      if (waiting.isEmpty()) {
-        writing = false;
-        return;
-      }
-      target = Math.max(waiting.lastKey(), boundFor.applyAsLong(waiting.lastKey()));
-    }
-    store
-        .put(key, Long.toString(target).getBytes(StandardCharsets.UTF_8))
-        .whenComplete((_, failure) -> onWritten(target, failure));
+    scheduler.retry(this::tryWrite, this::onWriteFailed).thenAccept(this::onWritten);
   }
 
-  private void onWritten(long target, @Nullable Throwable failure) {
-    if (failure != null) {
-      onWriteFailed(Futures.unwrap(failure));
-      return;
+  /// Persists and returns a bound that satisfies all current waiters, plus headroom.
+  private CompletableFuture<Long> tryWrite() {
+    long target;
+    synchronized (lock) {
+      target = Math.max(waiting.lastKey(), boundFor.applyAsLong(waiting.lastKey()));
     }
+    return store
+        .put(key, Long.toString(target).getBytes(StandardCharsets.UTF_8))
+        .thenApply(_ -> target);
+  }
+
+  private void onWritten(long target) {
     Map<Long, CompletableFuture<Void>> reached;
     boolean more;
     synchronized (lock) {
       bound = target;
-      failures = 0;
       Map<Long, CompletableFuture<Void>> head = waiting.headMap(target, true);
       reached = new TreeMap<>(head);
       head.clear();
@@ -142,34 +135,35 @@ final class PersistedBound {
     }
   }
 
-  private void onWriteFailed(Throwable cause) {
-    Map<Long, CompletableFuture<Void>> abandoned = new TreeMap<>();
-    int attempt;
-    CompletableFuture<Void> impatient = null;
-    synchronized (lock) {
-      attempt = failures++;
-      if (store.isDeposed()) {
-        abandoned.putAll(waiting);
-        waiting.clear();
-        writing = false;
-      } else if (attempt >= PATIENT_RETRIES) {
+  private @Nullable Duration onWriteFailed(Throwable cause, int retries) {
+    if (store.isDeposed()) {
+      abandon(
+          DbException.withMessageSuffix(ErrorCode.SERVICE_NOT_READY, "coordinator deposed")
+              .causedBy(cause));
+      return null;
+    }
+    if (retries >= PATIENT_RETRIES) {
+      CompletableFuture<Void> impatient;
+      synchronized (lock) {
         impatient = nextFailure;
         nextFailure = new CompletableFuture<>();
       }
-    }
-    if (impatient != null) {
       impatient.completeExceptionally(WireStatus.classify(cause).asRetriable());
     }
-    DbException deposed =
-        DbException.withMessageSuffix(ErrorCode.SERVICE_NOT_READY, "coordinator deposed")
-            .causedBy(cause);
-    abandoned.values().forEach(future -> future.completeExceptionally(deposed));
-    if (abandoned.isEmpty()) {
-      log.atWarn()
-          .addKeyValue("key", key)
-          .setCause(cause)
-          .log("failed to persist allocation bound, retrying");
-      scheduler.schedule(BACKOFF.delay(attempt), this::write);
+    log.atWarn()
+        .addKeyValue("key", key)
+        .setCause(cause)
+        .log("failed to persist allocation bound, retrying");
+    return BACKOFF.delay(retries);
+  }
+
+  private void abandon(DbException error) {
+    List<CompletableFuture<Void>> abandoned;
+    synchronized (lock) {
+      abandoned = List.copyOf(waiting.values());
+      waiting.clear();
+      writing = false;
     }
+    abandoned.forEach(future -> future.completeExceptionally(error));
   }
 }
