@@ -117,7 +117,8 @@ public final class FilterCompiler {
       case Expr.Exists e -> json(e.field(), new JsonPredicates.Exists());
       case Expr.Contains e -> json(e.field(), new JsonPredicates.Contains(e.mode(), e.values()));
       case Expr.Match e -> new StructMatchNode(e.mode(), e.threshold(), elements(e));
-      case Expr.ArrayPredicate(Expr inner) -> ArrayNodes.of(slot(arrayOf(inner)), inner, negated);
+      case Expr.ArrayPredicate(Expr inner) ->
+          ArrayNodes.of(slot(((Expr.FieldPredicate) inner).field()), inner, negated);
       case Expr.TimestampCompare e ->
           new TimestampNode(slot(e.field()), e.shift(), e.op(), e.instantMicros());
       case Expr.Spatial e -> new SpatialNode(slot(e.field()), e);
@@ -159,20 +160,6 @@ public final class FilterCompiler {
         FieldSchema.Flags.NONE,
         element.typeParams(),
         /* defaultValue= */ null);
-  }
-
-  private static FieldRef arrayOf(Expr inner) {
-    return switch (inner) {
-      case Expr.Compare e -> e.field();
-      case Expr.Arithmetic e -> e.field();
-      case Expr.ArrayLength e -> e.field();
-      case Expr.Range e -> e.field();
-      case Expr.In e -> e.field();
-      case Expr.Like e -> e.field();
-      case Expr.Regex e -> e.field();
-      case Expr.Contains e -> e.field();
-      default -> throw new IllegalStateException("not an array predicate: " + inner);
-    };
   }
 
   private FilterNode json(FieldRef field, JsonPathReader.ValuePredicate predicate) {

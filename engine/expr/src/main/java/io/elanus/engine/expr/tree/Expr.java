@@ -11,6 +11,11 @@ public sealed interface Expr {
   Expr TRUE = new Constant(true);
   Expr FALSE = new Constant(false);
 
+  /// A leaf that reads exactly one field.
+  sealed interface FieldPredicate extends Expr {
+    FieldRef field();
+  }
+
   /// True or false for every row.
   record Constant(boolean value) implements Expr {}
 
@@ -32,44 +37,44 @@ public sealed interface Expr {
   record Not(Expr operand) implements Expr {}
 
   /// `field op value`. A bare BOOL field is parsed as `field == true`.
-  record Compare(FieldRef field, CompareOp op, Value value) implements Expr {}
+  record Compare(FieldRef field, CompareOp op, Value value) implements FieldPredicate {}
 
   /// `left op right`, a comparison of two fields.
   record CompareFields(FieldRef left, CompareOp op, FieldRef right) implements Expr {}
 
   /// `(field arith operand) op value`.
   record Arithmetic(FieldRef field, ArithOp arith, Value operand, CompareOp op, Value value)
-      implements Expr {}
+      implements FieldPredicate {}
 
   /// `array_length(field) op value`.
-  record ArrayLength(FieldRef field, CompareOp op, Value value) implements Expr {}
+  record ArrayLength(FieldRef field, CompareOp op, Value value) implements FieldPredicate {}
 
   /// `lower < field < upper`, with each bound inclusive or exclusive.
   record Range(
       FieldRef field, Value lower, boolean lowerIncluded, Value upper, boolean upperIncluded)
-      implements Expr {}
+      implements FieldPredicate {}
 
   /// `field in [values]`; `not in` is a [Not] around it.
-  record In(FieldRef field, List<Value> values) implements Expr {
+  record In(FieldRef field, List<Value> values) implements FieldPredicate {
     public In {
       values = List.copyOf(values);
     }
   }
 
   /// `field like pattern`, or `starts_with(field, prefix)`.
-  record Like(FieldRef field, LikePattern pattern) implements Expr {}
+  record Like(FieldRef field, LikePattern pattern) implements FieldPredicate {}
 
   /// `field =~ pattern`; `!~` is a [Not] around it.
-  record Regex(FieldRef field, RegexPattern pattern) implements Expr {}
+  record Regex(FieldRef field, RegexPattern pattern) implements FieldPredicate {}
 
   /// `field is null`, or `is not null` when `negated`; never unknown.
-  record IsNull(FieldRef field, boolean negated) implements Expr {}
+  record IsNull(FieldRef field, boolean negated) implements FieldPredicate {}
 
   /// `exists json["key"]`; never unknown.
-  record Exists(FieldRef field) implements Expr {}
+  record Exists(FieldRef field) implements FieldPredicate {}
 
   /// `json_contains(field, value)` and its `_all`, `_any` forms.
-  record Contains(FieldRef field, ContainsMode mode, List<Value> values) implements Expr {
+  record Contains(FieldRef field, ContainsMode mode, List<Value> values) implements FieldPredicate {
     public Contains {
       values = List.copyOf(values);
     }
@@ -85,13 +90,14 @@ public sealed interface Expr {
   record Match(String struct, MatchMode mode, long threshold, Expr predicate) implements Expr {}
 
   /// `text_match(field, query, minimum_should_match=N)`.
-  record TextMatch(FieldRef field, String query, int minimumShouldMatch) implements Expr {}
+  record TextMatch(FieldRef field, String query, int minimumShouldMatch)
+      implements FieldPredicate {}
 
   /// `text_match_fuzzy(field, query, max_edit_distance=N)` with 1 or 2 edits.
-  record FuzzyMatch(FieldRef field, String query, int maxEdits) implements Expr {}
+  record FuzzyMatch(FieldRef field, String query, int maxEdits) implements FieldPredicate {}
 
   /// `phrase_match(field, query, slop)`.
-  record PhraseMatch(FieldRef field, String query, long slop) implements Expr {}
+  record PhraseMatch(FieldRef field, String query, long slop) implements FieldPredicate {}
 
   /// `predicate and random_sample(factor)`. Occurs only as the root. A null predicate samples all
   /// rows.
@@ -102,10 +108,11 @@ public sealed interface Expr {
   /// @param function the lowercase function name
   /// @param wkt the second geometry; empty for `st_isvalid`
   /// @param distance the radius in meters; used only by `st_dwithin`
-  record Spatial(FieldRef field, String function, String wkt, double distance) implements Expr {}
+  record Spatial(FieldRef field, String function, String wkt, double distance)
+      implements FieldPredicate {}
 
   /// `field + shift op instant` on a TIMESTAMPTZ field. A comparison without a shift is a [Compare]
   /// on epoch microseconds.
   record TimestampCompare(FieldRef field, TimeShift shift, CompareOp op, long instantMicros)
-      implements Expr {}
+      implements FieldPredicate {}
 }

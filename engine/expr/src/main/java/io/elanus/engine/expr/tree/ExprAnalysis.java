@@ -40,28 +40,14 @@ public final class ExprAnalysis {
         ids.add(e.left().id());
         ids.add(e.right().id());
       }
-      case Expr.Compare e -> ids.add(e.field().id());
-      case Expr.Arithmetic e -> ids.add(e.field().id());
-      case Expr.ArrayLength e -> ids.add(e.field().id());
-      case Expr.Range e -> ids.add(e.field().id());
-      case Expr.In e -> ids.add(e.field().id());
-      case Expr.Like e -> ids.add(e.field().id());
-      case Expr.Regex e -> ids.add(e.field().id());
-      case Expr.IsNull e -> ids.add(e.field().id());
-      case Expr.Exists e -> ids.add(e.field().id());
-      case Expr.Contains e -> ids.add(e.field().id());
+      case Expr.FieldPredicate e -> ids.add(e.field().id());
       case Expr.ArrayPredicate(Expr inner) -> collectFields(inner, ids);
       case Expr.Match e -> collectFields(e.predicate(), ids);
-      case Expr.TextMatch e -> ids.add(e.field().id());
-      case Expr.FuzzyMatch e -> ids.add(e.field().id());
-      case Expr.PhraseMatch e -> ids.add(e.field().id());
       case Expr.RandomSample(Expr predicate, double _) -> {
         if (predicate != null) {
           collectFields(predicate, ids);
         }
       }
-      case Expr.Spatial e -> ids.add(e.field().id());
-      case Expr.TimestampCompare e -> ids.add(e.field().id());
     }
   }
 
@@ -84,24 +70,7 @@ public final class ExprAnalysis {
       case Expr.Match e -> unsupported(e.predicate());
       case Expr.RandomSample(Expr predicate, double _) ->
           predicate == null ? null : unsupported(predicate);
-      case Expr.Constant _,
-          Expr.Compare _,
-          Expr.CompareFields _,
-          Expr.Arithmetic _,
-          Expr.ArrayLength _,
-          Expr.Range _,
-          Expr.In _,
-          Expr.Like _,
-          Expr.Regex _,
-          Expr.IsNull _,
-          Expr.Exists _,
-          Expr.Contains _,
-          Expr.Spatial _,
-          Expr.TextMatch _,
-          Expr.FuzzyMatch _,
-          Expr.PhraseMatch _,
-          Expr.TimestampCompare _ ->
-          null;
+      case Expr.Constant _, Expr.FieldPredicate _, Expr.CompareFields _ -> null;
     };
   }
 
@@ -198,29 +167,7 @@ public final class ExprAnalysis {
         }
         yield key;
       }
-      case Expr.Constant _,
-          Expr.And _,
-          Expr.Not _,
-          Expr.Compare _,
-          Expr.CompareFields _,
-          Expr.Arithmetic _,
-          Expr.ArrayLength _,
-          Expr.Range _,
-          Expr.In _,
-          Expr.Like _,
-          Expr.Regex _,
-          Expr.IsNull _,
-          Expr.Exists _,
-          Expr.Contains _,
-          Expr.ArrayPredicate _,
-          Expr.Match _,
-          Expr.TextMatch _,
-          Expr.FuzzyMatch _,
-          Expr.PhraseMatch _,
-          Expr.RandomSample _,
-          Expr.Spatial _,
-          Expr.TimestampCompare _ ->
-          null;
+      default -> null;
     };
   }
 
@@ -257,27 +204,7 @@ public final class ExprAnalysis {
       }
       case Expr.RandomSample(Expr predicate, double _) ->
           predicate == null ? null : allowedValues(predicate, id);
-      case Expr.Constant _,
-          Expr.Not _,
-          Expr.Compare _,
-          Expr.CompareFields _,
-          Expr.Arithmetic _,
-          Expr.ArrayLength _,
-          Expr.Range _,
-          Expr.In _,
-          Expr.Like _,
-          Expr.Regex _,
-          Expr.IsNull _,
-          Expr.Exists _,
-          Expr.Contains _,
-          Expr.ArrayPredicate _,
-          Expr.Match _,
-          Expr.TextMatch _,
-          Expr.FuzzyMatch _,
-          Expr.PhraseMatch _,
-          Expr.Spatial _,
-          Expr.TimestampCompare _ ->
-          null;
+      default -> null;
     };
   }
 
