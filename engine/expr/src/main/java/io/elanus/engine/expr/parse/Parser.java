@@ -142,41 +142,7 @@ final class Parser {
       case STAR, SLASH, PERCENT -> PRODUCT;
       case POWER -> POWER;
       case LIKE, REGEX, NOT_REGEX -> LIKE;
-      case END,
-          INTEGER,
-          FLOATING,
-          STRING,
-          BOOLEAN,
-          IDENTIFIER,
-          META,
-          PATH,
-          MEMBER,
-          ELEMENT,
-          LPAREN,
-          RPAREN,
-          LBRACKET,
-          RBRACKET,
-          LBRACE,
-          RBRACE,
-          COMMA,
-          ASSIGN,
-          BIT_NOT,
-          EXISTS,
-          IS_NULL,
-          IS_NOT_NULL,
-          ISO,
-          INTERVAL,
-          MINIMUM_SHOULD_MATCH,
-          TEXT_MATCH,
-          FUZZY_MATCH,
-          PHRASE_MATCH,
-          RANDOM_SAMPLE,
-          CONTAINS,
-          CONTAINS_ALL,
-          CONTAINS_ANY,
-          ARRAY_LENGTH,
-          SPATIAL ->
-          0;
+      default -> 0;
     };
   }
 
@@ -473,36 +439,7 @@ final class Parser {
           functions.call();
       case ISO -> functions.timestampLiteralFirst();
       case END -> throw tokens.failure(position, "mismatched input '<EOF>' expecting an operand");
-      case RPAREN,
-          RBRACKET,
-          RBRACE,
-          COMMA,
-          ASSIGN,
-          LT,
-          LE,
-          GT,
-          GE,
-          EQ,
-          NE,
-          STAR,
-          SLASH,
-          PERCENT,
-          POWER,
-          SHIFT_LEFT,
-          SHIFT_RIGHT,
-          BIT_AND,
-          BIT_OR,
-          BIT_XOR,
-          AND,
-          OR,
-          IN,
-          LIKE,
-          REGEX,
-          NOT_REGEX,
-          IS_NULL,
-          IS_NOT_NULL,
-          INTERVAL,
-          MINIMUM_SHOULD_MATCH ->
+      default ->
           throw tokens.failure(from, "no viable alternative at input '" + tokens.text(from) + "'");
     };
   }
