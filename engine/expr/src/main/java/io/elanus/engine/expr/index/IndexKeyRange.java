@@ -19,6 +19,14 @@ public record IndexKeyRange(
     return new IndexKeyRange(low, /* lowIncluded= */ true, high, /* highIncluded= */ true);
   }
 
+  public static IndexKeyRange below(byte[] high, boolean included) {
+    return new IndexKeyRange(null, /* lowIncluded= */ true, high, included);
+  }
+
+  public static IndexKeyRange above(byte[] low, boolean included) {
+    return new IndexKeyRange(low, included, null, /* highIncluded= */ true);
+  }
+
   /// Returns the range of all keys that have `prefix`.
   public static IndexKeyRange startingWith(byte[] prefix) {
     return new IndexKeyRange(
@@ -36,6 +44,21 @@ public record IndexKeyRange(
       }
     }
     return null;
+  }
+
+  /// Returns whether the key in `bytes[from, to)` is in this range.
+  public boolean contains(byte[] bytes, int from, int to) {
+    if (low != null) {
+      int order = Arrays.compareUnsigned(bytes, from, to, low, 0, low.length);
+      if (lowIncluded ? order < 0 : order <= 0) {
+        return false;
+      }
+    }
+    if (high == null) {
+      return true;
+    }
+    int order = Arrays.compareUnsigned(bytes, from, to, high, 0, high.length);
+    return highIncluded ? order <= 0 : order < 0;
   }
 
   /// Returns this range with `prefix` prepended to every key.

@@ -227,8 +227,8 @@ public final class JsonIndexKeys implements JsonPathReader.ValuePredicate {
     boolean included = op.holds(0) || !isExact;
     IndexKeyRange range =
         switch (op) {
-          case LT, LE -> new IndexKeyRange(null, /* lowIncluded= */ true, key, included);
-          case GT, GE -> new IndexKeyRange(key, included, null, /* highIncluded= */ true);
+          case LT, LE -> IndexKeyRange.below(key, included);
+          case GT, GE -> IndexKeyRange.above(key, included);
           case EQ -> IndexKeyRange.of(key);
           case NE -> null;
         };

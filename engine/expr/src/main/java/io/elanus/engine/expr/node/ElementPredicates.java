@@ -89,7 +89,7 @@ final class ElementPredicates {
 
   /// Encodes constants for lookups, dropping those that no element can equal, such as NaN or 1.5
   /// for integers.
-  private static LongSet numberSet(DataType element, List<Value> values) {
+  static LongSet numberSet(DataType element, List<Value> values) {
     long[] keys = new long[values.size()];
     int n = 0;
     for (Value value : values) {

@@ -2,13 +2,13 @@ package io.elanus.engine.expr.node;
 
 import io.elanus.base.error.Invariant;
 import io.elanus.base.schema.DataType;
+import io.elanus.engine.expr.index.IndexKeyRange;
 import io.elanus.engine.expr.tree.ArithOp;
 import io.elanus.engine.expr.tree.CompareOp;
 import io.elanus.engine.expr.tree.Expr;
 import io.elanus.engine.expr.tree.Value;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 
 /// Creates the nodes for predicates on boolean, numeric and string columns. Constants must already
@@ -100,18 +100,8 @@ public final class ScalarNodes {
 
   private static FilterNode compareString(int slot, CompareOp op, byte[] value) {
     return switch (op) {
-      case LT ->
-          new StringNodes.Interval(
-              slot, null, /* lowIncluded= */ false, value, /* highIncluded= */ false);
-      case LE ->
-          new StringNodes.Interval(
-              slot, null, /* lowIncluded= */ false, value, /* highIncluded= */ true);
-      case GT ->
-          new StringNodes.Interval(
-              slot, value, /* lowIncluded= */ false, null, /* highIncluded= */ false);
-      case GE ->
-          new StringNodes.Interval(
-              slot, value, /* lowIncluded= */ true, null, /* highIncluded= */ false);
+      case LT, LE -> new StringNodes.Interval(slot, IndexKeyRange.below(value, op == CompareOp.LE));
+      case GT, GE -> new StringNodes.Interval(slot, IndexKeyRange.above(value, op == CompareOp.GE));
       case EQ -> new StringNodes.Equal(slot, value, /* negated= */ false);
       case NE -> new StringNodes.Equal(slot, value, /* negated= */ true);
     };
@@ -142,7 +132,8 @@ public final class ScalarNodes {
               compare(slot, type, e.upperIncluded() ? CompareOp.LE : CompareOp.LT, e.upper())));
     }
     return new StringNodes.Interval(
-        slot, utf8(e.lower()), e.lowerIncluded(), utf8(e.upper()), e.upperIncluded());
+        slot,
+        new IndexKeyRange(utf8(e.lower()), e.lowerIncluded(), utf8(e.upper()), e.upperIncluded()));
   }
 
   /// Creates the node for `column in [values]`.
@@ -152,22 +143,10 @@ public final class ScalarNodes {
           slot, values.contains(Value.of(false)), values.contains(Value.of(true)));
     }
     if (type.isIntegerBacked()) {
-      long[] expected = new long[values.size()];
-      for (int i = 0; i < expected.length; i++) {
-        expected[i] = longValue(values.get(i));
-      }
-      return new NumberNodes.LongIn(slot, LongSet.of(expected));
+      return new NumberNodes.LongIn(slot, ElementPredicates.numberSet(type, values));
     }
     if (type.isFloating()) {
-      long[] keys = new long[values.size()];
-      int n = 0;
-      for (Value value : values) {
-        double expected = value.asDouble();
-        if (!Double.isNaN(expected)) {
-          keys[n++] = NumberNodes.realKey(type == DataType.FLOAT ? (float) expected : expected);
-        }
-      }
-      return new NumberNodes.RealIn(slot, LongSet.of(Arrays.copyOf(keys, n)));
+      return new NumberNodes.RealIn(slot, ElementPredicates.numberSet(type, values));
     }
     List<byte[]> expected = new ArrayList<>(values.size());
     for (Value value : values) {

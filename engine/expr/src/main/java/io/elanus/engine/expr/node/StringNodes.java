@@ -89,44 +89,23 @@ public final class StringNodes {
     }
   }
 
-  /// Evaluates a range in unsigned byte order. A null bound is unbounded.
+  /// Evaluates a range in unsigned byte order.
   static final class Interval extends VariableWidthNode {
-    private final byte @Nullable [] low;
-    private final boolean lowIncluded;
-    private final byte @Nullable [] high;
-    private final boolean highIncluded;
+    private final IndexKeyRange range;
 
-    Interval(
-        int slot,
-        byte @Nullable [] low,
-        boolean lowIncluded,
-        byte @Nullable [] high,
-        boolean highIncluded) {
+    Interval(int slot, IndexKeyRange range) {
       super(slot);
-      this.low = low;
-      this.lowIncluded = lowIncluded;
-      this.high = high;
-      this.highIncluded = highIncluded;
+      this.range = range;
     }
 
     @Override
     boolean test(byte[] bytes, int from, int to) {
-      if (low != null) {
-        int order = Arrays.compareUnsigned(bytes, from, to, low, 0, low.length);
-        if (lowIncluded ? order < 0 : order <= 0) {
-          return false;
-        }
-      }
-      if (high == null) {
-        return true;
-      }
-      int order = Arrays.compareUnsigned(bytes, from, to, high, 0, high.length);
-      return highIncluded ? order <= 0 : order < 0;
+      return range.contains(bytes, from, to);
     }
 
     @Override
     List<IndexKeyRange> keyRanges() {
-      return List.of(new IndexKeyRange(low, lowIncluded, high, highIncluded));
+      return List.of(range);
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.elanus.engine.expr.parse;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.engine.expr.tree.ArithOp;
 import io.elanus.engine.expr.tree.CompareOp;
+import io.elanus.engine.expr.tree.NumericOps;
 import io.elanus.engine.expr.tree.Value;
 import org.jspecify.annotations.Nullable;
 
@@ -53,17 +54,7 @@ final class ConstantFolder {
         throw ParseFailure.planError("integer overflow: " + x + " " + op.symbol() + " " + y);
       }
     }
-    double x = a.asDouble();
-    double y = b.asDouble();
-    return Value.of(
-        switch (op) {
-          case ADD -> x + y;
-          case SUB -> x - y;
-          case MUL -> x * y;
-          case DIV -> x / y;
-          // Unreachable: these operators were rejected above unless both operands are integers.
-          case MOD, BIT_AND, BIT_OR, BIT_XOR -> x % y;
-        });
+    return Value.of(NumericOps.apply(op, a.asDouble(), b.asDouble()));
   }
 
   /// Returns `a ** b`, or null if an operand is not a number. The result is an integer if both
@@ -107,16 +98,7 @@ final class ConstantFolder {
       return op.holds(Long.compare(x, y));
     }
     if (a.isNumber() && b.isNumber()) {
-      double x = a.asDouble();
-      double y = b.asDouble();
-      return switch (op) {
-        case LT -> x < y;
-        case LE -> x <= y;
-        case GT -> x > y;
-        case GE -> x >= y;
-        case EQ -> x == y;
-        case NE -> x != y;
-      };
+      return NumericOps.holds(op, a.asDouble(), b.asDouble());
     }
     return null;
   }
