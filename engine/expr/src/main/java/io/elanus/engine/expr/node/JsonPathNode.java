@@ -15,19 +15,20 @@ import org.jspecify.annotations.Nullable;
 /// except that `exists` is false for them.
 ///
 /// Immutable.
-public final class JsonPathNode extends FilterNode {
-  private final DocumentNode documents;
-  private final boolean knownWhenNull;
+public final class JsonPathNode extends StringNodes.VariableWidthNode {
+  private final List<String> path;
+  private final JsonPathReader.ValuePredicate predicate;
 
   public JsonPathNode(int slot, List<String> path, JsonPathReader.ValuePredicate predicate) {
-    this.documents = new DocumentNode(slot, path, predicate);
-    this.knownWhenNull = predicate instanceof JsonPredicates.Exists;
+    super(slot);
+    this.path = path;
+    this.predicate = predicate;
   }
 
   @Override
   public void eval(ChunkCursor chunk, long[] mask, long[] trueRows, long[] trueOrUnknown) {
-    documents.eval(chunk, mask, trueRows, trueOrUnknown);
-    if (knownWhenNull) {
+    super.eval(chunk, mask, trueRows, trueOrUnknown);
+    if (predicate instanceof JsonPredicates.Exists) {
       System.arraycopy(trueRows, 0, trueOrUnknown, 0, chunk.words());
     }
   }
@@ -35,58 +36,42 @@ public final class JsonPathNode extends FilterNode {
   /// Plans only the true case. The false case includes missing paths, which are not indexed.
   @Override
   public @Nullable AccessPath plan(IndexPlanner planner, boolean truth) {
-    return truth ? documents.planMatches(planner) : null;
+    return truth ? planMatches(planner) : null;
+  }
+
+  /// Plans the matching rows on an n-gram index or a JSON index. Returns null if neither applies.
+  private @Nullable AccessPath planMatches(IndexPlanner planner) {
+    if (predicate instanceof JsonPredicates.Matches matches
+        && matches.pattern instanceof LikePattern like) {
+      AccessPath candidates = planner.planNGrams(slot, path, like);
+      if (candidates != null) {
+        return candidates;
+      }
+    }
+    List<JsonIndexKeys.TypedRange> ranges = predicate.indexRanges();
+    if (ranges == null || ranges.isEmpty()) {
+      return null;
+    }
+    List<AccessPath> paths = new ArrayList<>();
+    for (JsonIndexKeys.TypedRange range : ranges) {
+      AccessPath access = planner.planJson(slot, path, range);
+      if (access == null) {
+        return null;
+      }
+      paths.add(access);
+    }
+    return predicate.requiresAllRanges()
+        ? AccessPath.Intersection.of(paths, /* coversAllOperands= */ true)
+        : AccessPath.Union.of(paths);
+  }
+
+  @Override
+  boolean test(byte[] bytes, int from, int to) {
+    return JsonPathReader.evaluate(bytes, from, to, path, predicate);
   }
 
   @Override
   public int cost() {
-    return documents.cost();
-  }
-
-  private static final class DocumentNode extends StringNodes.VariableWidthNode {
-    private final List<String> path;
-    private final JsonPathReader.ValuePredicate predicate;
-
-    DocumentNode(int slot, List<String> path, JsonPathReader.ValuePredicate predicate) {
-      super(slot);
-      this.path = path;
-      this.predicate = predicate;
-    }
-
-    /// Plans the matching rows on an n-gram index or a JSON index. Returns null if neither applies.
-    @Nullable AccessPath planMatches(IndexPlanner planner) {
-      if (predicate instanceof JsonPredicates.Matches matches
-          && matches.pattern instanceof LikePattern like) {
-        AccessPath candidates = planner.planNGrams(slot, path, like);
-        if (candidates != null) {
-          return candidates;
-        }
-      }
-      List<JsonIndexKeys.TypedRange> ranges = predicate.indexRanges();
-      if (ranges == null || ranges.isEmpty()) {
-        return null;
-      }
-      List<AccessPath> paths = new ArrayList<>();
-      for (JsonIndexKeys.TypedRange range : ranges) {
-        AccessPath access = planner.planJson(slot, path, range);
-        if (access == null) {
-          return null;
-        }
-        paths.add(access);
-      }
-      return predicate.requiresAllRanges()
-          ? AccessPath.Intersection.of(paths, /* coversAllOperands= */ true)
-          : AccessPath.Union.of(paths);
-    }
-
-    @Override
-    boolean test(byte[] bytes, int from, int to) {
-      return JsonPathReader.evaluate(bytes, from, to, path, predicate);
-    }
-
-    @Override
-    public int cost() {
-      return 40;
-    }
+    return 40;
   }
 }
