@@ -1,5 +1,7 @@
 package io.elanus.cli;
 
+import static io.elanus.base.bytes.LittleEndian.FLOAT;
+
 import dev.hardwood.OutputFile;
 import dev.hardwood.Validity;
 import dev.hardwood.metadata.CompressionCodec;
@@ -25,7 +27,6 @@ import io.elanus.frontend.rest.convert.RestRowWriter;
 import java.io.IOException;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -51,9 +52,6 @@ final class ExportFile {
 
   /// The path from a list to its elements.
   private static final String ELEMENT = ".list.element";
-
-  private static final ValueLayout.OfFloat FLOAT =
-      ValueLayout.JAVA_FLOAT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
   private final CollectionSchema schema;
   private final List<FieldSchema> fields = new ArrayList<>();

@@ -1,10 +1,10 @@
 package io.elanus.base.bytes;
 
+import static io.elanus.base.bytes.ByteArrayViews.INT;
+import static io.elanus.base.bytes.ByteArrayViews.LONG;
+
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
-import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
@@ -13,11 +13,6 @@ import java.util.Arrays;
 ///
 /// Not thread-safe.
 public final class ByteReader {
-  private static final VarHandle INT =
-      MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
-  private static final VarHandle LONG =
-      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
-
   private final byte[] bytes;
   private final int end;
   private int position;

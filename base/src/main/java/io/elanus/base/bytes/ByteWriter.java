@@ -1,10 +1,10 @@
 package io.elanus.base.bytes;
 
+import static io.elanus.base.bytes.ByteArrayViews.INT;
+import static io.elanus.base.bytes.ByteArrayViews.LONG;
+
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
-import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
@@ -13,11 +13,6 @@ import java.util.Arrays;
 ///
 /// Not thread-safe.
 public final class ByteWriter {
-  private static final VarHandle INT =
-      MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
-  private static final VarHandle LONG =
-      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
-
   private byte[] bytes;
   private int size;
 

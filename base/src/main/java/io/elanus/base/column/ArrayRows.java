@@ -1,10 +1,11 @@
 package io.elanus.base.column;
 
+import static io.elanus.base.bytes.ByteArrayViews.INT;
+import static io.elanus.base.bytes.ByteArrayViews.LONG;
+import static io.elanus.base.bytes.ByteArrayViews.SHORT;
+
 import io.elanus.base.schema.DataType;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -24,13 +25,6 @@ import java.util.List;
 ///
 /// Elements are scalars, so the vector dimension passed to [DataType#widthBytes] is always 0.
 public final class ArrayRows {
-  private static final VarHandle SHORT =
-      MethodHandles.byteArrayViewVarHandle(short[].class, ByteOrder.LITTLE_ENDIAN);
-  private static final VarHandle INT =
-      MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
-  private static final VarHandle LONG =
-      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
-
   private ArrayRows() {}
 
   private static boolean isString(DataType element) {

@@ -1,10 +1,15 @@
 package io.elanus.base.column;
 
+import static io.elanus.base.bytes.LittleEndian.DOUBLE;
+import static io.elanus.base.bytes.LittleEndian.FLOAT;
+import static io.elanus.base.bytes.LittleEndian.INT;
+import static io.elanus.base.bytes.LittleEndian.LONG;
+import static io.elanus.base.bytes.LittleEndian.SHORT;
+
 import io.elanus.base.memory.PagedMemory;
 import io.elanus.base.schema.DataType;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -35,17 +40,6 @@ import org.jspecify.annotations.Nullable;
 /// Immutable, provided that the creator no longer writes to the buffers. Their arena must outlive
 /// the column.
 public final class Column {
-  private static final ValueLayout.OfShort SHORT =
-      ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-  private static final ValueLayout.OfInt INT =
-      ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-  private static final ValueLayout.OfLong LONG =
-      ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-  private static final ValueLayout.OfFloat FLOAT =
-      ValueLayout.JAVA_FLOAT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-  private static final ValueLayout.OfDouble DOUBLE =
-      ValueLayout.JAVA_DOUBLE_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-
   private final DataType type;
   private final int dim;
   private final int rows;

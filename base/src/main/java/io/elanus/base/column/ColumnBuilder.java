@@ -1,5 +1,8 @@
 package io.elanus.base.column;
 
+import static io.elanus.base.bytes.ByteArrayViews.LONG;
+import static io.elanus.base.bytes.ByteArrayViews.INT;
+import static io.elanus.base.bytes.ByteArrayViews.SHORT;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.work.WorkScope;
 import java.lang.foreign.MemorySegment;
@@ -16,12 +19,6 @@ import java.util.List;
 ///
 /// Not thread-safe.
 public final class ColumnBuilder {
-  private static final VarHandle SHORT =
-      MethodHandles.byteArrayViewVarHandle(short[].class, ByteOrder.LITTLE_ENDIAN);
-  private static final VarHandle INT =
-      MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
-  private static final VarHandle LONG =
-      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
   /// The heap size of an empty column, which matters if a request asks for thousands.
   private static final int OBJECT_BYTES = 192;

@@ -1,9 +1,10 @@
 package io.elanus.base.column;
 
+import static io.elanus.base.bytes.LittleEndian.INT;
+
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.SegmentAllocator;
 import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.util.List;
 
 /// Slices and concatenates columns in bulk, without decoding values.
@@ -14,9 +15,6 @@ public final class Columns {
   /// An allocator of zeroed segments on the heap.
   public static final SegmentAllocator HEAP =
       (bytes, _) -> MemorySegment.ofArray(new byte[Math.toIntExact(bytes)]);
-
-  private static final ValueLayout.OfInt INT =
-      ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
   private Columns() {}
 

@@ -1,8 +1,10 @@
 package io.elanus.base.column;
 
+import static io.elanus.base.bytes.LittleEndian.INT;
+import static io.elanus.base.bytes.LittleEndian.LONG;
+
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 
 /// Maps between the rows of a nullable vector column and the ordinals of its vectors. Null vectors
 /// take no space, so a row's ordinal is the number of non-null rows before it. This is a
@@ -11,11 +13,6 @@ import java.nio.ByteOrder;
 /// Thread-safe, provided that the validity bits of the covered rows do not change. Later bits are
 /// ignored.
 public final class VectorOrdinals {
-  private static final ValueLayout.OfInt INT =
-      ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-  private static final ValueLayout.OfLong LONG =
-      ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-
   private final MemorySegment validity;
   private final MemorySegment ranks;
   private final int rows;

@@ -1,8 +1,8 @@
 package io.elanus.base.memory;
 
+import static io.elanus.base.bytes.LittleEndian.INT;
+
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.util.function.IntBinaryOperator;
 
 /// An off-heap `int[]`, little-endian and initially zero, that is valid while its [Workspace] is
@@ -10,9 +10,6 @@ import java.util.function.IntBinaryOperator;
 ///
 /// Threads may write disjoint elements concurrently.
 public record IntArray(MemorySegment memory) {
-  private static final ValueLayout.OfInt ELEMENT =
-      ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-
   public static IntArray allocate(Workspace workspace, int length) {
     return new IntArray(workspace.allocate(4L * length));
   }
@@ -22,11 +19,11 @@ public record IntArray(MemorySegment memory) {
   }
 
   public int get(int index) {
-    return memory.get(ELEMENT, 4L * index);
+    return memory.get(INT, 4L * index);
   }
 
   public void set(int index, int value) {
-    memory.set(ELEMENT, 4L * index, value);
+    memory.set(INT, 4L * index, value);
   }
 
   /// Returns a copy of twice the length.

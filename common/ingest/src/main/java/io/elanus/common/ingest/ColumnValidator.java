@@ -1,13 +1,13 @@
 package io.elanus.common.ingest;
 
+import static io.elanus.base.bytes.LittleEndian.INT;
+
 import io.elanus.base.column.Column;
 import io.elanus.base.error.DbException;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -18,9 +18,6 @@ public final class ColumnValidator {
 
   /// The exponent bits of a float32, which are all set in NaN and infinity.
   private static final int FLOAT_EXPONENT = 0x7f800000;
-
-  private static final ValueLayout.OfInt INT =
-      ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
   private ColumnValidator() {}
 

@@ -1,23 +1,19 @@
 package io.elanus.common.ingest;
 
+import static io.elanus.base.bytes.LittleEndian.FLOAT;
+import static io.elanus.base.bytes.LittleEndian.INT;
+import static io.elanus.base.bytes.LittleEndian.SHORT;
+
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.error.DbException;
 import io.elanus.base.schema.DataType;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 
 /// Validates and converts the vectors of writes, imports and searches. Invalid vectors fail with
 /// `PARAMETER_INVALID` and Milvus's wording.
 public final class VectorValues {
-  private static final ValueLayout.OfShort SHORT =
-      ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-  private static final ValueLayout.OfInt INT =
-      ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-  private static final ValueLayout.OfFloat FLOAT =
-      ValueLayout.JAVA_FLOAT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-
   private static final int FLOAT16_EXPONENT_MASK = 0x7C00;
   private static final int BFLOAT16_EXPONENT_MASK = 0x7F80;
 

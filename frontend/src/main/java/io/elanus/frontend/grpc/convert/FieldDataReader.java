@@ -1,5 +1,7 @@
 package io.elanus.frontend.grpc.convert;
 
+import static io.elanus.base.bytes.ByteArrayViews.INT;
+
 import com.google.protobuf.ByteString;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
@@ -12,9 +14,6 @@ import io.elanus.wire.proto.schema.FloatArray;
 import io.elanus.wire.proto.schema.ScalarField;
 import io.elanus.wire.proto.schema.VectorField;
 import java.lang.foreign.MemorySegment;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
-import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntConsumer;
@@ -26,9 +25,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 final class FieldDataReader {
-  private static final VarHandle INT =
-      MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
-
   private FieldDataReader() {}
 
   /// Returns one column per field, or per sub-field for a struct array.

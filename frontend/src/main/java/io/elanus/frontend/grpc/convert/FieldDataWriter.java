@@ -1,5 +1,7 @@
 package io.elanus.frontend.grpc.convert;
 
+import static io.elanus.base.bytes.LittleEndian.FLOAT;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.UnsafeByteOperations;
@@ -22,8 +24,6 @@ import io.elanus.wire.proto.schema.ScalarField;
 import io.elanus.wire.proto.schema.StringArray;
 import io.elanus.wire.proto.schema.VectorField;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -33,9 +33,6 @@ import java.util.Objects;
 ///
 /// Thread-safe.
 final class FieldDataWriter {
-  private static final ValueLayout.OfFloat FLOAT =
-      ValueLayout.JAVA_FLOAT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-
   private static final int ZERO_COPY_THRESHOLD_BYTES = 16 * 1024;
 
   private FieldDataWriter() {}

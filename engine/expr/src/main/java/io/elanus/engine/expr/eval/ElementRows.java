@@ -1,5 +1,7 @@
 package io.elanus.engine.expr.eval;
 
+import static io.elanus.base.bytes.LittleEndian.INT;
+
 import io.elanus.base.column.ArrayRows;
 import io.elanus.base.column.Column;
 import io.elanus.base.id.FieldId;
@@ -10,8 +12,6 @@ import io.elanus.engine.expr.source.ChunkCursor;
 import io.elanus.engine.expr.source.ColumnSource;
 import io.elanus.engine.expr.source.VariableWidthReader;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -23,9 +23,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Not thread-safe.
 final class ElementRows implements ColumnSource {
-  private static final ValueLayout.OfInt INT =
-      ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-
   private final ChunkCursor chunk;
   private final Map<FieldId, Column> columns = new TreeMap<>();
 

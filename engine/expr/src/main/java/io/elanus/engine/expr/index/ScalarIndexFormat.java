@@ -3,6 +3,7 @@ package io.elanus.engine.expr.index;
 import io.elanus.base.bytes.ByteReader;
 import io.elanus.base.bytes.ByteSource;
 import io.elanus.base.bytes.ByteWriter;
+import io.elanus.base.bytes.LittleEndian;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.FormatErrors;
 import io.elanus.base.memory.Crc32c;
@@ -195,7 +196,7 @@ public final class ScalarIndexFormat {
   }
 
   private static int intAt(MemorySegment file, long offset) {
-    return file.get(ValueIndex.INT, offset);
+    return file.get(LittleEndian.INT, offset);
   }
 
   private static Kind kindOf(String key, int number) {

@@ -1,5 +1,7 @@
 package io.elanus.engine.expr.index;
 
+import static io.elanus.base.bytes.LittleEndian.LONG;
+import static io.elanus.base.bytes.LittleEndian.INT;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
@@ -11,10 +13,6 @@ import java.nio.ByteOrder;
 ///
 /// Immutable. The underlying memory is owned by the caller that opened or built the index.
 public final class ValueIndex {
-  static final ValueLayout.OfInt INT =
-      ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-  static final ValueLayout.OfLong LONG =
-      ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
   /// A key has a bitmap if it occurs in more than one in this many rows. The bitmap is then smaller
   /// than its postings.

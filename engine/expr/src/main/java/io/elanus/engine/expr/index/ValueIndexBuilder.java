@@ -1,7 +1,7 @@
 package io.elanus.engine.expr.index;
 
-import static io.elanus.engine.expr.index.ValueIndex.INT;
-import static io.elanus.engine.expr.index.ValueIndex.LONG;
+import static io.elanus.base.bytes.LittleEndian.INT;
+import static io.elanus.base.bytes.LittleEndian.LONG;
 
 import com.dynatrace.hash4j.hashing.Hasher64;
 import com.dynatrace.hash4j.hashing.Hashing;

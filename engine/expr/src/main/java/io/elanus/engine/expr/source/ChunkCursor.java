@@ -1,5 +1,10 @@
 package io.elanus.engine.expr.source;
 
+import static io.elanus.base.bytes.LittleEndian.DOUBLE;
+import static io.elanus.base.bytes.LittleEndian.FLOAT;
+import static io.elanus.base.bytes.LittleEndian.LONG;
+import static io.elanus.base.bytes.LittleEndian.INT;
+import static io.elanus.base.bytes.LittleEndian.SHORT;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
@@ -31,16 +36,6 @@ public final class ChunkCursor {
 
   static final int CHUNK_WORDS = CHUNK_ROWS / 64;
 
-  private static final ValueLayout.OfShort SHORT =
-      ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-  private static final ValueLayout.OfInt INT =
-      ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-  private static final ValueLayout.OfLong LONG =
-      ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-  private static final ValueLayout.OfFloat FLOAT =
-      ValueLayout.JAVA_FLOAT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-  private static final ValueLayout.OfDouble DOUBLE =
-      ValueLayout.JAVA_DOUBLE_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
   private final ColumnSource source;
   private final Cancellation cancellation = WorkScope.cancellation();

@@ -1,10 +1,11 @@
 package io.elanus.engine.expr.source;
 
+import static io.elanus.base.bytes.LittleEndian.INT;
+
 import io.elanus.base.column.Column;
 import io.elanus.base.work.WorkScope;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.util.Objects;
 
 /// Reads the variable-width values of a chunk without allocating per row, by copying a window of
@@ -12,8 +13,6 @@ import java.util.Objects;
 ///
 /// Not thread-safe.
 public final class VariableWidthReader {
-  private static final ValueLayout.OfInt INT =
-      ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
   private static final int READ_AHEAD_BYTES = 16 << 10;
 
   private final Column column;

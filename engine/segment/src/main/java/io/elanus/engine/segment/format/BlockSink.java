@@ -1,11 +1,12 @@
 package io.elanus.engine.segment.format;
 
+import static io.elanus.base.bytes.ByteArrayViews.INT;
+import static io.elanus.base.bytes.ByteArrayViews.LONG;
+
 import io.elanus.base.memory.Crc32c;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.WritableByteChannel;
@@ -16,11 +17,6 @@ import java.util.zip.CRC32C;
 ///
 /// Not thread-safe.
 final class BlockSink {
-  private static final VarHandle INT =
-      MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
-  private static final VarHandle LONG =
-      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
-
   private static final int BUFFER_BYTES = 64 << 10;
   private static final byte[] PADDING = new byte[SegmentFormat.ALIGNMENT];
 

@@ -1,5 +1,8 @@
 package io.elanus.engine.segment.format;
 
+import static io.elanus.base.bytes.LittleEndian.INT;
+import static io.elanus.base.bytes.LittleEndian.LONG;
+
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.memory.BlockChecksums;
@@ -9,7 +12,6 @@ import io.elanus.base.memory.PagedMemory;
 import io.elanus.engine.segment.format.SegmentManifest.FileEntry;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -22,10 +24,6 @@ import org.slf4j.LoggerFactory;
 /// Thread-safe.
 public final class MappedFile {
   private static final Logger log = LoggerFactory.getLogger(MappedFile.class);
-  private static final ValueLayout.OfInt INT =
-      ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-  private static final ValueLayout.OfLong LONG =
-      ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
   private static final int VERSION_OFFSET = 4;
   private static final int FIELD_OFFSET = 8;

@@ -1,5 +1,7 @@
 package io.elanus.engine.segment.format;
 
+import static io.elanus.base.bytes.LittleEndian.LONG;
+import static io.elanus.base.bytes.LittleEndian.INT;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.memory.IntArray;
@@ -18,10 +20,6 @@ import java.util.stream.IntStream;
 ///
 /// Immutable.
 public abstract sealed class SortedKeyIndex {
-  private static final ValueLayout.OfInt INT =
-      ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-  private static final ValueLayout.OfLong LONG =
-      ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
   private final MemorySegment rows;
   public final int size;

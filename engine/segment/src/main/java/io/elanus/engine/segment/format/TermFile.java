@@ -1,5 +1,7 @@
 package io.elanus.engine.segment.format;
 
+import static io.elanus.base.bytes.LittleEndian.INT;
+
 import io.elanus.base.bytes.ByteReader;
 import io.elanus.base.column.Column;
 import io.elanus.base.id.FieldId;
@@ -17,7 +19,6 @@ import io.elanus.engine.text.terms.TermIndexWriter;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
@@ -42,9 +43,6 @@ public final class TermFile {
 
   /// Enough for the checksums of 250 GB.
   private static final int MAX_MANIFEST_BYTES = 1 << 20;
-
-  private static final ValueLayout.OfInt INT =
-      ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
   private TermFile() {}
 

@@ -1,11 +1,13 @@
 package io.elanus.engine.segment.format;
 
+import static io.elanus.base.bytes.LittleEndian.INT;
+import static io.elanus.base.bytes.LittleEndian.LONG;
+
 import io.elanus.base.column.Column;
 import io.elanus.base.schema.DataType;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -23,11 +25,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable.
 public final class ZoneMap {
-  private static final ValueLayout.OfLong LONG =
-      ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-  private static final ValueLayout.OfInt INT =
-      ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-
   private static final int MAX_BOUND_BYTES = 64;
 
   private final MemorySegment bytes;

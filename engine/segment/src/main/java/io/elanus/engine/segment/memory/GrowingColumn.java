@@ -1,5 +1,6 @@
 package io.elanus.engine.segment.memory;
 
+import static io.elanus.base.bytes.LittleEndian.INT;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.Columns;
 import io.elanus.base.column.VectorOrdinals;
@@ -21,8 +22,6 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe: one writer moves and appends, and readers access only rows that were published
 /// afterwards. The owner must keep a previous region valid for the readers that still use it.
 public final class GrowingColumn {
-  private static final ValueLayout.OfInt INT =
-      ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
   private static final int VECTOR_ALIGNMENT = 64;
   private static final Region UNALLOCATED = new Region(MemorySegment.NULL, 0, 0, 0, false);
 

@@ -1,10 +1,11 @@
 package io.elanus.engine.text.terms;
 
+import static io.elanus.base.bytes.LittleEndian.INT;
+import static io.elanus.base.bytes.LittleEndian.LONG;
+
 import io.elanus.base.memory.PagedMemory;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.SegmentAllocator;
-import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
@@ -21,11 +22,6 @@ public record PackedTerms(MemorySegment terms, MemorySegment starts, PagedMemory
   /// The analysis version. Stored postings of another version are ignored and the values are
   /// analyzed again. Increment it whenever an analyzer's output changes.
   public static final int VERSION = 1;
-
-  private static final ValueLayout.OfInt INT =
-      ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-  private static final ValueLayout.OfLong LONG =
-      ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
   /// Returns the number of terms.
   public int count() {
