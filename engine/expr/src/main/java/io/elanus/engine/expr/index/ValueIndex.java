@@ -1,10 +1,11 @@
 package io.elanus.engine.expr.index;
 
-import static io.elanus.base.bytes.LittleEndian.LONG;
 import static io.elanus.base.bytes.LittleEndian.INT;
+import static io.elanus.base.bytes.LittleEndian.LONG;
+
+import io.elanus.base.bytes.ByteRanges;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 
 /// A sorted key dictionary with a postings list of rows per key. Postings are stored in key order,
 /// so a key range is one contiguous read. Frequent keys also have a bitmap.
@@ -13,7 +14,6 @@ import java.nio.ByteOrder;
 ///
 /// Immutable. The underlying memory is owned by the caller that opened or built the index.
 public final class ValueIndex {
-
   /// A key has a bitmap if it occurs in more than one in this many rows. The bitmap is then smaller
   /// than its postings.
   static final int DENSE_RATIO = 32;
@@ -126,17 +126,7 @@ public final class ValueIndex {
 
   private int compare(int key, MemorySegment target) {
     long from = startOf(key);
-    long length = endOf(key) - from;
-    long mismatch = MemorySegment.mismatch(keys, from, from + length, target, 0, target.byteSize());
-    if (mismatch < 0) {
-      return 0;
-    }
-    if (mismatch >= length || mismatch >= target.byteSize()) {
-      return Long.compare(length, target.byteSize());
-    }
-    return Byte.compareUnsigned(
-        keys.get(ValueLayout.JAVA_BYTE, from + mismatch),
-        target.get(ValueLayout.JAVA_BYTE, mismatch));
+    return ByteRanges.compare(keys, from, endOf(key) - from, target, 0, target.byteSize());
   }
 
   /// Copies the key with the given ordinal and returns its length.

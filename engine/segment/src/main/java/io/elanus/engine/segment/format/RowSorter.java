@@ -1,12 +1,13 @@
 package io.elanus.engine.segment.format;
 
+import io.elanus.base.bytes.ByteRanges;
 import io.elanus.base.column.Column;
 import io.elanus.base.memory.IntArray;
 import io.elanus.base.memory.LongArray;
 import io.elanus.base.memory.Workspace;
+import io.elanus.engine.expr.index.SortableKeys;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -56,16 +57,10 @@ public final class RowSorter {
       return Long.MIN_VALUE;
     }
     return switch (column.type()) {
-      case FLOAT -> ordered(column.floatAt(row));
-      case DOUBLE -> ordered(column.doubleAt(row));
+      case FLOAT -> SortableKeys.sortable(column.floatAt(row));
+      case DOUBLE -> SortableKeys.sortable(column.doubleAt(row));
       default -> column.integerAt(row);
     };
-  }
-
-  private static long ordered(double value) {
-    long bits = Double.doubleToLongBits(value + 0.0); // Normalizes -0.0 to 0.0.
-    // Inverts all bits but the sign of a negative value, so that the longs sort like the doubles.
-    return bits ^ (bits >> 63 & Long.MAX_VALUE);
   }
 
   /// Returns the positions of the added rows in ascending order of their values.
@@ -81,12 +76,7 @@ public final class RowSorter {
   private int compareStrings(int a, int b) {
     MemorySegment first = stringAt(a);
     MemorySegment second = stringAt(b);
-    long position = first.mismatch(second);
-    return position < 0 || position == first.byteSize() || position == second.byteSize()
-        ? Long.compare(first.byteSize(), second.byteSize())
-        : Byte.compareUnsigned(
-            first.get(ValueLayout.JAVA_BYTE, position),
-            second.get(ValueLayout.JAVA_BYTE, position));
+    return ByteRanges.compare(first, 0, first.byteSize(), second, 0, second.byteSize());
   }
 
   private MemorySegment stringAt(int position) {

@@ -1,15 +1,15 @@
 package io.elanus.engine.segment.format;
 
-import static io.elanus.base.bytes.LittleEndian.LONG;
 import static io.elanus.base.bytes.LittleEndian.INT;
+import static io.elanus.base.bytes.LittleEndian.LONG;
+
+import io.elanus.base.bytes.ByteRanges;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.memory.IntArray;
 import io.elanus.base.memory.Workspace;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.SegmentAllocator;
-import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.function.IntToLongFunction;
@@ -20,7 +20,6 @@ import java.util.stream.IntStream;
 ///
 /// Immutable.
 public abstract sealed class SortedKeyIndex {
-
   private final MemorySegment rows;
   public final int size;
 
@@ -233,19 +232,8 @@ public abstract sealed class SortedKeyIndex {
     }
 
     private int compare(int row, MemorySegment key) {
-      long from = column.offsetAt(row);
-      int length = column.lengthBytesAt(row);
-      long mismatch =
-          MemorySegment.mismatch(column.data(), from, from + length, key, 0, key.byteSize());
-      if (mismatch < 0) {
-        return 0;
-      }
-      if (mismatch >= length || mismatch >= key.byteSize()) {
-        return Long.compare(length, key.byteSize());
-      }
-      return Byte.compareUnsigned(
-          column.data().get(ValueLayout.JAVA_BYTE, from + mismatch),
-          key.get(ValueLayout.JAVA_BYTE, mismatch));
+      return ByteRanges.compare(
+          column.data(), column.offsetAt(row), column.lengthBytesAt(row), key, 0, key.byteSize());
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.elanus.engine.segment.growing;
 
+import io.elanus.base.bytes.ByteRanges;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.memory.IntArray;
@@ -11,8 +12,6 @@ import io.elanus.engine.segment.PrimaryKeyRows;
 import io.elanus.engine.segment.Segment;
 import io.elanus.engine.segment.Selection;
 import io.elanus.engine.segment.memory.OnDemandIndexes;
-import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -170,25 +169,12 @@ final class GrowingKeyOrder {
     if (left.type() == DataType.INT64) {
       return Long.compare(left.longAt(i), right.longAt(j));
     }
-    MemorySegment leftData = left.data();
-    MemorySegment rightData = right.data();
-    long leftStart = left.offsetAt(i);
-    long rightStart = right.offsetAt(j);
-    int leftLength = left.lengthBytesAt(i);
-    int rightLength = right.lengthBytesAt(j);
-    long at =
-        MemorySegment.mismatch(
-            leftData,
-            leftStart,
-            leftStart + leftLength,
-            rightData,
-            rightStart,
-            rightStart + rightLength);
-    if (at < 0 || at == leftLength || at == rightLength) {
-      return leftLength - rightLength;
-    }
-    return Byte.compareUnsigned(
-        leftData.get(ValueLayout.JAVA_BYTE, leftStart + at),
-        rightData.get(ValueLayout.JAVA_BYTE, rightStart + at));
+    return ByteRanges.compare(
+        left.data(),
+        left.offsetAt(i),
+        left.lengthBytesAt(i),
+        right.data(),
+        right.offsetAt(j),
+        right.lengthBytesAt(j));
   }
 }

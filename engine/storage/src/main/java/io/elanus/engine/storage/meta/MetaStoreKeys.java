@@ -1,5 +1,6 @@
 package io.elanus.engine.storage.meta;
 
+import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import org.jspecify.annotations.Nullable;
 
@@ -13,20 +14,7 @@ public final class MetaStoreKeys {
 
   /// Compares two keys in UTF-8 byte order without encoding them.
   public static int compare(String a, String b) {
-    int common = Math.min(a.length(), b.length());
-    for (int i = 0; i < common; i++) {
-      char x = a.charAt(i);
-      char y = b.charAt(i);
-      if (x != y) {
-        return byteOrder(x) - byteOrder(y);
-      }
-    }
-    return a.length() - b.length();
-  }
-
-  /// Sorts surrogates after U+FFFF, since they encode higher code points.
-  private static int byteOrder(char c) {
-    return Character.isSurrogate(c) ? c + 0x10000 : c;
+    return PrimaryKeys.compareUtf8(a, b);
   }
 
   /// Returns the smallest key greater than all keys starting with `prefix`, or null if there is
