@@ -264,13 +264,6 @@ public final class S3ObjectStore implements ObjectStore {
   }
 
   @Override
-  public byte[] getRange(String key, long offset, int length) {
-    byte[] bytes = new byte[length];
-    readInto(key, offset, MemorySegment.ofArray(bytes));
-    return bytes;
-  }
-
-  @Override
   public void readInto(String key, long offset, MemorySegment target) {
     String s3Key = keyOf(key);
     long length = target.byteSize();

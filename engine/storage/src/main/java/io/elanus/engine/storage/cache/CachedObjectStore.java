@@ -50,11 +50,6 @@ public record CachedObjectStore(ObjectStore store, BlockCache cache) implements 
   }
 
   @Override
-  public byte[] getRange(String key, long offset, int length) {
-    return store.getRange(key, offset, length);
-  }
-
-  @Override
   public void readInto(String key, long offset, MemorySegment target) {
     store.readInto(key, offset, target);
   }

@@ -323,13 +323,6 @@ public final class LocalObjectStore implements ObjectStore {
   }
 
   @Override
-  public byte[] getRange(String key, long offset, int length) {
-    byte[] bytes = new byte[length];
-    readInto(key, offset, MemorySegment.ofArray(bytes));
-    return bytes;
-  }
-
-  @Override
   public void readInto(String key, long offset, MemorySegment target) {
     read(
         key,

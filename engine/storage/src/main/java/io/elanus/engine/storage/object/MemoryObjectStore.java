@@ -98,13 +98,6 @@ public final class MemoryObjectStore implements ObjectStore {
   }
 
   @Override
-  public byte[] getRange(String key, long offset, int length) {
-    byte[] target = new byte[length];
-    readInto(key, offset, MemorySegment.ofArray(target));
-    return target;
-  }
-
-  @Override
   public void readInto(String key, long offset, MemorySegment target) {
     byte[] found = find(key);
     long length = target.byteSize();

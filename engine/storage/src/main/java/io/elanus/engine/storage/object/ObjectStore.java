@@ -72,7 +72,11 @@ public interface ObjectStore extends ObjectReader, AutoCloseable {
   /// @return a new array of exactly `length` bytes
   /// @throws io.elanus.base.error.DbException IO_KEY_NOT_FOUND if the object does not exist,
   ///   IO_UNEXPECTED_EOF if the range is out of bounds
-  byte[] getRange(String key, long offset, int length);
+  default byte[] getRange(String key, long offset, int length) {
+    byte[] bytes = new byte[length];
+    readInto(key, offset, MemorySegment.ofArray(bytes));
+    return bytes;
+  }
 
   /// Reads part of an object into caller-provided memory.
   ///
