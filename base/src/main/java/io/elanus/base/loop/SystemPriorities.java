@@ -2,8 +2,8 @@ package io.elanus.base.loop;
 
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
+import io.elanus.base.memory.NativeFunctions;
 import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
 import java.lang.invoke.MethodHandle;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -75,18 +75,11 @@ final class SystemPriorities implements AutoCloseable {
     private Nice() {}
 
     /// Returns null on other systems than Linux, where `nice` affects the whole process.
-    @SuppressWarnings("restricted")
     private static @Nullable MethodHandle find() {
       if (!System.getProperty("os.name").equals("Linux")) {
         return null;
       }
-      Linker linker = Linker.nativeLinker();
-      FunctionDescriptor type = FunctionDescriptor.of(JAVA_INT, JAVA_INT);
-      return linker
-          .defaultLookup()
-          .find("nice")
-          .map(address -> linker.downcallHandle(address, type))
-          .orElse(null);
+      return NativeFunctions.find("nice", FunctionDescriptor.of(JAVA_INT, JAVA_INT));
     }
 
     static void add(int increment) {

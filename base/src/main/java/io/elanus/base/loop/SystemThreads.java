@@ -148,20 +148,14 @@ public final class SystemThreads implements Threads {
       try {
         future =
             timer.schedule(
-                () -> dispatch(executor, task), saturatedNanos(delay), TimeUnit.NANOSECONDS);
+                () -> dispatch(executor, task),
+                TimeUnit.NANOSECONDS.convert(delay),
+                TimeUnit.NANOSECONDS);
       } catch (RejectedExecutionException e) {
         return () -> {}; // The node is shutting down, so the task is dropped.
       }
       return () -> future.cancel(false);
     };
-  }
-
-  private static long saturatedNanos(Duration delay) {
-    try {
-      return delay.toNanos();
-    } catch (ArithmeticException e) {
-      return Long.MAX_VALUE;
-    }
   }
 
   /// Submits a due timer's task. A rejection is a fault unless the loop or the node is closed.

@@ -3,6 +3,7 @@ package io.elanus.base.loop;
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
+import io.elanus.base.memory.NativeFunctions;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
@@ -23,19 +24,13 @@ final class ThreadDiskReads {
 
   private ThreadDiskReads() {}
 
-  @SuppressWarnings("restricted")
   private static @Nullable MethodHandle find() {
     if (!System.getProperty("os.name").equals("Linux") || ADDRESS.byteSize() != Long.BYTES) {
       return null;
     }
-    Linker linker = Linker.nativeLinker();
     FunctionDescriptor type = FunctionDescriptor.of(JAVA_INT, JAVA_INT, ADDRESS);
     Linker.Option onHeap = Linker.Option.critical(/* allowHeapAccess= */ true);
-    return linker
-        .defaultLookup()
-        .find("getrusage")
-        .map(address -> linker.downcallHandle(address, type, onHeap))
-        .orElse(null);
+    return NativeFunctions.find("getrusage", type, onHeap);
   }
 
   /// Returns the total of the calling thread, or 0 if the system does not count it.

@@ -6,7 +6,6 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
 import java.util.Arrays;
@@ -35,31 +34,23 @@ public final class PageAdvice {
   private static final int PIDFD_SELF = -10000;
 
   private static final @Nullable MethodHandle PROCESS_MADVISE =
-      find(
+      NativeFunctions.find(
           "process_madvise",
           FunctionDescriptor.of(JAVA_LONG, JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_INT, JAVA_INT));
   private static final @Nullable MethodHandle MADVISE =
-      find("madvise", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_INT));
+      NativeFunctions.find(
+          "madvise", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_INT));
   private static final @Nullable MethodHandle MINCORE =
-      find("mincore", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_LONG));
+      NativeFunctions.find(
+          "mincore", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_LONG));
 
   /// The page cache of the operating system.
   static final PageCache SYSTEM = new SystemPageCache(pageBytes());
 
   private PageAdvice() {}
 
-  @SuppressWarnings("restricted")
-  private static @Nullable MethodHandle find(String name, FunctionDescriptor type) {
-    Linker linker = Linker.nativeLinker();
-    return linker
-        .defaultLookup()
-        .find(name)
-        .map(address -> linker.downcallHandle(address, type))
-        .orElse(null);
-  }
-
   private static int pageBytes() {
-    MethodHandle call = find("getpagesize", FunctionDescriptor.of(JAVA_INT));
+    MethodHandle call = NativeFunctions.find("getpagesize", FunctionDescriptor.of(JAVA_INT));
     try {
       return call == null ? 4096 : (int) call.invokeExact();
     } catch (Throwable e) {
