@@ -1,25 +1,24 @@
 package io.elanus.base.column;
 
-import static io.elanus.base.bytes.ByteArrayViews.LONG;
 import static io.elanus.base.bytes.ByteArrayViews.INT;
+import static io.elanus.base.bytes.ByteArrayViews.LONG;
 import static io.elanus.base.bytes.ByteArrayViews.SHORT;
+
 import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema.DefaultValue;
 import io.elanus.base.work.WorkScope;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
-import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// Builds a heap-backed [Column] row by row. Each `add` method appends one row and must match the
 /// column's type. The buffers are reserved in the current [WorkScope].
 ///
 /// Not thread-safe.
 public final class ColumnBuilder {
-
   /// The heap size of an empty column, which matters if a request asks for thousands.
   private static final int OBJECT_BYTES = 192;
 
@@ -167,6 +166,18 @@ public final class ColumnBuilder {
 
   public void addString(String value) {
     addBytes(value.getBytes(StandardCharsets.UTF_8));
+  }
+
+  /// Appends a field's default value, or null if it has none.
+  public void addDefault(@Nullable DefaultValue value) {
+    switch (value) {
+      case null -> addNull();
+      case DefaultValue.Bool(boolean v) -> addBool(v);
+      case DefaultValue.Integral(long v) -> addInteger(v);
+      case DefaultValue.Real(double v) when type == DataType.FLOAT -> addFloat((float) v);
+      case DefaultValue.Real(double v) -> addDouble(v);
+      case DefaultValue.Text(String v) -> addString(v);
+    }
   }
 
   /// Appends a variable-width value, or the encoded bytes of a fixed-width value.

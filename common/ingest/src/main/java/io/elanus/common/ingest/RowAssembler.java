@@ -404,24 +404,11 @@ public final class RowAssembler {
 
   /// Adds the field's default value, or null when it has none.
   public static void addDefault(ColumnBuilder builder, FieldSchema field) {
-    switch (field.defaultValue()) {
-      case null -> builder.addNull();
-      case FieldSchema.DefaultValue.Bool(boolean value) -> builder.addBool(value);
-      case FieldSchema.DefaultValue.Integral(long value) -> builder.addInteger(value);
-      case FieldSchema.DefaultValue.Real(double value) -> {
-        if (field.type() == DataType.FLOAT) {
-          builder.addFloat((float) value);
-        } else {
-          builder.addDouble(value);
-        }
-      }
-      case FieldSchema.DefaultValue.Text(String value) -> {
-        if (StringEncodedTypes.hasUnparsedDefault(field.type())) {
-          StringEncodedTypes.addDefault(builder, field.type(), value);
-        } else {
-          builder.addString(value);
-        }
-      }
+    if (field.defaultValue() instanceof FieldSchema.DefaultValue.Text(String value)
+        && StringEncodedTypes.hasUnparsedDefault(field.type())) {
+      StringEncodedTypes.addDefault(builder, field.type(), value);
+    } else {
+      builder.addDefault(field.defaultValue());
     }
   }
 }

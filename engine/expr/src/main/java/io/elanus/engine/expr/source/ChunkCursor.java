@@ -2,12 +2,13 @@ package io.elanus.engine.expr.source;
 
 import static io.elanus.base.bytes.LittleEndian.DOUBLE;
 import static io.elanus.base.bytes.LittleEndian.FLOAT;
-import static io.elanus.base.bytes.LittleEndian.LONG;
 import static io.elanus.base.bytes.LittleEndian.INT;
+import static io.elanus.base.bytes.LittleEndian.LONG;
 import static io.elanus.base.bytes.LittleEndian.SHORT;
+
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
-import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.column.DefaultColumns;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
@@ -17,8 +18,6 @@ import io.elanus.engine.text.terms.TermIndex;
 import io.elanus.engine.text.terms.TermQuery;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -36,13 +35,12 @@ public final class ChunkCursor {
 
   static final int CHUNK_WORDS = CHUNK_ROWS / 64;
 
-
   private final ColumnSource source;
   private final Cancellation cancellation = WorkScope.cancellation();
   private final List<FieldSchema> fields;
   private final Column[] columns;
 
-  /// By slot, whether the column is a [#defaultColumn].
+  /// By slot, whether the source lacks the field, so the column is one chunk of default values.
   private final boolean[] usesDefault;
 
   private final @Nullable VariableWidthReader[] readers;
@@ -70,7 +68,7 @@ public final class ChunkCursor {
       FieldSchema field = fields.get(slot);
       Column column = source.column(field.id());
       if (column == null) {
-        column = defaultColumn(field);
+        column = DefaultColumns.column(field, CHUNK_ROWS);
         usesDefault[slot] = true;
       }
       Invariant.check(
@@ -81,35 +79,6 @@ public final class ChunkCursor {
           column.type());
       columns[slot] = column;
     }
-  }
-
-  /// Returns one chunk of default values for a field that the source does not have.
-  private static Column defaultColumn(FieldSchema field) {
-    ColumnBuilder builder = new ColumnBuilder(field.type(), field.dim(), CHUNK_ROWS);
-    FieldSchema.DefaultValue value = field.defaultValue();
-    for (int i = 0; i < CHUNK_ROWS; i++) {
-      switch (value) {
-        case null -> {
-          if (field.isDynamic()) {
-            builder.addString("{}");
-          } else {
-            builder.addNull();
-          }
-        }
-        case FieldSchema.DefaultValue.Bool(boolean v) -> builder.addBool(v);
-        case FieldSchema.DefaultValue.Integral(long v) -> builder.addInteger(v);
-        case FieldSchema.DefaultValue.Real(double v) -> {
-          if (field.type() == DataType.FLOAT) {
-            builder.addFloat((float) v);
-          } else {
-            builder.addDouble(v);
-          }
-        }
-        case FieldSchema.DefaultValue.Text(String v) ->
-            builder.addBytes(v.getBytes(StandardCharsets.UTF_8));
-      }
-    }
-    return builder.build();
   }
 
   /// Positions the cursor and checks for cancellation.

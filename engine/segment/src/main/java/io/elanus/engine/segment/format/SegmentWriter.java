@@ -2,6 +2,7 @@ package io.elanus.engine.segment.format;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.DefaultColumns;
 import io.elanus.base.column.SegmentStats;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -15,7 +16,6 @@ import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.segment.format.SegmentManifest.FileEntry;
-import io.elanus.engine.segment.memory.DefaultColumns;
 import io.elanus.engine.segment.memory.FunctionBackfill;
 import io.elanus.engine.storage.object.ObjectStore;
 import java.io.IOException;

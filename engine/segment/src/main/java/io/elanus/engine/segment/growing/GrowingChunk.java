@@ -2,6 +2,7 @@ package io.elanus.engine.segment.growing;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.DefaultColumns;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
@@ -9,7 +10,6 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.expr.index.ScalarIndex;
 import io.elanus.engine.expr.source.ColumnSource;
-import io.elanus.engine.segment.memory.DefaultColumns;
 import io.elanus.engine.segment.memory.GrowingColumn;
 import io.elanus.engine.segment.memory.GrowingColumn.Capacity;
 import io.elanus.engine.segment.memory.ReadEpochs;

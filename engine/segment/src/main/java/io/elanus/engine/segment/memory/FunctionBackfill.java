@@ -4,6 +4,7 @@ import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.Columns;
+import io.elanus.base.column.DefaultColumns;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;

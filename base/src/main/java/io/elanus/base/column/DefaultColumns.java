@@ -1,10 +1,6 @@
-package io.elanus.engine.segment.memory;
+package io.elanus.base.column;
 
-import io.elanus.base.column.Column;
-import io.elanus.base.column.ColumnBuilder;
-import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
-import io.elanus.base.schema.FieldSchema.DefaultValue;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -40,35 +36,12 @@ public final class DefaultColumns {
   public static Column column(FieldSchema field, int rows) {
     ColumnBuilder builder = new ColumnBuilder(field.type(), field.dim(), rows);
     for (int i = 0; i < rows; i++) {
-      append(field, builder);
+      if (field.isDynamic() && field.defaultValue() == null) {
+        builder.addBytes(EMPTY_JSON);
+      } else {
+        builder.addDefault(field.defaultValue());
+      }
     }
     return builder.build();
-  }
-
-  /// Appends one default value.
-  public static void append(FieldSchema field, ColumnBuilder to) {
-    DefaultValue value = field.defaultValue();
-    if (value == null) {
-      if (field.isDynamic()) {
-        to.addBytes(EMPTY_JSON);
-      } else {
-        to.addNull();
-      }
-      return;
-    }
-    switch (value) {
-      case DefaultValue.Bool(boolean v) -> to.addBool(v);
-      case DefaultValue.Integral(long v) -> to.addInteger(v);
-      case DefaultValue.Real(double v) -> addReal(field, v, to);
-      case DefaultValue.Text(String v) -> to.addString(v);
-    }
-  }
-
-  private static void addReal(FieldSchema field, double value, ColumnBuilder to) {
-    if (field.type() == DataType.FLOAT) {
-      to.addFloat((float) value);
-    } else {
-      to.addDouble(value);
-    }
   }
 }
