@@ -1,5 +1,6 @@
 package io.elanus.dist.backup;
 
+import io.elanus.base.column.ContentSummary;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.SegmentId;
@@ -154,8 +155,7 @@ public final class OnlineRestore {
     if (delta.maxTs().isAfter(manifest.ts())) {
       String path = BackupLayout.pathOf(file);
       from = new MemoryObjectStore();
-      DeltaLog.WriteResult written =
-          DeltaLog.read(store, path).upTo(manifest.ts()).write(from, path);
+      ContentSummary written = DeltaLog.read(store, path).upTo(manifest.ts()).write(from, path);
       copy =
           new DeltaLogMeta(
               copy.id(),

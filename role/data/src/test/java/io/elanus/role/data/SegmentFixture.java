@@ -3,6 +3,7 @@ package io.elanus.role.data;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.column.ContentSummary;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.DatabaseId;
@@ -121,7 +122,7 @@ final class SegmentFixture {
   /// Writes a delta log that deletes `keys[i]` at `ticks[i]` in `partitions[i]`.
   DeltaLogMeta deletes(long id, long[] keys, long[] ticks, long[] partitions) {
     String path = "deltas/1/" + CHANNEL + "/" + id;
-    DeltaLog.WriteResult written =
+    ContentSummary written =
         new DeltaLog(PrimaryKeys.of(keys), ticks, partitions).write(store, path);
     return new DeltaLogMeta(
         id, COLLECTION, CHANNEL, path, written.entries(), written.minTs(), written.maxTs());

@@ -34,9 +34,6 @@ public record DeltaLog(PrimaryKeys keys, long[] ticks, long[] partitions) {
     }
   }
 
-  /// The size and timestamp range of a stored delta log.
-  public record WriteResult(int entries, long sizeBytes, HybridTs minTs, HybridTs maxTs) {}
-
   /// Returns the deletes whose timestamps are at most `ts`.
   public DeltaLog upTo(HybridTs ts) {
     int[] kept =
@@ -50,7 +47,7 @@ public record DeltaLog(PrimaryKeys keys, long[] ticks, long[] partitions) {
   }
 
   /// Stores the deletes under `key`. Blocks on the object store.
-  public WriteResult write(ObjectStore store, String key) {
+  public ContentSummary write(ObjectStore store, String key) {
     // Only an initial capacity: the framing, plus an INT64 key, timestamp and partition per delete.
     ByteWriter out = new ByteWriter(32 + 24 * ticks.length);
     out.i32(MAGIC).i32(VERSION);
@@ -59,10 +56,8 @@ public record DeltaLog(PrimaryKeys keys, long[] ticks, long[] partitions) {
       out.i64(ticks[i]).i64(partitions[i]);
     }
     out.i32(Crc32c.of(out.buffer(), 0, out.size()));
-    byte[] bytes = out.toArray();
-    store.put(key, bytes);
-    ContentSummary summary = summary();
-    return new WriteResult(ticks.length, bytes.length, summary.minTs(), summary.maxTs());
+    store.put(key, out.toArray());
+    return summary();
   }
 
   private ContentSummary summary() {

@@ -7,6 +7,7 @@ import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.column.ContentSummary;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.column.SegmentStats;
 import io.elanus.base.error.DbException;
@@ -487,7 +488,7 @@ class SegmentFilesTest {
         new DeltaLog(
             PrimaryKeys.of("a", "b"), new long[] {9, 7}, new long[] {DeltaLog.ALL_PARTITIONS, 3});
 
-    DeltaLog.WriteResult written = log.write(store, "deltas/1");
+    ContentSummary written = log.write(store, "deltas/1");
     DeltaLog read = DeltaLog.read(store, "deltas/1");
 
     assertThat(written.minTs()).isEqualTo(new HybridTs(7));

@@ -1,5 +1,6 @@
 package io.elanus.role.data.compaction;
 
+import io.elanus.base.column.ContentSummary;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.SegmentId;
@@ -150,7 +151,7 @@ public final class DeleteMatcher {
     long[] ticks = IntStream.of(rows).mapToLong(segment::deleteTickAt).toArray();
     long[] partitions = new long[rows.length];
     Arrays.fill(partitions, meta.location().partitionId().value());
-    DeltaLog.WriteResult written =
+    ContentSummary written =
         new DeltaLog(segment.keysAt(rows), ticks, partitions).write(store, path);
     return new DeltaLogMeta(
         /* id= */ 0,

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.column.ContentSummary;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.CollectionId;
@@ -281,7 +282,7 @@ class ClusteringCompactorTest {
     long[] partitions = new long[keys.length];
     Arrays.fill(partitions, DeltaLog.ALL_PARTITIONS);
     String path = "deltas/1/" + CHANNEL + "/1";
-    DeltaLog.WriteResult written =
+    ContentSummary written =
         new DeltaLog(PrimaryKeys.of(keys), ticks, partitions).write(store, path);
     return new DeltaLogMeta(
         /* id= */ 1,

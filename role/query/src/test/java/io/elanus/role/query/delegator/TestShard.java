@@ -3,6 +3,7 @@ package io.elanus.role.query.delegator;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.column.ContentSummary;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
@@ -355,7 +356,7 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
     long[] partitions = new long[keys.length];
     Arrays.fill(partitions, DeltaLog.ALL_PARTITIONS);
     String path = "deltas/" + nextDelta;
-    DeltaLog.WriteResult written =
+    ContentSummary written =
         new DeltaLog(PrimaryKeys.of(keys), ticks, partitions).write(store, path);
     deltas.add(
         new DeltaLogMeta(

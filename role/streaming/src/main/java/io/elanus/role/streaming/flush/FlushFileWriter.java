@@ -1,10 +1,10 @@
 package io.elanus.role.streaming.flush;
 
 import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.column.ContentSummary;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.Workspace;
-import io.elanus.engine.segment.format.DeltaLog;
 import io.elanus.engine.segment.format.SegmentWriter;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.wire.meta.DeltaLogMeta;
@@ -48,7 +48,7 @@ final class FlushFileWriter {
   /// Writes the deletes as the delta log with the given id.
   DeltaLogMeta write(ShardFlushState shard, DeltaBuffer deltas, long id) {
     String path = "deltas/" + shard.collectionId() + "/" + shard.vchannel() + "/" + id;
-    DeltaLog.WriteResult written = deltas.toDeltaLog().write(objects, path);
+    ContentSummary written = deltas.toDeltaLog().write(objects, path);
     return new DeltaLogMeta(
         id,
         shard.collectionId(),
