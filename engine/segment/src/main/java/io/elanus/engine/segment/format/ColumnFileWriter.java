@@ -48,15 +48,8 @@ final class ColumnFileWriter {
   }
 
   private void writeValues(Column column, int from, int to, BlockSink sink) throws IOException {
-    long start = byteOffset(column, from);
-    sink.bytes(column.data(), start, byteOffset(column, to) - start);
-  }
-
-  /// Counts stored values rather than rows, because null vectors take no space.
-  private long byteOffset(Column column, int row) {
-    return type.isVariableWidth()
-        ? column.offsetAt(row)
-        : (long) type.widthBytes(column.dim()) * column.ordinalAt(row);
+    long start = column.dataOffsetAt(from);
+    sink.bytes(column.data(), start, column.dataOffsetAt(to) - start);
   }
 
   /// Writes `rows + 1` int32 offsets, rebased to the written data.

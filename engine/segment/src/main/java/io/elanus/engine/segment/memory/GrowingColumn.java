@@ -1,6 +1,7 @@
 package io.elanus.engine.segment.memory;
 
 import static io.elanus.base.bytes.LittleEndian.INT;
+
 import io.elanus.base.column.Column;
 import io.elanus.base.column.Columns;
 import io.elanus.base.column.VectorOrdinals;
@@ -13,7 +14,6 @@ import io.elanus.engine.index.vector.kernel.RowMatrix;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
 /// An appendable off-heap column in the layout of [Column]. It does not allocate: its owner gives
@@ -175,7 +175,7 @@ public final class GrowingColumn {
   public void append(Column source, int from, int count, int targetRow) {
     Region target = region;
     long bytes = Columns.dataBytes(source, from, from + count);
-    long sourceStart = width == 0 ? source.offsetAt(from) : (long) width * source.ordinalAt(from);
+    long sourceStart = source.dataOffsetAt(from);
     MemorySegment.copy(source.data(), sourceStart, target.data(), dataBytes, bytes);
     if (width == 0) {
       MemorySegment ends = index(target);

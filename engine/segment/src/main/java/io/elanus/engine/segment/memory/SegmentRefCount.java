@@ -16,15 +16,7 @@ public final class SegmentRefCount {
 
   /// Adds a reference, or returns false if the count has already reached zero.
   public boolean retain() {
-    while (true) {
-      int current = count.get();
-      if (current == 0) {
-        return false;
-      }
-      if (count.compareAndSet(current, current + 1)) {
-        return true;
-      }
-    }
+    return count.getAndUpdate(current -> current == 0 ? 0 : current + 1) != 0;
   }
 
   /// Drops a reference. The last release runs the closer on the calling thread.
