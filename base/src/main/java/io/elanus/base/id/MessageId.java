@@ -14,6 +14,10 @@ public record MessageId(long value) implements Comparable<MessageId> {
     return value > other.value;
   }
 
+  public static MessageId min(MessageId a, MessageId b) {
+    return a.isAfter(b) ? b : a;
+  }
+
   /// Returns the lowest position after this one, from which a reader resumes.
   public MessageId next() {
     return new MessageId(value + 1);

@@ -90,7 +90,7 @@ final class OwnedChannel {
             storedPosition.equals(end),
             threads.blockingLoop(
                 "streaming/checkpoint/" + log.pchannel(), /* mailboxBound= */ 1024),
-            threads.timers(),
+            threads,
             node.config().recovery());
   }
 

@@ -5,6 +5,8 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.Scheduler;
+import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.log.WalLog;
 import io.elanus.role.streaming.flush.Flusher;
@@ -38,7 +40,7 @@ final class RecoveryCheckpointer {
   private final RecoveryStore store;
   private final IdempotencyWindow window;
   private final WalRetention retention;
-  private final Timers timers;
+  private final Scheduler timeouts;
   private final Loop loop;
   private final Timers.Cancellable timer;
 
@@ -71,7 +73,7 @@ final class RecoveryCheckpointer {
       MessageId storedPosition,
       boolean isStored,
       Loop loop,
-      Timers timers,
+      Threads threads,
       RecoveryConfig config) {
     this.log = deps.log();
     this.sequencer = deps.sequencer();
@@ -80,11 +82,11 @@ final class RecoveryCheckpointer {
     this.store = deps.store();
     this.window = deps.window();
     this.retention = deps.retention();
-    this.timers = timers;
+    this.timeouts = Scheduler.on(threads, Runnable::run);
     this.persistedPosition = storedPosition;
     this.loop = loop;
     this.persistedVersion = isStored ? 0 : -1;
-    this.timer = timers.every(config.persistInterval(), loop, this::onTimer);
+    this.timer = threads.timers().every(config.persistInterval(), loop, this::onTimer);
   }
 
   private void onTimer() {
@@ -145,14 +147,14 @@ final class RecoveryCheckpointer {
 
   private CompletableFuture<Void> truncate() {
     MessageId before = persistedPosition.next();
-    before = min(before, flusher.retentionPosition());
-    before = min(before, tail.retentionPosition());
+    before = MessageId.min(before, flusher.retentionPosition());
+    before = MessageId.min(before, tail.retentionPosition());
     if (!before.isAfter(truncatedBefore)) {
       return CompletableFuture.completedFuture(null);
     }
     MessageId unneeded = before;
     return retainedForSecondaries()
-        .thenComposeAsync(retained -> truncate(min(unneeded, retained.from())), loop);
+        .thenComposeAsync(retained -> truncate(MessageId.min(unneeded, retained.from())), loop);
   }
 
   private CompletableFuture<Void> truncate(MessageId before) {
@@ -163,25 +165,13 @@ final class RecoveryCheckpointer {
 
   /// Retains everything if the coordinator fails or does not respond.
   private CompletableFuture<WalRetention.Retained> retainedForSecondaries() {
-    CompletableFuture<WalRetention.Retained> retained = new CompletableFuture<>();
-    Timers.Cancellable timeout =
-        timers.after(
-            RETENTION_TIMEOUT,
-            Runnable::run,
-            () -> retained.complete(WalRetention.Retained.EVERYTHING));
-    retention
-        .retained(
+    CompletableFuture<WalRetention.Retained> retained =
+        retention.retained(
             CallContext.background("truncate " + log.pchannel()),
-            new WalRetention.FindRetained(log.pchannel()))
-        .whenComplete((response, failure) -> {
-          timeout.cancel();
-          retained.complete(failure == null ? response : WalRetention.Retained.EVERYTHING);
-        });
-    return retained;
-  }
-
-  private static MessageId min(MessageId a, MessageId b) {
-    return a.isAfter(b) ? b : a;
+            new WalRetention.FindRetained(log.pchannel()));
+    return timeouts
+        .withTimeout(RETENTION_TIMEOUT, retained, () -> DbException.of(ErrorCode.DEADLINE_EXCEEDED))
+        .exceptionally(_ -> WalRetention.Retained.EVERYTHING);
   }
 
   /// Stops the timer and attempts a final checkpoint, after which the future completes. Truncation

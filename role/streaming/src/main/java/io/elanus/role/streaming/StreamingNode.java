@@ -8,10 +8,11 @@ import io.elanus.base.id.PChannel;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.Scheduler;
+import io.elanus.base.loop.Threads;
+import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
-import io.elanus.base.time.Timers;
 import io.elanus.base.trace.Span;
-import io.elanus.role.streaming.pchannel.PChannelSequencer;
 import io.elanus.role.streaming.tail.TailCursor;
 import io.elanus.role.streaming.tail.UnitListener;
 import io.elanus.role.streaming.txn.WalUnit;
@@ -296,28 +297,11 @@ public final class StreamingNode implements StreamingService, WalTail, AutoClose
     synchronized (lock) {
       slot = slots.get(pchannel);
     }
-    CompletableFuture<Boolean> waited = new CompletableFuture<>();
-    if (slot == null) {
-      waited.complete(true);
-    } else {
-      Timers.Cancellable timer =
-          channelDeps
-              .threads()
-              .timers()
-              .after(MAX_OPEN_WAIT, Runnable::run, () -> waited.complete(true));
-      slot.channel()
-          .whenComplete((_, _) -> {
-            timer.cancel();
-            waited.complete(true);
-          });
-    }
-    return waited.thenApply(_ -> {
-      OwnedChannel channel = serving.get(pchannel);
-      if (channel == null) {
-        throw notAvailable(pchannel, "this node does not own it");
-      }
-      return channel;
-    });
+    CompletableFuture<?> opening = slot == null ? Futures.done() : slot.channel();
+    Threads threads = channelDeps.threads();
+    return Scheduler.on(threads, Runnable::run)
+        .withDeadline(Deadline.after(threads.clock(), MAX_OPEN_WAIT), opening)
+        .handle((_, _) -> require(pchannel));
   }
 
   @Override
@@ -349,13 +333,10 @@ public final class StreamingNode implements StreamingService, WalTail, AutoClose
       byPChannel.computeIfAbsent(vchannel.pchannel(), _ -> new ArrayList<>()).add(vchannel);
     }
     List<CompletableFuture<?>> forgotten = new ArrayList<>();
-    byPChannel.forEach((pchannel, vchannels) -> {
-      OwnedChannel channel = serving.get(pchannel);
-      forgotten.add(
-          channel == null
-              ? CompletableFuture.failedFuture(notAvailable(pchannel, "this node does not own it"))
-              : channel.sequencer().forgetBroadcast(request.broadcastId(), vchannels));
-    });
+    byPChannel.forEach((pchannel, vchannels) ->
+        forgotten.add(
+            Futures.call(() ->
+                require(pchannel).sequencer().forgetBroadcast(request.broadcastId(), vchannels))));
     return Futures.allOf(forgotten).thenApply(_ -> Done.INSTANCE);
   }
 
@@ -363,11 +344,7 @@ public final class StreamingNode implements StreamingService, WalTail, AutoClose
 
   @Override
   public Subscription subscribe(VChannel vchannel, MessageId from, Loop loop, Listener listener) {
-    PChannel pchannel = vchannel.pchannel();
-    OwnedChannel channel = serving.get(pchannel);
-    if (channel == null) {
-      throw notAvailable(pchannel, "this node does not own it");
-    }
+    OwnedChannel channel = require(vchannel.pchannel());
     TailCursor cursor =
         channel.tail().openCursor(vchannel, from, loop, new FlatteningListener(listener));
     channel.sequencer().ensurePeriodicTicks();
@@ -398,15 +375,15 @@ public final class StreamingNode implements StreamingService, WalTail, AutoClose
 
   @Override
   public HybridTs lastTick(VChannel vchannel) {
-    return sequencerOf(vchannel).lastTick();
+    return require(vchannel.pchannel()).sequencer().lastTick();
   }
 
-  private PChannelSequencer sequencerOf(VChannel vchannel) {
-    OwnedChannel channel = serving.get(vchannel.pchannel());
+  private OwnedChannel require(PChannel pchannel) {
+    OwnedChannel channel = serving.get(pchannel);
     if (channel == null) {
-      throw notAvailable(vchannel.pchannel(), "this node does not own it");
+      throw notAvailable(pchannel, "this node does not own it");
     }
-    return channel.sequencer();
+    return channel;
   }
 
   @Override

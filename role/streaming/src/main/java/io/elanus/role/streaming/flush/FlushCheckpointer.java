@@ -226,9 +226,7 @@ final class FlushCheckpointer {
   private void updateRetentionPosition() {
     MessageId lowest = pinned == null ? nextPosition : pinned;
     for (ShardFlushState shard : shards.values()) {
-      if (lowest.isAfter(shard.savedPosition())) {
-        lowest = shard.savedPosition();
-      }
+      lowest = MessageId.min(lowest, shard.savedPosition());
     }
     retentionPosition = lowest;
   }

@@ -156,7 +156,7 @@ public final class Flusher {
         point = null; // It belongs to the collection that a resync replaced.
       }
       MessageId start = point == null ? shard.createdAt() : point.position();
-      from = min(from, start);
+      from = MessageId.min(from, start);
       recoveredShards.put(shard.vchannel(), shard.createdAt());
       if (point != null) {
         shards.put(
@@ -167,7 +167,7 @@ public final class Flusher {
       }
     }
     for (MessageId copy : recovered.unacknowledgedCopies()) {
-      from = min(from, isInLog(copy) ? copy : from);
+      from = MessageId.min(from, isInLog(copy) ? copy : from);
     }
     this.isReplayDelayed =
         recovered.shards().stream().filter(shard -> !shard.growing().isEmpty()).count()
@@ -597,9 +597,5 @@ public final class Flusher {
     return uploader
         .flushSegment(shard, buffer)
         .thenRun(() -> checkpointer.markDue(shard.vchannel()));
-  }
-
-  private static MessageId min(MessageId a, MessageId b) {
-    return a.isAfter(b) ? b : a;
   }
 }

@@ -223,11 +223,11 @@ final class ShardFlushState {
     MessageId position = next;
     HybridTs oldest = HybridTs.MAX;
     for (SegmentBuffer buffer : buffers.values()) {
-      position = min(position, buffer.firstPosition());
+      position = MessageId.min(position, buffer.firstPosition());
       oldest = HybridTs.min(oldest, buffer.firstTick());
     }
     if (!deltas.isEmpty()) {
-      position = min(position, deltas.firstPosition());
+      position = MessageId.min(position, deltas.firstPosition());
       oldest = HybridTs.min(oldest, deltas.firstTick());
     }
     boolean fullyFlushed = position.equals(next);
@@ -261,10 +261,6 @@ final class ShardFlushState {
       }
     }
     return found;
-  }
-
-  private static MessageId min(MessageId a, MessageId b) {
-    return a.isAfter(b) ? b : a;
   }
 
   /// Records that `point` has been reported to the coordinator and persisted.
