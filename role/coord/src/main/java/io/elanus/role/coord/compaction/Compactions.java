@@ -50,14 +50,16 @@ import org.slf4j.LoggerFactory;
 /// Confined to the coordinator's data loop.
 public final class Compactions {
   private static final Logger log = LoggerFactory.getLogger(Compactions.class);
-  private static final int MAX_TASKS = 10_000;
+
+  /// Bounds the automatic compactions in a collection's queue. The end of each one plans more.
+  private static final int MAX_PLANNED = 1024;
 
   /// Receives the results of compactions, on the data loop.
   public interface Observer {
     /// Called once the swap is durable: the outputs are live and the inputs are replaced.
     void onSwapped(CompactionPlan plan, List<SegmentMeta> outputs);
 
-    /// Called once segments have new [SegmentDeletes], which may make delta logs obsolete.
+    /// Called once segments have newly matched deletes, which may make delta logs obsolete.
     void onDeletesMatched(CollectionId collection);
 
     /// Called at each check while delta logs wait for the collection's growing segments to be
@@ -102,7 +104,6 @@ public final class Compactions {
       new TreeMap<>();
 
   private Timers.@Nullable Cancellable checkTimer;
-  private int unfinishedCount;
   private boolean closed;
 
   /// Creates an instance without compactions.
@@ -239,7 +240,7 @@ public final class Compactions {
     for (CompactionPlan plan : planner.plan(ineligibleSegments(id))) {
       if (horizon.isPremature(plan, horizon.trustedMs())) {
         awaitsRetry = true;
-      } else if (unfinishedCount < MAX_TASKS) {
+      } else if (plansOf(id).size() < MAX_PLANNED) {
         submit(plan, SwapHook.NONE);
       }
     }
@@ -267,8 +268,12 @@ public final class Compactions {
     }
     manualPlanner(id, CompactionPlanner.Mode.AUTO).plan(skipped).stream()
         .filter(plan -> !horizon.isPremature(plan, horizon.trustedMs()))
-        .limit(Math.max(0, MAX_TASKS - unfinishedCount))
+        .limit(Math.max(0, MAX_PLANNED - plansOf(id).size()))
         .forEach(plan -> submit(plan, SwapHook.NONE));
+  }
+
+  private List<CompactionPlan> plansOf(CollectionId id) {
+    return unfinished.getOrDefault(id, List.of());
   }
 
   /// Logs, once per segment, that its compaction or match is suspended after repeated failures. An
@@ -319,7 +324,7 @@ public final class Compactions {
   /// running compactions.
   private Set<SegmentId> reservedSegments(CollectionId id) {
     Set<SegmentId> reserved = new TreeSet<>(excluded.get());
-    unfinished.getOrDefault(id, List.of()).forEach(plan -> reserved.addAll(plan.inputs()));
+    plansOf(id).forEach(plan -> reserved.addAll(plan.inputs()));
     return reserved;
   }
 
@@ -446,14 +451,12 @@ public final class Compactions {
     }
     CollectionId id = plan.collection();
     unfinished.computeIfAbsent(id, _ -> new ArrayList<>()).add(plan);
-    unfinishedCount++;
     CompletableFuture<Void> done = deps.runner().run(new CompactionTask(deps, plan, hook));
     loop.finish(
         done,
         (_, _) -> {
           unfinished.computeIfPresent(
               id, (_, own) -> own.remove(plan) && own.isEmpty() ? null : own);
-          unfinishedCount--;
           requestCheck(id);
           runIfIdle(id);
         });

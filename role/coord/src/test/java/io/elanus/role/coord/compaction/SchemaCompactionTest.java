@@ -10,11 +10,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elanus.base.column.SegmentStats;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.DatabaseId;
+import io.elanus.base.id.VChannel;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
+import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.fixture.DataCoordFixture;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.SegmentMeta;
@@ -118,6 +122,50 @@ final class SchemaCompactionTest {
 
     assertThat(fixture.liveIds()).hasSize(3).contains(1L, 3L).doesNotContain(2L);
     assertThat(fixture.dataNode.tasksStarted).isOne();
+  }
+
+  @Test
+  void backlogOfOneCollectionDoesNotStopTheCompactionsOfAnother() {
+    fixture.dataNode.autoComplete = false;
+    for (int id = 20_000; id < 30_000; id++) {
+      flush(id, FULL, schema());
+    }
+    alter(without("num"));
+    fixture.threads.advance(Duration.ofSeconds(10));
+
+    CollectionId other = new CollectionId(2);
+    VChannel shard = VChannel.of(SHARD_0.pchannel(), other, 0);
+    fixture.catalog.collections.put(
+        other,
+        new CollectionMeta(
+            new CollectionMeta.Owner(new DatabaseId(2), "other", other),
+            schema(),
+            List.of(shard),
+            fixture.collection().partitions(),
+            fixture.collection().options(),
+            HybridTs.ZERO,
+            HybridTs.ZERO));
+    for (int id = 1; id <= 4; id++) {
+      fixture.flush(
+          id, new SegmentMeta.Location(other, PARTITION_1, shard), DataCoordFixture.stats(id, 100));
+    }
+    fixture.threads.advance(Duration.ofSeconds(20));
+
+    assertThat(fixture.dataNode.compactions)
+        .extracting(call -> call.request().collection().id())
+        .containsExactly(COLLECTION_ID, other);
+  }
+
+  @Test
+  void rewritesMoreSegmentsThanItQueues() {
+    for (int id = 1; id <= 1030; id++) {
+      flush(id, FULL, schema());
+    }
+
+    alter(without("num"));
+    fixture.threads.advance(Duration.ofMinutes(1));
+
+    assertThat(fixture.liveIds()).hasSize(1030).allMatch(id -> id > 1030);
   }
 
   @Test
