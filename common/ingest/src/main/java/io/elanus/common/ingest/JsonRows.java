@@ -62,13 +62,7 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
 
   /// Converts a JSON array of rows, or a single row, like [#read(CollectionSchema, List, Mode)].
   public static JsonRows read(CollectionSchema schema, JsonNode data, Mode mode) {
-    List<JsonNode> rows = new ArrayList<>();
-    if (data.isArray()) {
-      data.forEach(rows::add);
-    } else {
-      rows.add(data);
-    }
-    return read(schema, rows, mode);
+    return read(schema, data.isArray() ? data.valueStream().toList() : List.of(data), mode);
   }
 
   /// Converts one JSON object per row.

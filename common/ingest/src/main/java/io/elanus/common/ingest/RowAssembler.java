@@ -51,9 +51,8 @@ public final class RowAssembler {
   public RowAssembler(CollectionMeta collection, List<NamedColumn> columns, int rows) {
     this(
         collection.schema(),
-        new Rules(
-            collection.zone(),
-            Booleans.isTrue(collection.options().properties().get(ALLOW_FUNCTION_OUTPUTS))),
+        collection.zone(),
+        Booleans.isTrue(collection.options().properties().get(ALLOW_FUNCTION_OUTPUTS)),
         columns,
         rows);
   }
@@ -61,8 +60,7 @@ public final class RowAssembler {
   /// Throws what an insert of `columns` would, except that it accepts the outputs of functions.
   public static void validate(CollectionSchema schema, List<NamedColumn> columns, int rows) {
     RowAssembler assembler =
-        new RowAssembler(
-            schema, new Rules(ZoneOffset.UTC, /* allowOutputs= */ true), columns, rows);
+        new RowAssembler(schema, ZoneOffset.UTC, /* allowOutputs= */ true, columns, rows);
     FieldSchema key = schema.primaryKey();
     if (key.isAutoId() && !assembler.has(key)) {
       assembler.put(key, RowPartitioner.autoIdColumn(key, 1, rows));
@@ -70,14 +68,16 @@ public final class RowAssembler {
     assembler.build();
   }
 
-  RowAssembler(CollectionSchema schema, ZoneId zone, List<NamedColumn> columns, int rows) {
-    this(schema, new Rules(zone, /* allowOutputs= */ false), columns, rows);
-  }
-
-  /// The time zone of timestamps without an offset, and whether [#ALLOW_FUNCTION_OUTPUTS] is set.
-  private record Rules(ZoneId zone, boolean allowOutputs) {}
-
-  private RowAssembler(CollectionSchema schema, Rules rules, List<NamedColumn> columns, int rows) {
+  /// Creates an assembler without a collection.
+  ///
+  /// @param zone the time zone of timestamps without an offset
+  /// @param allowOutputs whether [#ALLOW_FUNCTION_OUTPUTS] is set
+  RowAssembler(
+      CollectionSchema schema,
+      ZoneId zone,
+      boolean allowOutputs,
+      List<NamedColumn> columns,
+      int rows) {
     if (rows <= 0) {
       throw DbException.invalid(
           "num_rows should be greater than 0", "greater than 0", Integer.toString(rows));
@@ -93,7 +93,7 @@ public final class RowAssembler {
             : DbException.invalid("fieldName " + name + " not exist in collection schema");
       }
       if (field.flags().functionOutput()) {
-        checkFunctionOutputAllowed(schema.functionOf(field), rules);
+        checkFunctionOutputAllowed(schema.functionOf(field), allowOutputs);
         // In a nullable field, null is what a read returns for an empty text, so a copy has it.
         if (!field.isNullable() && column.column().hasNulls()) {
           throw DbException.invalid(
@@ -107,7 +107,7 @@ public final class RowAssembler {
           && values.type() == DataType.ARRAY_OF_VECTOR) {
         values = ArrayValues.coerceEmbeddingLists(field, column);
       } else if (field.type().isStringEncoded() && values.type() == DataType.VARCHAR) {
-        values = StringEncodedTypes.parseColumn(field, values, rules.zone);
+        values = StringEncodedTypes.parseColumn(field, values, zone);
       } else if (field.type() == DataType.TEXT && values.type() == DataType.VARCHAR) {
         values = values.withType(DataType.TEXT);
       }
@@ -150,11 +150,12 @@ public final class RowAssembler {
     storedDynamicKeys = true;
   }
 
-  private static void checkFunctionOutputAllowed(@Nullable FunctionSchema function, Rules rules) {
+  private static void checkFunctionOutputAllowed(
+      @Nullable FunctionSchema function, boolean allowOutputs) {
     if (function == null || function.type() == FunctionType.BM25) {
       throw DbException.invalid("attempt to insert bm25 function output field");
     }
-    if (!rules.allowOutputs) {
+    if (!allowOutputs) {
       throw DbException.invalid(
           "Insert data has function output field, but collection's property `"
               + ALLOW_FUNCTION_OUTPUTS
@@ -237,7 +238,8 @@ public final class RowAssembler {
       if (column == null && field.flags().functionOutput()) {
         continue;
       }
-      Column complete = column == null ? defaultColumn(field) : completeColumn(field, column);
+      Column complete =
+          column == null ? withDefaults(field, /* column= */ null) : completeColumn(field, column);
       columns.put(field.id(), complete);
     }
     ColumnBatch batch = new ColumnBatch(rows, columns);
@@ -254,10 +256,8 @@ public final class RowAssembler {
   /// values.
   private Column completeColumn(FieldSchema field, Column input) {
     Column column = input;
-    if (column.hasNulls() && field.defaultValue() != null) {
+    if (column.hasNulls() && (field.defaultValue() != null || field.isDynamic())) {
       column = withDefaults(field, column);
-    } else if (column.hasNulls() && field.isDynamic()) {
-      column = withEmptyObjects(field, column);
     } else if (column.hasNulls() && !field.isNullable() && !field.flags().functionOutput()) {
       throw DbException.invalid(
           "the length of valid_data of field(" + field.name() + ") is wrong", 0, rows);
@@ -268,19 +268,6 @@ public final class RowAssembler {
       ColumnValidator.check(field, column, schema);
     }
     return column;
-  }
-
-  private Column withEmptyObjects(FieldSchema field, Column column) {
-    ColumnBuilder builder =
-        new ColumnBuilder(DataType.JSON, /* dim= */ 0, rows, dataBytes(field, column));
-    for (int i = 0; i < column.rows(); i++) {
-      if (column.isNull(i)) {
-        builder.addBytes(EMPTY_OBJECT);
-      } else {
-        builder.addFrom(column, i);
-      }
-    }
-    return builder.build();
   }
 
   /// Converts a column to the field's type. Only float32 to half-precision vectors and integers of
@@ -376,27 +363,17 @@ public final class RowAssembler {
     return builder.build().data().byteSize();
   }
 
-  private Column defaultColumn(FieldSchema field) {
+  /// Fills in the nulls of `column`, or all rows if none was supplied.
+  private Column withDefaults(FieldSchema field, @Nullable Column column) {
     ColumnBuilder builder =
-        new ColumnBuilder(field.type(), field.dim(), rows, dataBytes(field, null));
+        new ColumnBuilder(field.type(), field.dim(), rows, dataBytes(field, column));
     for (int i = 0; i < rows; i++) {
-      if (field.isDynamic()) {
+      if (column != null && !column.isNull(i)) {
+        builder.addFrom(column, i);
+      } else if (field.isDynamic()) {
         builder.addBytes(EMPTY_OBJECT);
       } else {
         addDefault(builder, field);
-      }
-    }
-    return builder.build();
-  }
-
-  private Column withDefaults(FieldSchema field, Column column) {
-    ColumnBuilder builder =
-        new ColumnBuilder(field.type(), field.dim(), rows, dataBytes(field, column));
-    for (int i = 0; i < column.rows(); i++) {
-      if (column.isNull(i)) {
-        addDefault(builder, field);
-      } else {
-        builder.addFrom(column, i);
       }
     }
     return builder.build();

@@ -58,10 +58,9 @@ public final class RowPartitioner {
   ///
   /// @param partition the target partition; ignored if the collection has a partition key
   public List<Group> split(ColumnBatch rows, PartitionId partition) {
-    List<PartitionId> partitions = partitionKey == null ? List.of(partition) : hashedPartitions;
-    int count = channels.size() * partitions.size();
+    int count = groupCount();
     if (count == 1) {
-      return List.of(new Group(channels.get(0), partitions.get(0), rows));
+      return List.of(new Group(vchannel(0), partition(0, partition), rows));
     }
     int[] groupOf = groupsOf(rows);
     @Nullable RowList[] members = new @Nullable RowList[count];
@@ -79,11 +78,8 @@ public final class RowPartitioner {
       RowList list = members[group];
       if (list != null) {
         int[] indexes = list.toArray();
-        groups.add(
-            new Group(
-                channels.get(group / partitions.size()),
-                partitions.get(group % partitions.size()),
-                indexes.length == rows.rows() ? rows : rows.take(indexes)));
+        ColumnBatch taken = indexes.length == rows.rows() ? rows : rows.take(indexes);
+        groups.add(new Group(vchannel(group), partition(group, partition), taken));
       }
     }
     return groups;

@@ -51,7 +51,8 @@ class ArrayValuesTest {
         JsonRows.read(
             schema, JsonText.mapper().readTree(rows.append(']').toString()), JsonRows.Mode.INSERT);
     return Objects.requireNonNull(
-        new RowAssembler(schema, ZoneOffset.UTC, read.columns(), read.rows())
+        new RowAssembler(
+                schema, ZoneOffset.UTC, /* allowOutputs= */ false, read.columns(), read.rows())
             .build()
             .column(new FieldId(101)));
   }
@@ -144,7 +145,8 @@ class ArrayValuesTest {
             new NamedColumn("id", /* dynamic= */ false, keys.build()),
             new NamedColumn("a", /* dynamic= */ false, DataType.ARRAY, arrays.build(), element));
     return Objects.requireNonNull(
-        new RowAssembler(schema(field), ZoneOffset.UTC, columns, /* rows= */ 2)
+        new RowAssembler(
+                schema(field), ZoneOffset.UTC, /* allowOutputs= */ false, columns, /* rows= */ 2)
             .build()
             .column(new FieldId(101)));
   }

@@ -95,7 +95,8 @@ class RowAssemblerTest {
   private static ColumnBatch build(int rows, NamedColumn... extraColumns) {
     List<NamedColumn> columns = new ArrayList<>(List.of(ids(range(rows)), vectors(rows)));
     columns.addAll(List.of(extraColumns));
-    return new RowAssembler(SCHEMA, ZoneOffset.UTC, columns, rows).build();
+    return new RowAssembler(SCHEMA, ZoneOffset.UTC, /* allowOutputs= */ false, columns, rows)
+        .build();
   }
 
   /// Returns the column `v` with `rows` zero vectors.
@@ -149,14 +150,22 @@ class RowAssemblerTest {
     NamedColumn vectors = vectors(1);
 
     ColumnBatch batch =
-        new RowAssembler(SCHEMA, ZoneOffset.UTC, List.of(ids(1), vectors), /* rows= */ 1).build();
+        new RowAssembler(
+                SCHEMA,
+                ZoneOffset.UTC,
+                /* allowOutputs= */ false,
+                List.of(ids(1), vectors),
+                /* rows= */ 1)
+            .build();
 
     assertThat(column(batch, 101)).isSameAs(vectors.column());
   }
 
   private static void assertRejected(String message, int rows, NamedColumn... columns) {
-    assertThatThrownBy(
-            () -> new RowAssembler(SCHEMA, ZoneOffset.UTC, List.of(columns), rows).build())
+    assertThatThrownBy(() ->
+            new RowAssembler(
+                    SCHEMA, ZoneOffset.UTC, /* allowOutputs= */ false, List.of(columns), rows)
+                .build())
         .hasMessageContaining(message);
   }
 
@@ -198,8 +207,13 @@ class RowAssemblerTest {
             List.of(),
             List.of(function));
 
-    assertThatThrownBy(
-            () -> new RowAssembler(schema, ZoneOffset.UTC, List.of(vectors(1)), /* rows= */ 1))
+    assertThatThrownBy(() ->
+            new RowAssembler(
+                schema,
+                ZoneOffset.UTC,
+                /* allowOutputs= */ false,
+                List.of(vectors(1)),
+                /* rows= */ 1))
         .hasMessageContaining(message);
   }
 

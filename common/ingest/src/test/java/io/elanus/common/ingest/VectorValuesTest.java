@@ -31,7 +31,8 @@ class VectorValuesTest {
   }
 
   private static RowAssembler assembler(FieldSchema vector, List<NamedColumn> columns) {
-    return new RowAssembler(schema(vector), ZoneOffset.UTC, columns, /* rows= */ 1);
+    return new RowAssembler(
+        schema(vector), ZoneOffset.UTC, /* allowOutputs= */ false, columns, /* rows= */ 1);
   }
 
   private static Column read(FieldSchema vector, String json) {
