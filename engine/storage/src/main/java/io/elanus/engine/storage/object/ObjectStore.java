@@ -1,6 +1,7 @@
 package io.elanus.engine.storage.object;
 
 import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.error.DbException;
 import io.elanus.base.fs.DiskBudget;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -142,6 +143,17 @@ public interface ObjectStore extends ObjectReader, AutoCloseable {
       }
     }
     return deleted;
+  }
+
+  /// Deletes what a task wrote under `prefix` before it failed with `failure`. An error of the
+  /// store is added to `failure` as suppressed, because garbage collection removes the remaining
+  /// objects.
+  default void deleteLeftovers(String prefix, RuntimeException failure) {
+    try {
+      deleteAll(prefix);
+    } catch (DbException e) {
+      failure.addSuppressed(e);
+    }
   }
 
   /// Returns the size of an object in bytes, or an empty optional if it does not exist.

@@ -50,17 +50,8 @@ public final class Compactor {
           ? merge(request)
           : new ClusteringCompactor(store, request, request.sortedBy(), workspace).run();
     } catch (RuntimeException e) {
-      request.outputs().forEach(output -> removeLeftovers(output.path(), e));
+      request.outputs().forEach(output -> store.deleteLeftovers(output.path() + "/", e));
       throw e;
-    }
-  }
-
-  private void removeLeftovers(String path, RuntimeException cause) {
-    try {
-      store.deleteAll(path + "/");
-    } catch (DbException e) {
-      // Report the original failure. Garbage collection removes the remaining files.
-      cause.addSuppressed(e);
     }
   }
 

@@ -63,12 +63,7 @@ public final class DeleteMatcher {
       }
       return new DeletesMatched(results);
     } catch (RuntimeException e) {
-      try {
-        store.deleteAll(request.pathPrefix());
-      } catch (DbException leftovers) {
-        // Report the original failure. Garbage collection removes the remaining files.
-        e.addSuppressed(leftovers);
-      }
+      store.deleteLeftovers(request.pathPrefix(), e);
       throw e;
     }
   }
