@@ -1,6 +1,5 @@
 package io.elanus.role.data.compaction;
 
-import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.memory.Workspace;
@@ -9,13 +8,12 @@ import io.elanus.engine.segment.format.DeltaLog;
 import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.wire.meta.DeltaLogMeta;
-import java.util.Arrays;
+import java.util.stream.IntStream;
 
-/// The deletes of one delta log up to a timestamp. Key `i` was deleted at the time tick `ticks[i]`
-/// in the partition `partitions[i]`, which may be [DeltaLog#ALL_PARTITIONS].
+/// The deletes of one delta log up to a timestamp.
 ///
-/// Immutable. Callers must not modify the arrays.
-record DeltaLogEntries(PrimaryKeys keys, long[] ticks, long[] partitions) {
+/// Immutable.
+record DeltaLogEntries(DeltaLog log) {
 
   /// Reads the deletes with time ticks up to `readTs`, and reserves their heap in `workspace`.
   ///
@@ -27,34 +25,17 @@ record DeltaLogEntries(PrimaryKeys keys, long[] ticks, long[] partitions) {
     workspace.reserveHeap(2 * store.size(meta.path()).orElse(0) + 64L * meta.entries());
     DeltaLog log = DeltaLog.read(store, meta.path());
     log.checkMatches(meta.path(), meta.summary());
-    return upTo(log, readTs);
-  }
-
-  private static DeltaLogEntries upTo(DeltaLog log, HybridTs readTs) {
-    int[] matching = new int[log.ticks().length];
-    int count = 0;
-    for (int i = 0; i < matching.length; i++) {
-      if (readTs.isAtLeast(new HybridTs(log.ticks()[i]))) {
-        matching[count++] = i;
-      }
-    }
-    int[] chosen = Arrays.copyOf(matching, count);
-    return new DeltaLogEntries(
-        log.keys().take(chosen),
-        Arrays.stream(chosen).mapToLong(i -> log.ticks()[i]).toArray(),
-        Arrays.stream(chosen).mapToLong(i -> log.partitions()[i]).toArray());
+    return new DeltaLogEntries(log.upTo(readTs));
   }
 
   void applyTo(SealedSegment segment, PartitionId partition) {
-    int[] matching = new int[ticks.length];
-    int count = 0;
-    for (int i = 0; i < ticks.length; i++) {
-      if (partitions[i] == DeltaLog.ALL_PARTITIONS || partitions[i] == partition.value()) {
-        matching[count++] = i;
-      }
-    }
-    int[] chosen = Arrays.copyOf(matching, count);
+    long[] partitions = log.partitions();
+    int[] chosen =
+        IntStream.range(0, partitions.length)
+            .filter(
+                i -> partitions[i] == DeltaLog.ALL_PARTITIONS || partitions[i] == partition.value())
+            .toArray();
     segment.applyDeletes(
-        keys.take(chosen), Arrays.stream(chosen).mapToLong(i -> ticks[i]).toArray());
+        log.keys().take(chosen), IntStream.of(chosen).mapToLong(i -> log.ticks()[i]).toArray());
   }
 }
