@@ -156,11 +156,7 @@ public record NodeSettings(Frontend frontend, Coord coord, Workers workers, Memo
                 ConfigBinder.bind(ModelConfig.class, settings))),
         new Coord(
             CoordConfig.bind(settings),
-            new DataCoordConfig(
-                ConfigBinder.bind(DataCoordConfig.Indexing.class, settings),
-                ConfigBinder.bind(DataCoordConfig.Compaction.class, settings),
-                ConfigBinder.bind(DataCoordConfig.GarbageCollection.class, settings),
-                ConfigBinder.bind(DataCoordConfig.Scrub.class, settings)),
+            DataCoordConfig.bind(settings),
             ConfigBinder.bind(LoadConfig.class, settings),
             ConfigBinder.bind(ImportConfig.class, settings),
             ConfigBinder.bind(ReplicationConfig.class, settings)),

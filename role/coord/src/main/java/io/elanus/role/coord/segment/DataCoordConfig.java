@@ -1,17 +1,22 @@
 package io.elanus.role.coord.segment;
 
+import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Key;
+import io.elanus.base.config.Settings;
 import java.time.Duration;
 
 /// Settings of index building, compaction, garbage collection and the scrub.
 public record DataCoordConfig(
     Indexing indexing, Compaction compaction, GarbageCollection gc, Scrub scrub) {
-  public static final DataCoordConfig DEFAULT =
-      new DataCoordConfig(Indexing.DEFAULT, Compaction.DEFAULT, GarbageCollection.DEFAULT);
+  public static final DataCoordConfig DEFAULT = bind(Settings.EMPTY);
 
-  /// Creates settings with the default scrub.
-  public DataCoordConfig(Indexing indexing, Compaction compaction, GarbageCollection gc) {
-    this(indexing, compaction, gc, new Scrub(Duration.ofDays(7), /* rateMb= */ 16));
+  /// Reads all groups of settings.
+  public static DataCoordConfig bind(Settings settings) {
+    return new DataCoordConfig(
+        ConfigBinder.bind(Indexing.class, settings),
+        ConfigBinder.bind(Compaction.class, settings),
+        ConfigBinder.bind(GarbageCollection.class, settings),
+        ConfigBinder.bind(Scrub.class, settings));
   }
 
   /// Settings of index builds.
@@ -46,11 +51,7 @@ public record DataCoordConfig(
               defaultValue = "1s",
               doc =
                   "Initial delay before a failed index build is retried. Doubles up to one minute.")
-          Duration retryDelay) {
-    public static final Indexing DEFAULT =
-        new Indexing(
-            /* minRows= */ 1024, /* tasksPerNode= */ 2, Duration.ofHours(3), Duration.ofSeconds(1));
-  }
+          Duration retryDelay) {}
 
   /// Settings of compaction.
   public record Compaction(
@@ -122,18 +123,6 @@ public record DataCoordConfig(
                   "Age of an iterator's snapshot, in addition to `elanus.history.seconds`, at which"
                       + " its pages are rejected and it is no longer protected from compaction.")
           Duration iteratorMaxAge) {
-    public static final Compaction DEFAULT =
-        new Compaction(
-            /* auto= */ true,
-            /* targetRows= */ 1_000_000,
-            /* targetMb= */ 1024,
-            /* minInputs= */ 4,
-            /* deletedRatio= */ 0.2,
-            /* maxDeltas= */ 16,
-            Duration.ofSeconds(5),
-            Duration.ofMinutes(10),
-            Duration.ofMinutes(10),
-            Duration.ofHours(24));
 
     /// The maximum number of inputs of one compaction. It keeps the swap transaction within the
     /// operation limit of the metadata store.
@@ -184,14 +173,7 @@ public record DataCoordConfig(
                   "Whether to delete unreferenced objects even if they make up most of the object"
                       + " store, or were kept after `elanus.storage.forceStart`. Set it only until"
                       + " they are gone.")
-          boolean forceOrphanRemoval) {
-    public static final GarbageCollection DEFAULT =
-        new GarbageCollection(
-            Duration.ofSeconds(60),
-            Duration.ofHours(24),
-            Duration.ofHours(1),
-            /* forceOrphanRemoval= */ false);
-  }
+          boolean forceOrphanRemoval) {}
 
   /// Settings of the scrub.
   public record Scrub(

@@ -194,7 +194,7 @@ class CompactionTest {
 
   @Test
   void keepsDeletedRowsDuringRetention() {
-    Duration retention = DataCoordConfig.Compaction.DEFAULT.retention();
+    Duration retention = DataCoordConfig.DEFAULT.compaction().retention();
     long now = HybridTs.of(fixture.threads.clock().wallMs(), 0).value();
     fixture.flush(1, /* rows= */ 5000);
     fixture.flushDeltaLog(1, SHARD_0, /* entries= */ 1500, now - 1, now);
@@ -212,7 +212,7 @@ class CompactionTest {
 
   @Test
   void flushesGrowingSegmentThatBlocksARewriteOnceRetentionHasExpired() {
-    Duration retention = DataCoordConfig.Compaction.DEFAULT.retention();
+    Duration retention = DataCoordConfig.DEFAULT.compaction().retention();
     long now = HybridTs.of(fixture.threads.clock().wallMs(), 0).value();
     fixture.flush(1, /* rows= */ 5000);
     fixture.wal.growing.put(SHARD_0, List.of(new SegmentId(2)));

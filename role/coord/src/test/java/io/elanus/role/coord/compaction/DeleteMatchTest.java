@@ -158,7 +158,8 @@ class DeleteMatchTest {
             config.indexing(),
             config.compaction(),
             new DataCoordConfig.GarbageCollection(
-                minute, minute, minute, /* forceOrphanRemoval= */ true));
+                minute, minute, minute, /* forceOrphanRemoval= */ true),
+            config.scrub());
     fixture.restart();
     fixture.dataCoord.transfer().pauseCompaction();
     atStart.run();
