@@ -155,17 +155,7 @@ public final class SnapshotCapturer {
         }
         return capture(context, collection, /* asOf= */ null);
       }
-      List<SegmentMeta> captured = new ArrayList<>();
-      for (SegmentRecord record : state.live()) {
-        SegmentMeta meta = record.meta();
-        if (state.truncationTick(meta.location().vchannel()).isAtLeast(meta.stats().maxTs())) {
-          continue; // Truncated, but not marked as dropped yet.
-        }
-
-        if (ts.isAtLeast(meta.stats().minTs())) {
-          captured.add(meta.withIndexes(List.of()));
-        }
-      }
+      List<SegmentMeta> captured = segmentsUpTo(state, _ -> ts).toList();
       return CompletableFuture.completedFuture(hold(collection, contents(state, captured, ts)));
     });
   }
@@ -197,6 +187,17 @@ public final class SnapshotCapturer {
               + "; compact it first");
     }
     return new SnapshotMeta.Contents(ts, captured, deltas);
+  }
+
+  /// Returns the live segments that have a row up to the tick of their shard, without their
+  /// indexes. It omits truncated ones, which may not be marked as dropped yet.
+  private static Stream<SegmentMeta> segmentsUpTo(
+      CollectionSegments state, Function<VChannel, HybridTs> tickOf) {
+    return state.live().stream()
+        .map(record -> record.meta().withIndexes(List.of()))
+        .filter(meta -> tickOf.apply(meta.location().vchannel()).isAtLeast(meta.stats().minTs()))
+        .filter(
+            meta -> meta.stats().maxTs().isAfter(state.truncationTick(meta.location().vchannel())));
   }
 
   private static Stream<DeltaLogMeta> deltasFor(
@@ -246,16 +247,10 @@ public final class SnapshotCapturer {
     CollectionSegments state = segments.of(collection.id());
     Function<VChannel, HybridTs> tickOf =
         vchannel -> Objects.requireNonNull(ticks.get(vchannel.pchannel()));
-    List<SegmentMeta> before = new ArrayList<>();
-    for (SegmentRecord record : state.live()) {
-      SegmentMeta meta = record.meta();
-      VChannel vchannel = meta.location().vchannel();
-      if (tickOf.apply(vchannel).isAtLeast(meta.stats().minTs())
-          && meta.stats().maxTs().isAfter(state.truncationTick(vchannel))
-          && collection.partition(meta.location().partitionId()) != null) {
-        before.add(meta.withIndexes(List.of()));
-      }
-    }
+    List<SegmentMeta> before =
+        segmentsUpTo(state, tickOf)
+            .filter(meta -> collection.partition(meta.location().partitionId()) != null)
+            .toList();
     List<DeltaLogMeta> deltas =
         deltasFor(state, before)
             .filter(delta -> tickOf.apply(delta.vchannel()).isAtLeast(delta.minTs()))
