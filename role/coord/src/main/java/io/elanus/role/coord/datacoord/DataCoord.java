@@ -130,7 +130,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
         new SegmentRetirement(deps, indexing, runner, gc, attachedListener, attachedUsage);
     this.reports =
         new FlushReportHandler(
-            deps, indexing, compaction, gc, attachedListener, retirement, metrics);
+            segments, indexing, compaction, gc, attachedListener, retirement, metrics);
     this.transfer = new SegmentTransfer(deps, capturer, gc, indexing, compaction, () -> holds);
     this.scrubber =
         new Scrubber(
@@ -215,14 +215,19 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
 
   // Catalog events.
 
+  /// Discards an event that precedes [#start], which derives the same work from the catalogs.
+  private void postIfStarted(Runnable event) {
+    loop.post(() -> {
+      if (started) {
+        event.run();
+      }
+    });
+  }
+
   /// Checks for compactions, because the TTL, schema or compaction setting may have changed.
   @Override
   public void collectionAltered(CollectionMeta collection) {
-    loop.post(() -> {
-      if (started) {
-        compaction.onAltered(collection);
-      }
-    });
+    postIfStarted(() -> compaction.onAltered(collection));
   }
 
   @Override
@@ -246,20 +251,14 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
 
   @Override
   public void partitionDropped(CollectionMeta collection, PartitionMeta partition) {
-    loop.post(() -> {
-      if (started) {
-        retirement.dropObsolete(collection.id());
-      }
-    });
+    postIfStarted(() -> retirement.dropObsolete(collection.id()));
   }
 
   @Override
   public void indexCreated(IndexMeta index) {
-    loop.post(() -> {
-      if (started) {
-        indexing.scheduleMissing(index.collectionId());
-        listener.notifyAllShards(catalog.collection(index.collectionId()));
-      }
+    postIfStarted(() -> {
+      indexing.scheduleMissing(index.collectionId());
+      listener.notifyAllShards(catalog.collection(index.collectionId()));
     });
   }
 
@@ -274,11 +273,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   @Override
   public void indexDropped(IndexMeta index) {
     loop.post(() -> runner.cancelObsolete(index.collectionId()));
-    loop.post(() -> {
-      if (started) {
-        retirement.detachDroppedIndexes(index.collectionId());
-      }
-    });
+    postIfStarted(() -> retirement.detachDroppedIndexes(index.collectionId()));
   }
 
   @Override

@@ -7,7 +7,6 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.compaction.Compactions;
 import io.elanus.role.coord.gc.GarbageCollector;
 import io.elanus.role.coord.index.IndexBuilds;
-import io.elanus.role.coord.segment.SchedulerDeps;
 import io.elanus.role.coord.segment.SegmentCatalog;
 import io.elanus.role.coord.segment.SegmentListener;
 import io.elanus.wire.meta.DeltaLogMeta;
@@ -24,31 +23,14 @@ import java.util.concurrent.CompletableFuture;
 /// dropped collection are acknowledged and ignored.
 ///
 /// Confined to the coordinator's data loop.
-final class FlushReportHandler {
-  private final SegmentCatalog segments;
-  private final IndexBuilds indexing;
-  private final Compactions compaction;
-  private final GarbageCollector gc;
-  private final SegmentListener listener;
-  private final SegmentRetirement retirement;
-  private final WriteMetrics metrics;
-
-  FlushReportHandler(
-      SchedulerDeps deps,
-      IndexBuilds indexing,
-      Compactions compaction,
-      GarbageCollector gc,
-      SegmentListener listener,
-      SegmentRetirement retirement,
-      WriteMetrics metrics) {
-    this.metrics = metrics;
-    this.segments = deps.segments();
-    this.indexing = indexing;
-    this.compaction = compaction;
-    this.gc = gc;
-    this.listener = listener;
-    this.retirement = retirement;
-  }
+record FlushReportHandler(
+    SegmentCatalog segments,
+    IndexBuilds indexing,
+    Compactions compaction,
+    GarbageCollector gc,
+    SegmentListener listener,
+    SegmentRetirement retirement,
+    WriteMetrics metrics) {
 
   /// Adds a flushed segment. Throws IO_KEY_NOT_FOUND if its files were removed as orphans.
   CompletableFuture<Done> onSegment(SegmentMeta segment) {

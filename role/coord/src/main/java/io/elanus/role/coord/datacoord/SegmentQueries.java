@@ -44,25 +44,12 @@ import org.jspecify.annotations.Nullable;
 /// channel recovery. Queries by collection id throw COLLECTION_NOT_FOUND for an unknown id.
 ///
 /// Confined to the coordinator's data loop.
-final class SegmentQueries {
-  private final CatalogView catalog;
-  private final SegmentCatalog segments;
-  private final IndexBuilds indexing;
-  private final Compactions compaction;
-  private final int minIndexedRows;
-
-  SegmentQueries(
-      CatalogView catalog,
-      SegmentCatalog segments,
-      IndexBuilds indexing,
-      Compactions compaction,
-      int minIndexedRows) {
-    this.catalog = catalog;
-    this.segments = segments;
-    this.indexing = indexing;
-    this.compaction = compaction;
-    this.minIndexedRows = minIndexedRows;
-  }
+record SegmentQueries(
+    CatalogView catalog,
+    SegmentCatalog segments,
+    IndexBuilds indexing,
+    Compactions compaction,
+    int minIndexedRows) {
 
   /// Counts the rows of the live segments, and of those in `unflushed` that have not been reported
   /// since they were listed.
@@ -143,11 +130,8 @@ final class SegmentQueries {
   /// Returns the collection of any of the segments, or null if none has been flushed.
   private @Nullable CollectionId collectionOfAny(List<SegmentId> segmentIds) {
     for (CollectionSegments state : segments.all()) {
-      for (SegmentId segment : segmentIds) {
-        SegmentRecord record = state.record(segment);
-        if (record != null) {
-          return record.meta().location().collectionId();
-        }
+      if (segmentIds.stream().anyMatch(segment -> state.record(segment) != null)) {
+        return state.id();
       }
     }
     return null;

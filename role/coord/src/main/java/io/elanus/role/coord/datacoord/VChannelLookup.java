@@ -20,17 +20,11 @@ final class VChannelLookup {
   ///
   /// @throws DbException CHANNEL_NOT_FOUND for any other name
   static CollectionId collectionOf(VChannel vchannel) {
-    String name = vchannel.name();
-    int from = name.lastIndexOf('_') + 1;
-    int to = name.indexOf('v', from);
-    if (to > from) {
-      try {
-        return new CollectionId(Long.parseLong(name.substring(from, to)));
-      } catch (NumberFormatException e) {
-        throw notFound(vchannel).causedBy(e);
-      }
+    try {
+      return vchannel.collection();
+    } catch (NumberFormatException | IndexOutOfBoundsException e) {
+      throw notFound(vchannel).causedBy(e);
     }
-    throw notFound(vchannel);
   }
 
   private static DbException notFound(VChannel vchannel) {

@@ -42,7 +42,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -117,7 +116,7 @@ public final class GarbageCollector {
 
   private volatile int heldOrphans;
   private final TreeSet<String> removedOrphans = new TreeSet<>();
-  private Timers.@Nullable Cancellable scanTimer;
+  private Timers.Cancellable scanTimer = () -> {};
   private boolean started;
   private volatile boolean closed;
 
@@ -163,9 +162,7 @@ public final class GarbageCollector {
   /// Stops scanning and starts no further deletions.
   public void close() {
     closed = true;
-    if (scanTimer != null) {
-      scanTimer.cancel();
-    }
+    scanTimer.cancel();
   }
 
   /// Returns whether `path` was deleted as an orphan, in which case a late report of it must be
@@ -183,13 +180,9 @@ public final class GarbageCollector {
   /// Deletes the object at `path` and all objects under it after the drop tolerance.
   public void discard(String path) {
     if (!path.isEmpty()) { // An index that needs no file has an empty path.
-      loop.schedule(config.dropTolerance(), () -> deletePath(path));
-    }
-  }
-
-  private void deletePath(String path) {
-    if (!closed) {
-      delete(List.of(ObjectPaths.asDirectory(path)), List.of(path), () -> {});
+      loop.schedule(
+          config.dropTolerance(),
+          () -> delete(List.of(ObjectPaths.asDirectory(path)), List.of(path), () -> {}));
     }
   }
 
@@ -463,10 +456,8 @@ public final class GarbageCollector {
   private Set<String> livePaths() {
     Set<String> live = new HashSet<>();
     for (CollectionMeta collection : catalog.storedCollections()) {
-      for (SegmentRecord record : segments.of(collection.id()).records()) {
-        if (record.isLive()) {
-          live.add(ObjectPaths.asDirectory(record.meta().path()));
-        }
+      for (SegmentRecord record : segments.of(collection.id()).live()) {
+        live.add(ObjectPaths.asDirectory(record.meta().path()));
       }
     }
     return live;
@@ -551,14 +542,12 @@ public final class GarbageCollector {
     for (CollectionMeta collection : catalog.storedCollections()) {
       // The files of a replicated snapshot have no records.
       for (SnapshotMeta snapshot : catalog.snapshots(collection.id())) {
-        snapshot
-            .contents()
-            .segments()
-            .forEach(segment -> referenced.add(ObjectPaths.asDirectory(segment.path())));
-        snapshot
-            .contents()
-            .deltas()
-            .forEach(delta -> referenced.add(directoryOf(delta.path(), DATA_PATH_DEPTH)));
+        for (SegmentMeta segment : snapshot.contents().segments()) {
+          referenced.add(ObjectPaths.asDirectory(segment.path()));
+        }
+        for (DeltaLogMeta delta : snapshot.contents().deltas()) {
+          referenced.add(directoryOf(delta.path(), DATA_PATH_DEPTH));
+        }
       }
     }
     for (CollectionSegments state : segments.all()) {

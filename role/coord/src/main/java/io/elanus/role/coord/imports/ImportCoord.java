@@ -44,6 +44,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -520,13 +521,9 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   /// Deletes all jobs, because a resync replaces the data that they refer to.
   public CompletableFuture<Void> forgetAll() {
     return deps.loop()
-        .submit(() -> {
-          CompletableFuture<Void> deleted = CompletableFuture.completedFuture(null);
-          for (long id : jobs().map(ImportJob::id).toList()) {
-            deleted = deleted.thenCompose(_ -> deps.loop().submit(() -> forget(id)));
-          }
-          return deleted;
-        });
+        .submit(() ->
+            Futures.forEach(
+                jobs().map(ImportJob::id).toList(), id -> deps.loop().submit(() -> forget(id))));
   }
 
   /// Returns the ids of the jobs that have been neither committed nor aborted.
@@ -539,36 +536,31 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
 
   @Override
   public void replicationChanged() {
-    deps.loop()
-        .post(() -> {
-          if (started) {
-            List.copyOf(runs.values()).forEach(ImportRun::step);
-          }
-        });
+    stepAll(_ -> true);
   }
 
   // Catalog events.
 
   @Override
   public void collectionDropped(CollectionMeta collection) {
-    stepAll(collection.id());
+    stepAll(collection.id()::equals);
   }
 
   @Override
   public void partitionDropped(CollectionMeta collection, PartitionMeta partition) {
-    stepAll(collection.id());
+    stepAll(collection.id()::equals);
   }
 
   @Override
   public void collectionPurged(CollectionId id) {
-    stepAll(id);
+    stepAll(id::equals);
   }
 
-  private void stepAll(CollectionId id) {
+  private void stepAll(Predicate<CollectionId> collections) {
     deps.loop()
         .post(() -> {
           for (ImportRun run : List.copyOf(runs.values())) {
-            if (started && run.collection().equals(id)) {
+            if (started && collections.test(run.collection())) {
               run.step();
             }
           }

@@ -66,7 +66,7 @@ final class ImportRun {
   private boolean registrationStarted;
   private boolean allSegmentsReady;
   private boolean closed;
-  private Timers.@Nullable Cancellable stepTimer;
+  private Timers.Cancellable stepTimer = () -> {};
 
   /// Creates the state machine, which is idle until the first [#step].
   ///
@@ -136,9 +136,7 @@ final class ImportRun {
   void close() {
     closed = true;
     files.cancel();
-    if (stepTimer != null) {
-      stepTimer.cancel();
-    }
+    stepTimer.cancel();
   }
 
   /// Allocates and persists the job's timestamp. Idempotent.
@@ -299,17 +297,8 @@ final class ImportRun {
   }
 
   private void scheduleStep(Duration delay) {
-    if (stepTimer != null) {
-      stepTimer.cancel();
-    }
-    stepTimer =
-        deps.loop()
-            .schedule(
-                delay,
-                () -> {
-                  stepTimer = null;
-                  step();
-                });
+    stepTimer.cancel();
+    stepTimer = deps.loop().schedule(delay, this::step);
   }
 
   // Manual commit and abort.

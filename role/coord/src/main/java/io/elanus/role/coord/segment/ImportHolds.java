@@ -12,23 +12,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Called on the coordinator's data loop.
 public interface ImportHolds {
-  ImportHolds NONE =
-      new ImportHolds() {
-        @Override
-        public boolean needsDelta(DeltaLogMeta delta) {
-          return false;
-        }
-
-        @Override
-        public Set<String> writtenPaths() {
-          return Set.of();
-        }
-
-        @Override
-        public Set<SegmentId> unreadySegments() {
-          return Set.of();
-        }
-      };
+  ImportHolds NONE = new ImportHolds() {};
 
   /// The kinds of jobs whose rows a copy must not omit.
   enum Jobs {
@@ -44,14 +28,20 @@ public interface ImportHolds {
   }
 
   /// Returns whether the delta log may delete rows of a running import.
-  boolean needsDelta(DeltaLogMeta delta);
+  default boolean needsDelta(DeltaLogMeta delta) {
+    return false;
+  }
 
   /// Returns the segment directories of running imports, which must not be treated as orphans.
-  Set<String> writtenPaths();
+  default Set<String> writtenPaths() {
+    return Set.of();
+  }
 
   /// Returns the segments that must neither enter a view nor be compacted until all segments of
   /// their import are indexed and loaded.
-  Set<SegmentId> unreadySegments();
+  default Set<SegmentId> unreadySegments() {
+    return Set.of();
+  }
 
   /// Returns the imported segments of a collection that a secondary cluster has yet to receive.
   default Set<SegmentId> unsentSegments(CollectionId collection) {

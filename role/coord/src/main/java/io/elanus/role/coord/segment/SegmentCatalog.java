@@ -18,10 +18,12 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -79,18 +81,15 @@ public final class SegmentCatalog {
     return CompletableFuture.allOf(segments, deltas, checkpoints);
   }
 
-  private interface EntryLoader<T> {
-    void load(CollectionSegments state, T value);
-  }
-
-  private <T> CompletableFuture<Void> read(String prefix, Class<T> type, EntryLoader<T> loader) {
+  private <T> CompletableFuture<Void> read(
+      String prefix, Class<T> type, BiConsumer<CollectionSegments, T> loader) {
     return store
         .prefix(prefix)
         .thenCompose(range ->
             loop.run(() -> {
               for (KeyValue entry : range.entries()) {
                 T value = WireJson.read(entry.value(), type);
-                update(collectionOf(prefix, entry.key()), state -> loader.load(state, value));
+                update(collectionOf(prefix, entry.key()), state -> loader.accept(state, value));
               }
             }));
   }
@@ -234,11 +233,7 @@ public final class SegmentCatalog {
   }
 
   private void runNext(CollectionId collection) {
-    Queue<Runnable> queue = queues.get(collection);
-    if (queue == null) {
-      return;
-    }
-    Runnable next = queue.poll();
+    Runnable next = Objects.requireNonNull(queues.get(collection)).poll();
     if (next == null) {
       queues.remove(collection);
     } else {
