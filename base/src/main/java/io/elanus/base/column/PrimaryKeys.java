@@ -1,6 +1,8 @@
 package io.elanus.base.column;
 
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
 
 /// A list of primary keys that are either all INT64 or all VARCHAR.
 ///
@@ -8,6 +10,15 @@ import java.util.Arrays;
 public sealed interface PrimaryKeys {
   /// Returns the number of keys.
   int size();
+
+  /// Returns a new mutable map from each key to the index of its last occurrence.
+  default Map<Object, Integer> positions() {
+    Map<Object, Integer> positions = new HashMap<>();
+    for (int i = 0; i < size(); i++) {
+      positions.put(keyAt(i), i);
+    }
+    return positions;
+  }
 
   /// Returns an upper estimate of the size on the heap.
   default long heapBytes() {

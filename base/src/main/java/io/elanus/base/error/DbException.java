@@ -80,6 +80,11 @@ public final class DbException extends RuntimeException {
             .formatted(head, ErrorText.abbreviate(expected), ErrorText.abbreviate(actual)));
   }
 
+  /// Creates a `PARAMETER_MISSING` error with the message `message: base text`.
+  public static DbException missing(String message) {
+    return withMessagePrefix(ErrorCode.PARAMETER_MISSING, message);
+  }
+
   /// Creates a `PARAMETER_INVALID` error for a value outside the inclusive range `[from, to]`.
   public static DbException outOfRange(String message, long actual, long from, long to) {
     return withExactMessage(

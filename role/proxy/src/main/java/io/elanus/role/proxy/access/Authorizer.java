@@ -3,6 +3,7 @@ package io.elanus.role.proxy.access;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.loop.Futures;
 import io.elanus.role.proxy.api.PermissionDenied;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.cache.CollectionCache;
@@ -307,12 +308,9 @@ public final class Authorizer {
             return CompletableFuture.completedFuture(items);
           }
           Set<CollectionId> ids = ConcurrentHashMap.newKeySet();
-          return CompletableFuture.allOf(
-                  items.stream()
-                      .map(database)
-                      .distinct()
-                      .map(name -> addDisclosed(context, name, ids))
-                      .toArray(CompletableFuture[]::new))
+          return Futures.allOf(
+                  items.stream().map(database).distinct().toList(),
+                  name -> addDisclosed(context, name, ids))
               .thenApply(_ ->
                   items.stream().filter(item -> ids.contains(collection.apply(item))).toList());
         });

@@ -2,7 +2,6 @@ package io.elanus.role.proxy.api;
 
 import io.elanus.base.column.ArrayRows;
 import io.elanus.base.error.DbException;
-import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.DataType;
 import java.nio.ByteBuffer;
 import java.util.HashSet;
@@ -30,8 +29,7 @@ public enum ArrayOp {
     for (Map.Entry<String, String> entry : requested) {
       String field = entry.getKey();
       if (field.isEmpty()) {
-        throw DbException.withMessagePrefix(
-            ErrorCode.PARAMETER_MISSING, "FieldPartialUpdateOp.field_name is required");
+        throw DbException.missing("FieldPartialUpdateOp.field_name is required");
       }
       if (!seenFields.add(field)) {
         throw DbException.invalid("duplicate partial-update op for field \"" + field + "\"");

@@ -5,6 +5,7 @@ import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.work.WorkCounts;
 import io.elanus.common.ingest.NamedColumn;
+import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.service.ReadResponse;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +24,32 @@ public record SearchResponse(
     Fields fields,
     Stats stats,
     Paging paging) {
+
+  /// Returns a response without hits for `nq` queries, which may carry `buckets` instead.
+  public static SearchResponse withoutHits(
+      CollectionMeta collection,
+      int nq,
+      List<String> outputNames,
+      List<List<Bucket>> buckets,
+      Stats stats) {
+    String primaryField = collection.schema().primaryKey().name();
+    return new SearchResponse(
+        collection.name(),
+        new int[nq],
+        PrimaryKeys.of(new long[0]),
+        new float[0],
+        new Fields(
+            List.of(),
+            outputNames,
+            primaryField,
+            /* topK= */ 0,
+            List.of(),
+            /* elements= */ null,
+            List.of(),
+            buckets),
+        stats,
+        new Paging(HybridTs.ZERO, /* token= */ null, /* lastBound= */ 0));
+  }
 
   /// Returns the same hits with different per-query counts, whose sum must be unchanged, and
   /// recalls.

@@ -3,6 +3,7 @@ package io.elanus.role.proxy.context;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.PartitionId;
 import io.elanus.base.work.FairPool;
 import io.elanus.common.inference.InferenceRuntime;
 import io.elanus.role.proxy.cache.CachedCollection;
@@ -13,10 +14,12 @@ import io.elanus.wire.access.Caller;
 import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
+import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.status.WireStatus;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// The services, caches and executors that all tasks of a proxy share.
 ///
@@ -161,5 +164,12 @@ public record ProxyDeps(
             || code == ErrorCode.ALIAS_NOT_FOUND
             || code == ErrorCode.PARTITION_NOT_FOUND;
     return isUnknownName ? error.asInput() : error;
+  }
+
+  /// Counts the stored rows of a partition, or of the collection if `partition` is null.
+  public CompletableFuture<DataCoordService.RowCount> countRows(
+      CallContext context, CollectionId collection, @Nullable PartitionId partition) {
+    var request = new DataCoordService.CountRows(collection, partition);
+    return retry.onRoutingError(context, () -> services.data().countRows(context, request));
   }
 }

@@ -9,7 +9,6 @@ import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
-import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DdlRequest;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -223,9 +222,7 @@ record EmbeddingChangeValidator(ProxyDeps deps, CallContext context, CachedColle
   }
 
   private CompletableFuture<Boolean> hasStoredRows() {
-    var request = new DataCoordService.CountRows(collection.id(), /* partitionId= */ null);
-    return deps.retry()
-        .onRoutingError(context, () -> deps.services().data().countRows(context, request))
+    return deps.countRows(context, collection.id(), /* partition= */ null)
         .thenApply(count -> count.rows() > 0);
   }
 }

@@ -25,33 +25,17 @@ final class RbacValidator {
   }
 
   CompletableFuture<DdlRequest> prepare(CallContext context, DdlRequest.Access request) {
+    check(request);
     return switch (request) {
-      case DdlRequest.OperatePrivilege operate -> {
-        checkGrant(operate.grant(), operate.typed());
-        yield resolveGrant(context, operate);
-      }
-      case DdlRequest.CreateRole _,
-          DdlRequest.AlterRole _,
-          DdlRequest.DropRole _,
-          DdlRequest.OperateUserRole _,
-          DdlRequest.CreateCredential _,
-          DdlRequest.UpdateCredential _,
-          DdlRequest.DeleteCredential _,
-          DdlRequest.CreatePrivilegeGroup _,
-          DdlRequest.DropPrivilegeGroup _,
-          DdlRequest.OperatePrivilegeGroup _ -> {
-        check(request);
-        yield CompletableFuture.completedFuture(request);
-      }
-      case DdlRequest.RestoreRBAC restore -> {
-        check(restore);
-        yield CompletableFuture.completedFuture(
-            new DdlRequest.RestoreRBAC(
-                restore.users(),
-                restore.roles(),
-                restore.grants().stream().map(RbacValidator::withDefaultDatabase).toList(),
-                restore.groups()));
-      }
+      case DdlRequest.OperatePrivilege operate -> resolveGrant(context, operate);
+      case DdlRequest.RestoreRBAC restore ->
+          CompletableFuture.completedFuture(
+              new DdlRequest.RestoreRBAC(
+                  restore.users(),
+                  restore.roles(),
+                  restore.grants().stream().map(RbacValidator::withDefaultDatabase).toList(),
+                  restore.groups()));
+      default -> CompletableFuture.completedFuture(request);
     };
   }
 
@@ -80,11 +64,11 @@ final class RbacValidator {
         restore.groups().forEach(group -> NameValidator.checkPrivilegeGroup(group.name()));
         restore.grants().forEach(grant -> checkGrant(grant, /* typed= */ true));
       }
-      // AccessManager validates credentials before it hashes them, and prepare validates grants.
+      case DdlRequest.OperatePrivilege operate -> checkGrant(operate.grant(), operate.typed());
+      // AccessManager validates credentials before it hashes them.
       case DdlRequest.CreateCredential _,
           DdlRequest.UpdateCredential _,
-          DdlRequest.DeleteCredential _,
-          DdlRequest.OperatePrivilege _ -> {}
+          DdlRequest.DeleteCredential _ -> {}
     }
   }
 

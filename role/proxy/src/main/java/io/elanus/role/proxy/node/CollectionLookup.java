@@ -72,26 +72,15 @@ record CollectionLookup(ProxyDeps deps) {
         context,
         target,
         (cached, partitions) -> {
-          List<CompletableFuture<DataCoordService.RowCount>> counts = new ArrayList<>();
           if (partitions.isEmpty()) {
-            counts.add(
-                count(
-                    context, new DataCoordService.CountRows(cached.id(), /* partitionId= */ null)));
+            return deps.countRows(context, cached.id(), /* partition= */ null);
           }
-          for (PartitionId partition : partitions) {
-            counts.add(count(context, new DataCoordService.CountRows(cached.id(), partition)));
-          }
-          return Futures.allOf(counts)
-              .thenApply(done ->
+          return Futures.allAsList(
+                  partitions.stream().map(id -> deps.countRows(context, cached.id(), id)).toList())
+              .thenApply(counts ->
                   new DataCoordService.RowCount(
-                      counts.stream().mapToLong(c -> c.join().rows()).sum()));
+                      counts.stream().mapToLong(count -> count.rows()).sum()));
         });
-  }
-
-  private CompletableFuture<DataCoordService.RowCount> count(
-      CallContext context, DataCoordService.CountRows request) {
-    return deps.retry()
-        .onRoutingError(context, () -> deps.services().data().countRows(context, request));
   }
 
   CompletableFuture<DataCoordService.IndexList> indexes(
@@ -116,12 +105,8 @@ record CollectionLookup(ProxyDeps deps) {
       }
       return list;
     }
-    List<DataCoordService.IndexStatus> matching = new ArrayList<>();
-    for (DataCoordService.IndexStatus status : list.indexes()) {
-      if (status.index().name().equals(indexName)) {
-        matching.add(status);
-      }
-    }
+    List<DataCoordService.IndexStatus> matching =
+        list.indexes().stream().filter(status -> status.index().name().equals(indexName)).toList();
     if (matching.isEmpty()) {
       throw DbException.withFields(ErrorCode.INDEX_NOT_FOUND, "indexName", indexName);
     }

@@ -2,6 +2,7 @@ package io.elanus.role.proxy.node;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorType;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.Clock;
 import io.elanus.role.proxy.api.ReadTarget;
 import io.elanus.role.proxy.api.SlowQuery;
@@ -218,24 +219,19 @@ final class ProxyMetrics {
     Meters meters = meters(operation);
     meters.total().increment();
     long start = clock.nanoTime();
-    CompletableFuture<T> response;
-    try {
-      response = work.get();
-    } catch (RuntimeException e) {
-      response = CompletableFuture.failedFuture(e);
-    }
-    return response.handle((value, failure) -> {
-      Duration elapsed = Duration.ofNanos(clock.nanoTime() - start);
-      meters.latency().record(elapsed);
-      listener.onCompletion(elapsed, value, failure);
-      if (failure == null) {
-        meters.success().increment();
-        return value;
-      }
-      DbException error = WireStatus.classify(failure);
-      context.span().failed(error);
-      (error.type() == ErrorType.INPUT ? meters.rejected() : meters.fail()).increment();
-      throw error;
-    });
+    return Futures.call(work)
+        .handle((value, failure) -> {
+          Duration elapsed = Duration.ofNanos(clock.nanoTime() - start);
+          meters.latency().record(elapsed);
+          listener.onCompletion(elapsed, value, failure);
+          if (failure == null) {
+            meters.success().increment();
+            return value;
+          }
+          DbException error = WireStatus.classify(failure);
+          context.span().failed(error);
+          (error.type() == ErrorType.INPUT ? meters.rejected() : meters.fail()).increment();
+          throw error;
+        });
   }
 }

@@ -3,7 +3,6 @@ package io.elanus.role.proxy.plan;
 import io.elanus.engine.expr.tree.FilterFormatter;
 import io.elanus.engine.expr.tree.Value;
 import io.elanus.role.proxy.api.TemplateArgument;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -29,13 +28,8 @@ final class FilterTemplates {
       case TemplateArgument.Int64(long v) -> Value.of(v);
       case TemplateArgument.Float64(double v) -> Value.of(v);
       case TemplateArgument.Text(String v) -> Value.of(v);
-      case TemplateArgument.ListOf(List<TemplateArgument> list) -> {
-        List<Value> elements = new ArrayList<>(list.size());
-        for (TemplateArgument element : list) {
-          elements.add(value(element));
-        }
-        yield Value.of(elements);
-      }
+      case TemplateArgument.ListOf(List<TemplateArgument> list) ->
+          Value.of(list.stream().map(FilterTemplates::value).toList());
     };
   }
 

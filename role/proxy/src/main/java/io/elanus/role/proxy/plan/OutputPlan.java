@@ -129,13 +129,7 @@ public record OutputPlan(
     if (name.isEmpty() || Character.isDigit(name.charAt(0))) {
       return false;
     }
-    for (int i = 0; i < name.length(); i++) {
-      char c = name.charAt(i);
-      if (c != '_' && !Character.isLetterOrDigit(c)) {
-        return false;
-      }
-    }
-    return true;
+    return name.chars().allMatch(c -> c == '_' || Character.isLetterOrDigit(c));
   }
 
   private static DbException parseError(String name) {

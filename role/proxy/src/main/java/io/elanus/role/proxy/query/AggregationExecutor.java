@@ -155,10 +155,7 @@ final class AggregationExecutor {
 
   /// Returns the offset in `found` of each key of the page, skipping keys that were not found.
   private static int[] positions(PrimaryKeys pageKeys, PrimaryKeys found) {
-    Map<Object, Integer> positionByKey = new HashMap<>();
-    for (int i = 0; i < found.size(); i++) {
-      positionByKey.put(found.keyAt(i), i);
-    }
+    Map<Object, Integer> positionByKey = found.positions();
     int[] positions = new int[pageKeys.size()];
     for (int i = 0; i < positions.length; i++) {
       positions[i] = positionByKey.getOrDefault(pageKeys.keyAt(i), -1);

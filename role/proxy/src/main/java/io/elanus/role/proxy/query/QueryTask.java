@@ -2,7 +2,6 @@ package io.elanus.role.proxy.query;
 
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.error.DbException;
-import io.elanus.base.error.Invariant;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.schema.DataType;
@@ -258,14 +257,10 @@ public final class QueryTask {
     }
 
     private QueryResponse sumCounts(List<ReadResponse> responses) {
-      long total = 0;
-      for (ReadResponse response : responses) {
-        Invariant.check(
-            response instanceof ReadResponse.Counted,
-            "unexpected response to a count: %s",
-            response);
-        total += ((ReadResponse.Counted) response).rows();
-      }
+      long total =
+          ShardReader.expect(ReadResponse.Counted.class, responses).stream()
+              .mapToLong(ReadResponse.Counted::rows)
+              .sum();
       ColumnBuilder column = new ColumnBuilder(DataType.INT64, /* dim= */ 0, 1);
       column.addInteger(total);
       NamedColumn count = new NamedColumn(COUNT, /* dynamic= */ false, column.build());

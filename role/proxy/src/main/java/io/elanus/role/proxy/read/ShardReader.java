@@ -239,7 +239,8 @@ public final class ShardReader {
             mergeRows(context, collection, responses, /* offset= */ 0, /* limit= */ -1));
   }
 
-  private static BiFunction<CollectionRoute, QueryCoordService.Shard, ReadRequest> queryOf(
+  /// Returns the requests for [#readAll] that fetch `outputs` of all rows that match `filter`.
+  public static BiFunction<CollectionRoute, QueryCoordService.Shard, ReadRequest> queryOf(
       CachedCollection collection,
       List<PartitionId> partitions,
       ReadRequest.Guarantee guarantee,
@@ -262,15 +263,8 @@ public final class ShardReader {
       List<ReadResponse> responses,
       long offset,
       long limit) {
-    List<ReadResponse.Rows> rows = new ArrayList<>(responses.size());
-    long count = 0;
-    for (ReadResponse response : responses) {
-      Invariant.check(
-          response instanceof ReadResponse.Rows, "unexpected response to a query: %s", response);
-      ReadResponse.Rows shard = (ReadResponse.Rows) response;
-      rows.add(shard);
-      count += shard.keys().size();
-    }
+    List<ReadResponse.Rows> rows = expect(ReadResponse.Rows.class, responses);
+    long count = rows.stream().mapToLong(shard -> shard.keys().size()).sum();
     return steps.merge(context, collection, count, () -> QueryReduce.merge(rows, offset, limit));
   }
 
@@ -388,6 +382,15 @@ public final class ShardReader {
     } catch (DbException e) {
       return CompletableFuture.failedFuture(e);
     }
+  }
+
+  /// Casts `responses` to the `type` that their requests call for.
+  public static <T extends ReadResponse> List<T> expect(
+      Class<T> type, List<ReadResponse> responses) {
+    for (ReadResponse response : responses) {
+      Invariant.check(type.isInstance(response), "unexpected response to a read: %s", response);
+    }
+    return responses.stream().map(type::cast).toList();
   }
 
   /// Returns the latest read timestamp of any shard.

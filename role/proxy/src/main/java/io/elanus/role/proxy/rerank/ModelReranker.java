@@ -128,7 +128,6 @@ public final class ModelReranker {
         hits,
         (query, row) ->
             scores[row] = scoresByQuery.get(query).getOrDefault(hits.keys().keyAt(row), 0f));
-    return new ReducedHits(
-        hits.withScores(scores), search.metric(), search.stats(), search.readTs());
+    return search.withRows(hits.withScores(scores));
   }
 }

@@ -2,7 +2,6 @@ package io.elanus.role.proxy.rerank;
 
 import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
-import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
@@ -96,7 +95,7 @@ public final class RerankerParser {
       }
       case "decay" -> parseDecay(decayInput(function, schema), params);
       case "model" -> parseModel(function, schema, params);
-      case "" -> throw missing("reranker name not specified");
+      case "" -> throw DbException.missing("reranker name not specified");
       default ->
           throw DbException.invalid(
               "unsupported reranker " + name + ", must be one of [decay, model, rrf, weighted]");
@@ -134,7 +133,7 @@ public final class RerankerParser {
       queries.add(query.stringValue());
     }
     if (queries.isEmpty()) {
-      throw missing("rerank queries must not be empty");
+      throw DbException.missing("rerank queries must not be empty");
     }
     return new Fusion.Scorer.Model(field, queries, params);
   }
@@ -191,7 +190,7 @@ public final class RerankerParser {
     }
     String function = params.get("function");
     if (function == null) {
-      throw missing("decay function not specified");
+      throw DbException.missing("decay function not specified");
     }
     DecayScorer.Curve curve =
         switch (function.toLowerCase(Locale.ROOT)) {
@@ -225,7 +224,7 @@ public final class RerankerParser {
 
   private static double required(Map<String, String> params, String key) {
     if (!params.containsKey(key)) {
-      throw missing("decay " + key + " not specified");
+      throw DbException.missing("decay " + key + " not specified");
     }
     return number(params, key, 0);
   }
@@ -240,10 +239,6 @@ public final class RerankerParser {
       throw DbException.invalid("decay param " + key + ": " + text + " is not a number");
     }
     return value;
-  }
-
-  private static DbException missing(String message) {
-    return DbException.withMessagePrefix(ErrorCode.PARAMETER_MISSING, message);
   }
 
   private static boolean flag(Map<String, String> params, String key) {

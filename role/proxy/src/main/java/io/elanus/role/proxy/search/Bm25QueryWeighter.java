@@ -1,6 +1,5 @@
 package io.elanus.role.proxy.search;
 
-import io.elanus.base.error.Invariant;
 import io.elanus.engine.index.vector.sparse.TermStatistics;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.read.ShardReader;
@@ -52,12 +51,7 @@ final class Bm25QueryWeighter {
   private static SearchPlan combineStatistics(
       SearchPlan plan, int[] terms, List<ReadResponse> responses) {
     TermStatistics total = new TermStatistics(terms);
-    for (ReadResponse response : responses) {
-      Invariant.check(
-          response instanceof ReadResponse.TermCounts,
-          "unexpected response to a term count: %s",
-          response);
-      ReadResponse.TermCounts counts = (ReadResponse.TermCounts) response;
+    for (var counts : ShardReader.expect(ReadResponse.TermCounts.class, responses)) {
       // In Lucene's terms: docCount, sumTotalTermFreq and the docFreq of each term.
       total.add(counts.rows(), counts.length(), counts.rowsWithTerm());
     }

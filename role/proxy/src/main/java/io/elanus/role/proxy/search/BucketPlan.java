@@ -1,7 +1,6 @@
 package io.elanus.role.proxy.search;
 
 import io.elanus.base.error.DbException;
-import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
@@ -180,8 +179,7 @@ record BucketPlan(List<BucketTree.Level> levels, GroupPlan grouping, int groups)
   private static BucketTree.Metric parseMetric(
       String name, BucketRequest.Metric requested, CollectionSchema schema) {
     if (name.isBlank()) {
-      throw DbException.withMessagePrefix(
-          ErrorCode.PARAMETER_MISSING, "metric alias cannot be empty");
+      throw DbException.missing("metric alias cannot be empty");
     }
     String source = requested.field().strip();
     Aggregation.Function function =

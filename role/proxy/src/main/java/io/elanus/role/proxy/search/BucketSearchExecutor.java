@@ -1,9 +1,7 @@
 package io.elanus.role.proxy.search;
 
-import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.schema.DataType;
-import io.elanus.base.time.HybridTs;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.role.proxy.api.SearchRequest;
 import io.elanus.role.proxy.api.SearchResponse;
@@ -74,22 +72,12 @@ final class BucketSearchExecutor {
             collection.schema(),
             plan.window().roundDigits());
     // The buckets replace the hits, so all counts are zero and the keys and scores are empty.
-    return new SearchResponse(
-        collection.meta().name(),
-        new int[plan.nq()],
-        PrimaryKeys.of(new long[0]),
-        new float[0],
-        new SearchResponse.Fields(
-            List.of(),
-            outputs.names(),
-            collection.primaryKey().name(),
-            /* topK= */ 0,
-            List.of(),
-            /* elements= */ null,
-            List.of(),
-            tree.buckets(merged.metric())),
-        merged.stats(),
-        new SearchResponse.Paging(HybridTs.ZERO, /* token= */ null, /* lastBound= */ 0));
+    return SearchResponse.withoutHits(
+        collection.meta(),
+        plan.nq(),
+        outputs.names(),
+        tree.buckets(merged.metric()),
+        merged.stats());
   }
 
   private static SearchPlan toGroupingSearch(SearchPlan plan, BucketPlan buckets) {

@@ -1,7 +1,6 @@
 package io.elanus.role.proxy.search;
 
 import io.elanus.base.error.DbException;
-import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.loop.Futures;
@@ -35,6 +34,7 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -236,7 +236,7 @@ public final class HybridSearchTask {
               OutputColumns.build(collection, outputs, timeOptions, fused),
               outputs.names(),
               collection.primaryKey().name(),
-              SearchTask.maxOf(fused.counts()),
+              Arrays.stream(fused.counts()).max().orElse(0),
               SearchTask.groupColumns(rerank.grouping(), timeOptions, fused),
               elementLevel ? fused.column(CollectionSchema.ELEMENT) : null,
               List.of(),
@@ -344,8 +344,7 @@ public final class HybridSearchTask {
     UnsupportedOptionValidator.checkRead(params);
     String limitText = params.get("limit");
     if (limitText == null) {
-      throw DbException.withMessagePrefix(
-          ErrorCode.PARAMETER_MISSING, "limit not found in rank_params");
+      throw DbException.missing("limit not found in rank_params");
     }
     Long limit = RequestParams.getLong(params, "limit");
     Long offset = RequestParams.getLong(params, "offset");

@@ -6,7 +6,6 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
-import io.elanus.base.time.HybridTs;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.text.function.TextFunction;
 import io.elanus.role.proxy.api.SearchRequest;
@@ -20,12 +19,10 @@ import io.elanus.role.proxy.read.ShardReader;
 import io.elanus.role.proxy.reduce.RankedRows;
 import io.elanus.role.proxy.validation.RequestParams;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -70,22 +67,12 @@ final class SearchByPrimaryKey {
 
     /// Returns the response for the case that all vectors are null.
     SearchResponse emptyResponse(CachedCollection collection) {
-      return new SearchResponse(
-          collection.meta().name(),
-          new int[hasVector.length],
-          PrimaryKeys.of(new long[0]),
-          new float[0],
-          new SearchResponse.Fields(
-              List.of(),
-              SearchPlanner.outputs(collection, request.target()).names(),
-              collection.primaryKey().name(),
-              /* topK= */ 0,
-              List.of(),
-              /* elements= */ null,
-              List.of(),
-              List.of()),
-          new SearchResponse.Stats(/* searchedRows= */ 0, longestWait),
-          new SearchResponse.Paging(HybridTs.ZERO, /* token= */ null, /* lastBound= */ 0));
+      return SearchResponse.withoutHits(
+          collection.meta(),
+          hasVector.length,
+          SearchPlanner.outputs(collection, request.target()).names(),
+          /* buckets= */ List.of(),
+          new SearchResponse.Stats(/* searchedRows= */ 0, longestWait));
     }
 
     /// Returns the response with one hit count per key; a key with a null vector has no hits.
@@ -115,10 +102,7 @@ final class SearchByPrimaryKey {
           textKeys ? "string IDs" : "int64 IDs",
           "got other type");
     }
-    Map<Object, Integer> queryOf = new HashMap<>();
-    for (int i = 0; i < keys.size(); i++) {
-      queryOf.put(keys.keyAt(i), i);
-    }
+    Map<Object, Integer> queryOf = keys.positions();
     if (queryOf.size() < keys.size()) {
       throw DbException.invalid("duplicate IDs found in search request");
     }
@@ -145,17 +129,12 @@ final class SearchByPrimaryKey {
                 context,
                 collection,
                 partitions,
-                (route, shard) ->
-                    new ReadRequest.Query(
-                        new ReadRequest.Scope(
-                            shard.vchannel(),
-                            collection.id(),
-                            partitions,
-                            /* ignoreGrowing= */ false),
-                        guarantee,
-                        KeyFilter.expression(primary, keys),
-                        List.of(field.id()),
-                        /* limit= */ -1)))
+                ShardReader.queryOf(
+                    collection,
+                    partitions,
+                    guarantee,
+                    KeyFilter.expression(primary, keys),
+                    List.of(field.id()))))
         .thenCompose(responses ->
             shardReader
                 .mergeRows(context, collection, responses, /* offset= */ 0, /* limit= */ -1)

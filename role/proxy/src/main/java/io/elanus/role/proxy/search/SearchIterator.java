@@ -1,7 +1,6 @@
 package io.elanus.role.proxy.search;
 
 import io.elanus.base.error.DbException;
-import io.elanus.base.error.ErrorCode;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.MetricType;
 import io.elanus.role.proxy.validation.ReadLimits;
@@ -36,7 +35,8 @@ record SearchIterator(
     }
     String errorPrefix = "parse iterator v2 info failed: ";
     if (!iterator) {
-      throw missing(errorPrefix + "both iterator and search_iter_v2 must be set in the SDK");
+      throw DbException.missing(
+          errorPrefix + "both iterator and search_iter_v2 must be set in the SDK");
     }
     if (offset > 0) {
       throw DbException.invalid(
@@ -50,7 +50,7 @@ record SearchIterator(
     }
     String batchText = RequestParams.getString(params, "search_iter_batch_size");
     if (batchText.isEmpty()) {
-      throw missing(errorPrefix + "batch size is required");
+      throw DbException.missing(errorPrefix + "batch size is required");
     }
     Long batch = RequestParams.tryParseLong(batchText);
     if (batch == null) {
@@ -71,10 +71,6 @@ record SearchIterator(
       }
     }
     return new SearchIterator(token, batch.intValue(), bound, /* tiedScore= */ null);
-  }
-
-  private static DbException missing(String message) {
-    return DbException.withMessagePrefix(ErrorCode.PARAMETER_MISSING, message);
   }
 
   /// Returns a random UUID. The masks set version 4 and the variant bits of RFC 9562.

@@ -282,7 +282,7 @@ public final class SearchPlanner {
     Long topK = text == null ? null : RequestParams.tryParseLong(text);
     if (topK == null && hybridDepth <= 0) {
       throw text == null
-          ? DbException.withMessagePrefix(ErrorCode.PARAMETER_MISSING, "topk is required")
+          ? DbException.missing("topk is required")
           : DbException.invalid("topk [" + text + "] is invalid");
     }
     if (topK == null) {

@@ -32,6 +32,7 @@ import io.elanus.role.proxy.validation.UnsupportedOptionValidator;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadRequest;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -307,7 +308,7 @@ public final class SearchTask {
               OutputColumns.build(collection, outputs, timeOptions, hits),
               outputs.names(),
               collection.primaryKey().name(),
-              maxOf(hits.counts()),
+              Arrays.stream(hits.counts()).max().orElse(0),
               groupColumns(plan.grouping(), timeOptions, hits),
               plan.isElementLevel() ? hits.column(CollectionSchema.ELEMENT) : null,
               highlights.highlight(hits),
@@ -332,7 +333,7 @@ public final class SearchTask {
     ReducedHits whole = scorer == null ? merged : rerank(plan.forReranking(), scorer, merged);
     SearchPlan.Window window = plan.window();
     RankedRows hits = order.page(whole.hits(), plan.grouping(), window.offset(), window.topK());
-    return new ReducedHits(hits, whole.metric(), whole.stats(), whole.readTs());
+    return whole.withRows(hits);
   }
 
   /// Returns the fields that reranking and sorting need.
@@ -360,7 +361,7 @@ public final class SearchTask {
             scorer,
             plan.nq(),
             new Fusion.Page(plan.window().offset(), plan.window().topK(), grouped));
-    return new ReducedHits(hits, merged.metric(), merged.stats(), merged.readTs());
+    return merged.withRows(hits);
   }
 
   /// Returns the group-by values of the hits, one column per field; empty without grouping.
@@ -377,13 +378,5 @@ public final class SearchTask {
     return grouping.key().fields().stream()
         .map(field -> timeOptions.format(field, hits.column(field)))
         .toList();
-  }
-
-  static int maxOf(int[] counts) {
-    int max = 0;
-    for (int count : counts) {
-      max = Math.max(max, count);
-    }
-    return max;
   }
 }

@@ -2,7 +2,6 @@ package io.elanus.role.proxy.search;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
-import io.elanus.base.error.Invariant;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.schema.DataType;
@@ -22,7 +21,6 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.OutputLimit;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -101,7 +99,8 @@ final class ShardSearcher {
                   plan.options().boosting(),
                   new OutputLimit("search", shardReader.maxOutputBytes()));
             })
-        .thenApply(responses -> new Responses(hits(responses), metric[0]));
+        .thenApply(responses ->
+            new Responses(ShardReader.expect(ReadResponse.Hits.class, responses), metric[0]));
   }
 
   private static ReadRequest.Search.Target target(
@@ -168,15 +167,5 @@ final class ShardSearcher {
               ErrorCode.SEGCORE, "Failed to group_by, current index:" + type + " doesn't support")
           .asInput();
     }
-  }
-
-  private static List<ReadResponse.Hits> hits(List<ReadResponse> responses) {
-    List<ReadResponse.Hits> hits = new ArrayList<>(responses.size());
-    for (ReadResponse response : responses) {
-      Invariant.check(
-          response instanceof ReadResponse.Hits, "unexpected response to a search: %s", response);
-      hits.add((ReadResponse.Hits) response);
-    }
-    return hits;
   }
 }

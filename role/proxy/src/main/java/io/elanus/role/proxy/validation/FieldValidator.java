@@ -1,7 +1,6 @@
 package io.elanus.role.proxy.validation;
 
 import io.elanus.base.error.DbException;
-import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.PropertyKeys;
@@ -104,8 +103,7 @@ final class FieldValidator {
   void checkMaxLength(FieldSchema field, String collection) {
     String text = field.typeParams().get(TypeParamKeys.MAX_LENGTH);
     if (text == null) {
-      throw DbException.withMessagePrefix(
-          ErrorCode.PARAMETER_MISSING,
+      throw DbException.missing(
           "type param(max_length) should be specified for the field("
               + field.name()
               + ") of collection "
@@ -132,8 +130,7 @@ final class FieldValidator {
   private static void checkMaxCapacity(FieldSchema field, String collection) {
     String text = field.typeParams().get(TypeParamKeys.MAX_CAPACITY);
     if (text == null) {
-      throw DbException.withMessagePrefix(
-          ErrorCode.PARAMETER_MISSING,
+      throw DbException.missing(
           "type param(max_capacity) should be specified for array field "
               + field.name()
               + " of collection "

@@ -1,7 +1,6 @@
 package io.elanus.role.proxy.validation;
 
 import io.elanus.base.error.DbException;
-import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
@@ -42,8 +41,7 @@ public final class FunctionValidator {
 
   private static void checkDefinition(FunctionSchema function) {
     if (function.name().isEmpty()) {
-      throw DbException.withMessagePrefix(
-          ErrorCode.PARAMETER_MISSING, "function name cannot be empty");
+      throw DbException.missing("function name cannot be empty");
     }
     checkNames(function, function.inputs(), "input");
     checkNames(function, function.outputs(), "output");
@@ -73,15 +71,13 @@ public final class FunctionValidator {
 
   private static void checkNames(FunctionSchema function, List<String> fields, String side) {
     if (fields.isEmpty()) {
-      throw DbException.withMessagePrefix(
-          ErrorCode.PARAMETER_MISSING,
+      throw DbException.missing(
           "function " + side + " field names cannot be empty, function: " + function.name());
     }
     Set<String> seen = new HashSet<>();
     for (String name : fields) {
       if (name.isEmpty()) {
-        throw DbException.withMessagePrefix(
-            ErrorCode.PARAMETER_MISSING,
+        throw DbException.missing(
             "function "
                 + side
                 + " field name cannot be empty string, function: "

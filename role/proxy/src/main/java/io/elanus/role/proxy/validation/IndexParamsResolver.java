@@ -1,7 +1,6 @@
 package io.elanus.role.proxy.validation;
 
 import io.elanus.base.error.DbException;
-import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
@@ -390,8 +389,7 @@ public final class IndexParamsResolver {
 
   private static void checkGrams(Map<String, String> params) {
     if (!params.containsKey("min_gram") || !params.containsKey("max_gram")) {
-      throw DbException.withMessagePrefix(
-          ErrorCode.PARAMETER_MISSING, "Ngram index must specify both min_gram and max_gram");
+      throw DbException.missing("Ngram index must specify both min_gram and max_gram");
     }
     int min = gram(params, "min_gram");
     int max = gram(params, "max_gram");
@@ -423,8 +421,7 @@ public final class IndexParamsResolver {
   private static void checkJson(String type, Map<String, String> params) {
     String supplied = params.get(IndexParamKeys.JSON_CAST_TYPE);
     if (supplied == null) {
-      throw DbException.withMessagePrefix(
-          ErrorCode.PARAMETER_MISSING, "json index must specify cast type");
+      throw DbException.missing("json index must specify cast type");
     }
     String cast = supplied.strip().toUpperCase(Locale.ROOT);
     Set<String> casts =

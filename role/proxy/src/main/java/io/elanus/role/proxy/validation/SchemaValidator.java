@@ -1,7 +1,6 @@
 package io.elanus.role.proxy.validation;
 
 import io.elanus.base.error.DbException;
-import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
@@ -121,8 +120,7 @@ public final class SchemaValidator {
 
   /// Returns the error for a schema without a primary key.
   public static DbException missingPrimaryKey() {
-    return DbException.withMessagePrefix(
-        ErrorCode.PARAMETER_MISSING, "primary key is not specified");
+    return DbException.missing("primary key is not specified");
   }
 
   private static void checkDuplicates(CollectionSchema schema) {

@@ -25,8 +25,7 @@ public final class SnapshotRequestValidator {
       case DdlRequest.PinSnapshotData pin -> check(pin);
       case DdlRequest.UnpinSnapshotData unpin -> {
         if (unpin.pinId() == 0) {
-          throw DbException.withMessagePrefix(
-              ErrorCode.PARAMETER_MISSING, "pin_id is required for unpin snapshot data");
+          throw DbException.missing("pin_id is required for unpin snapshot data");
         }
       }
       case DdlRequest.RestoreSnapshot restore -> {
@@ -41,8 +40,7 @@ public final class SnapshotRequestValidator {
   private static void check(DdlRequest.PinSnapshotData pin) {
     NameValidator.checkIdentifier(pin.name(), NameValidator.SNAPSHOT);
     if (pin.collection().isEmpty()) {
-      throw DbException.withMessagePrefix(
-          ErrorCode.PARAMETER_MISSING, "collection_name is required for pin snapshot data");
+      throw DbException.missing("collection_name is required for pin snapshot data");
     }
     if (pin.ttlSeconds() < 0) {
       throw DbException.invalid("ttl_seconds must be non-negative");

@@ -1,7 +1,6 @@
 package io.elanus.role.proxy.validation;
 
 import io.elanus.base.error.DbException;
-import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
@@ -108,8 +107,7 @@ public final class StructFieldValidator {
     for (FieldSchema member : members) {
       String text = member.typeParams().get(TypeParamKeys.MAX_CAPACITY);
       if (text == null) {
-        throw DbException.withMessagePrefix(
-            ErrorCode.PARAMETER_MISSING,
+        throw DbException.missing(
             "type param(max_capacity) should be specified for field "
                 + struct.memberName(member)
                 + " in struct array field "

@@ -24,7 +24,6 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.status.WireStatus;
 import java.util.BitSet;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -233,10 +232,7 @@ final class KeyedRows {
         })
         .thenApply(stored -> {
           BitSet rejected = (BitSet) plan.repeats.clone();
-          Map<Object, Integer> storedRows = new HashMap<>();
-          for (int i = 0; i < stored.keys().size(); i++) {
-            storedRows.put(stored.keys().keyAt(i), i);
-          }
+          Map<Object, Integer> storedRows = stored.keys().positions();
           Column versions = version == null ? null : stored.column(version);
           for (int row : offsets) {
             Integer found = storedRows.get(keys.keyAt(row));

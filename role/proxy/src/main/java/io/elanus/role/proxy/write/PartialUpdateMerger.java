@@ -30,7 +30,6 @@ import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.status.WireStatus;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -96,10 +95,7 @@ final class PartialUpdateMerger {
               more,
               () -> {
                 // The offset in `stored` of each primary key. New keys are absent.
-                Map<Object, Integer> rowOf = new HashMap<>();
-                for (int i = 0; i < stored.keys().size(); i++) {
-                  rowOf.put(stored.keys().keyAt(i), i);
-                }
+                Map<Object, Integer> rowOf = stored.keys().positions();
                 fill(input, outputs, ops, rowOf, stored);
                 if (!keepsPartition) {
                   return CompletableFuture.completedFuture(Map.of());
