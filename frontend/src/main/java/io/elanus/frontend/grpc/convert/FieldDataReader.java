@@ -85,15 +85,8 @@ final class FieldDataReader {
     if (field.getVectors().getDim() == 0 && isAllNull(field)) {
       return DataType.BOOL; // Arbitrary: the write path retypes all-null columns.
     }
-    return switch (field.getVectors().getDataCase()) {
-      case FLOAT_VECTOR -> DataType.FLOAT_VECTOR;
-      case BINARY_VECTOR -> DataType.BINARY_VECTOR;
-      case FLOAT16_VECTOR -> DataType.FLOAT16_VECTOR;
-      case BFLOAT16_VECTOR -> DataType.BFLOAT16_VECTOR;
-      case INT8_VECTOR -> DataType.INT8_VECTOR;
-      case SPARSE_FLOAT_VECTOR -> DataType.SPARSE_FLOAT_VECTOR;
-      case VECTOR_ARRAY, DATA_NOT_SET -> DataType.ofNumber(field.getTypeValue());
-    };
+    DataType type = VectorFieldConverter.typeOf(field.getVectors());
+    return type == null ? DataType.ofNumber(field.getTypeValue()) : type;
   }
 
   private static boolean isAllNull(FieldData field) {
@@ -230,7 +223,8 @@ final class FieldDataReader {
         || (packedFloats != null && packedFloats.byteSize() % Float.BYTES != 0)) {
       throw VectorValues.lengthMismatch(DataType.FLOAT_VECTOR, (long) size * Float.BYTES, dim);
     }
-    MemorySegment values = packedFloats == null ? bytesOf(data) : packedFloats;
+    MemorySegment values =
+        packedFloats == null ? MemorySegment.ofArray(bytesOf(data)).asReadOnly() : packedFloats;
     int rows = (int) (size / dim);
     return withNulls(
         field, Column.fixed(DataType.FLOAT_VECTOR, (int) dim, rows, values, /* validity= */ null));
@@ -260,11 +254,11 @@ final class FieldDataReader {
     return Column.fixed(vectors.type(), vectors.dim(), rows, vectors.data(), bits);
   }
 
-  private static MemorySegment bytesOf(FloatArray data) {
+  static byte[] bytesOf(FloatArray data) {
     byte[] bytes = new byte[Math.multiplyExact(Float.BYTES, data.getDataCount())];
     for (int i = 0; i < data.getDataCount(); i++) {
       INT.set(bytes, Float.BYTES * i, Float.floatToRawIntBits(data.getData(i)));
     }
-    return MemorySegment.ofArray(bytes).asReadOnly();
+    return bytes;
   }
 }

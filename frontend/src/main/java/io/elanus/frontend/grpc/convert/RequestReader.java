@@ -1,6 +1,5 @@
 package io.elanus.frontend.grpc.convert;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.schema.ConsistencyLevel;
@@ -283,12 +282,9 @@ public final class RequestReader {
   /// Parses the placeholder group, the serialized message that holds the query vectors or strings.
   private static SearchRequest.Queries readQueries(
       io.elanus.wire.proto.milvus.SearchRequest request) {
-    PlaceholderGroup group;
-    try {
-      group = PlaceholderGroup.parseFrom(request.getPlaceholderGroup());
-    } catch (InvalidProtocolBufferException e) {
-      throw DbException.invalid("placeholder group can't be read: " + e.getMessage()).causedBy(e);
-    }
+    PlaceholderGroup group =
+        NestedMessages.parse(
+            PlaceholderGroup.parser(), request.getPlaceholderGroup(), "placeholder group");
     if (group.getPlaceholdersCount() != 1) {
       throw DbException.invalid(
           "number of placeholders should be 1, got " + group.getPlaceholdersCount());

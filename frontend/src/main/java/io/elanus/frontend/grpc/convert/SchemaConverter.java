@@ -1,7 +1,6 @@
 package io.elanus.frontend.grpc.convert;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -49,12 +48,7 @@ public final class SchemaConverter {
   ///
   /// @param name the collection name in the request; the schema's name must be equal to it or empty
   public static CollectionSchema readSchema(ByteString bytes, String name) {
-    io.elanus.wire.proto.schema.CollectionSchema proto;
-    try {
-      proto = io.elanus.wire.proto.schema.CollectionSchema.parseFrom(bytes);
-    } catch (InvalidProtocolBufferException e) {
-      throw DbException.invalid("schema can't be read: " + e.getMessage()).causedBy(e);
-    }
+    var proto = parseSchema(bytes);
     if (!proto.getName().isEmpty() && !proto.getName().equals(name)) {
       throw DbException.invalid(
           "collection name " + name + " is not the schema's name " + proto.getName());
@@ -121,21 +115,19 @@ public final class SchemaConverter {
 
   /// Returns the collection properties in a serialized schema.
   public static Map<String, String> readProperties(ByteString bytes) {
-    try {
-      return KeyValuePairs.toMap(
-          io.elanus.wire.proto.schema.CollectionSchema.parseFrom(bytes).getPropertiesList());
-    } catch (InvalidProtocolBufferException e) {
-      throw DbException.invalid("schema can't be read: " + e.getMessage()).causedBy(e);
-    }
+    return KeyValuePairs.toMap(parseSchema(bytes).getPropertiesList());
+  }
+
+  private static io.elanus.wire.proto.schema.CollectionSchema parseSchema(ByteString bytes) {
+    return NestedMessages.parse(
+        io.elanus.wire.proto.schema.CollectionSchema.parser(), bytes, "schema");
   }
 
   /// Parses a serialized field schema.
   public static FieldSchema readField(ByteString bytes) {
-    try {
-      return readField(io.elanus.wire.proto.schema.FieldSchema.parseFrom(bytes));
-    } catch (InvalidProtocolBufferException e) {
-      throw DbException.invalid("field schema can't be read: " + e.getMessage()).causedBy(e);
-    }
+    return readField(
+        NestedMessages.parse(
+            io.elanus.wire.proto.schema.FieldSchema.parser(), bytes, "field schema"));
   }
 
   private static void rejectUnsupported(

@@ -1,7 +1,6 @@
 package io.elanus.frontend.grpc.convert;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.elanus.base.error.DbException;
 import io.elanus.role.proxy.api.Bucket;
 import io.elanus.role.proxy.api.BucketRequest;
@@ -31,12 +30,11 @@ final class SearchAggregationConverter {
   ///
   /// @throws DbException PARAMETER_INVALID if the unknown fields are malformed
   static @Nullable BucketRequest read(SearchRequest request) {
-    SearchRequestPart part;
-    try {
-      part = SearchRequestPart.parseFrom(request.getUnknownFields().toByteString());
-    } catch (InvalidProtocolBufferException e) {
-      throw DbException.invalid("search request can't be read: " + e.getMessage()).causedBy(e);
-    }
+    SearchRequestPart part =
+        NestedMessages.parse(
+            SearchRequestPart.parser(),
+            request.getUnknownFields().toByteString(),
+            "search request");
     return part.hasSearchAggregation() ? read(part.getSearchAggregation()) : null;
   }
 

@@ -1,6 +1,5 @@
 package io.elanus.frontend.grpc.convert;
 
-import com.google.protobuf.ByteString;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.error.DbException;
@@ -8,12 +7,9 @@ import io.elanus.base.schema.DataType;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.common.ingest.StructRows;
 import io.elanus.wire.proto.schema.FieldData;
-import io.elanus.wire.proto.schema.FloatArray;
 import io.elanus.wire.proto.schema.StructArrayField;
 import io.elanus.wire.proto.schema.VectorArray;
 import io.elanus.wire.proto.schema.VectorField;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -61,23 +57,9 @@ final class StructFieldConverter {
   /// omit.
   private static DataType elementOf(VectorArray lists) {
     for (VectorField list : lists.getDataList()) {
-      switch (list.getDataCase()) {
-        case FLOAT_VECTOR -> {
-          return DataType.FLOAT_VECTOR;
-        }
-        case BINARY_VECTOR -> {
-          return DataType.BINARY_VECTOR;
-        }
-        case FLOAT16_VECTOR -> {
-          return DataType.FLOAT16_VECTOR;
-        }
-        case BFLOAT16_VECTOR -> {
-          return DataType.BFLOAT16_VECTOR;
-        }
-        case INT8_VECTOR -> {
-          return DataType.INT8_VECTOR;
-        }
-        case SPARSE_FLOAT_VECTOR, VECTOR_ARRAY, DATA_NOT_SET -> {}
+      DataType type = VectorFieldConverter.typeOf(list);
+      if (type != null && type != DataType.SPARSE_FLOAT_VECTOR) {
+        return type;
       }
     }
     int element = lists.getElementTypeValue();
@@ -109,31 +91,10 @@ final class StructFieldConverter {
 
   /// Returns the vectors of one row in column layout, or null if they are not of type `element`.
   private static byte @Nullable [] toBytes(VectorField list, DataType element) {
-    return switch (list.getDataCase()) {
-      case DATA_NOT_SET -> new byte[0];
-      case FLOAT_VECTOR ->
-          element == DataType.FLOAT_VECTOR ? packFloats(list.getFloatVector()) : null;
-      case BINARY_VECTOR -> bytesIfType(element, DataType.BINARY_VECTOR, list.getBinaryVector());
-      case FLOAT16_VECTOR -> bytesIfType(element, DataType.FLOAT16_VECTOR, list.getFloat16Vector());
-      case BFLOAT16_VECTOR ->
-          bytesIfType(element, DataType.BFLOAT16_VECTOR, list.getBfloat16Vector());
-      case INT8_VECTOR -> bytesIfType(element, DataType.INT8_VECTOR, list.getInt8Vector());
-      case SPARSE_FLOAT_VECTOR, VECTOR_ARRAY -> null;
-    };
-  }
-
-  private static byte @Nullable [] bytesIfType(
-      DataType expected, DataType actual, ByteString bytes) {
-    return expected == actual ? bytes.toByteArray() : null;
-  }
-
-  private static byte[] packFloats(FloatArray numbers) {
-    ByteBuffer bytes =
-        ByteBuffer.allocate(Float.BYTES * numbers.getDataCount()).order(ByteOrder.LITTLE_ENDIAN);
-    for (int i = 0; i < numbers.getDataCount(); i++) {
-      bytes.putFloat(numbers.getData(i));
-    }
-    return bytes.array();
+    boolean isEmpty = list.getDataCase() == VectorField.DataCase.DATA_NOT_SET;
+    return isEmpty || VectorFieldConverter.typeOf(list) == element
+        ? VectorFieldConverter.denseBytes(list)
+        : null;
   }
 
   /// Converts all result columns, nesting the sub-fields of each struct array in one `FieldData`.

@@ -13,6 +13,7 @@ import io.elanus.wire.proto.schema.VectorField;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
+import org.jspecify.annotations.Nullable;
 
 /// Converts binary, 16-bit float, INT8 and sparse vectors between protobuf and [Column]. Both use
 /// the same byte layout.
@@ -32,37 +33,54 @@ final class VectorFieldConverter {
   private static Column readVectors(FieldData field, DataType type) {
     VectorField vectors = field.getVectors();
     // A column in which every row is null may have no payload.
-    if (vectors.getDataCase() == VectorField.DataCase.DATA_NOT_SET
-        && field.getValidDataCount() > 0) {
-      return type == DataType.SPARSE_FLOAT_VECTOR
-          ? sparse(SparseFloatArray.getDefaultInstance())
-          : readDense(field, type, ByteString.EMPTY);
+    boolean mayBeAllNull =
+        vectors.getDataCase() == VectorField.DataCase.DATA_NOT_SET && field.getValidDataCount() > 0;
+    if (typeOf(vectors) != type && !mayBeAllNull) {
+      throw DbException.invalid(
+          "the data of field " + field.getFieldName() + " does not match its type",
+          type.wireName(),
+          vectors.getDataCase());
     }
+    return type == DataType.SPARSE_FLOAT_VECTOR
+        ? sparse(vectors.getSparseFloatVector())
+        : readDense(field, type, denseBytes(vectors));
+  }
+
+  /// Returns the type of the payload, or null if there is none or it consists of arrays.
+  static @Nullable DataType typeOf(VectorField vectors) {
     return switch (vectors.getDataCase()) {
-      case BINARY_VECTOR -> readDense(field, DataType.BINARY_VECTOR, vectors.getBinaryVector());
-      case FLOAT16_VECTOR -> readDense(field, DataType.FLOAT16_VECTOR, vectors.getFloat16Vector());
-      case BFLOAT16_VECTOR ->
-          readDense(field, DataType.BFLOAT16_VECTOR, vectors.getBfloat16Vector());
-      case INT8_VECTOR -> readDense(field, DataType.INT8_VECTOR, vectors.getInt8Vector());
-      case SPARSE_FLOAT_VECTOR -> sparse(vectors.getSparseFloatVector());
-      case FLOAT_VECTOR, VECTOR_ARRAY, DATA_NOT_SET ->
-          throw DbException.invalid(
-              "the data of field " + field.getFieldName() + " does not match its type",
-              type.wireName(),
-              vectors.getDataCase());
+      case FLOAT_VECTOR -> DataType.FLOAT_VECTOR;
+      case BINARY_VECTOR -> DataType.BINARY_VECTOR;
+      case FLOAT16_VECTOR -> DataType.FLOAT16_VECTOR;
+      case BFLOAT16_VECTOR -> DataType.BFLOAT16_VECTOR;
+      case INT8_VECTOR -> DataType.INT8_VECTOR;
+      case SPARSE_FLOAT_VECTOR -> DataType.SPARSE_FLOAT_VECTOR;
+      case VECTOR_ARRAY, DATA_NOT_SET -> null;
     };
   }
 
-  private static Column readDense(FieldData field, DataType type, ByteString bytes) {
+  /// Returns a payload of dense vectors in column layout. Any other payload has no such bytes.
+  static byte[] denseBytes(VectorField vectors) {
+    return switch (vectors.getDataCase()) {
+      case FLOAT_VECTOR -> FieldDataReader.bytesOf(vectors.getFloatVector());
+      case BINARY_VECTOR -> vectors.getBinaryVector().toByteArray();
+      case FLOAT16_VECTOR -> vectors.getFloat16Vector().toByteArray();
+      case BFLOAT16_VECTOR -> vectors.getBfloat16Vector().toByteArray();
+      case INT8_VECTOR -> vectors.getInt8Vector().toByteArray();
+      case SPARSE_FLOAT_VECTOR, VECTOR_ARRAY, DATA_NOT_SET -> new byte[0];
+    };
+  }
+
+  private static Column readDense(FieldData field, DataType type, byte[] bytes) {
     long dim = field.getVectors().getDim();
     // The bound keeps the row width in bytes from overflowing an int.
     boolean validDim = dim > 0 && dim <= Integer.MAX_VALUE / 4;
     int width = validDim ? type.widthBytes((int) dim) : 0;
-    if (width == 0 || bytes.size() % width != 0) {
-      throw VectorValues.lengthMismatch(type, bytes.size(), dim);
+    if (width == 0 || bytes.length % width != 0) {
+      throw VectorValues.lengthMismatch(type, bytes.length, dim);
     }
-    MemorySegment data = MemorySegment.ofArray(bytes.toByteArray()).asReadOnly();
-    return Column.fixed(type, (int) dim, bytes.size() / width, data, /* validity= */ null);
+    MemorySegment data = MemorySegment.ofArray(bytes).asReadOnly();
+    return Column.fixed(type, (int) dim, bytes.length / width, data, /* validity= */ null);
   }
 
   private static Column sparse(SparseFloatArray data) {
