@@ -361,8 +361,6 @@ public final class RestHandler implements HttpHandler.Admitting {
   }
 
   private static DbException malformedBody(String reason) {
-    return DbException.withExactMessage(
-        ErrorCode.INCORRECT_PARAMETER_FORMAT,
-        ErrorCode.INCORRECT_PARAMETER_FORMAT.text() + ", error: " + reason);
+    return JsonMembers.error(ErrorCode.INCORRECT_PARAMETER_FORMAT, reason);
   }
 }

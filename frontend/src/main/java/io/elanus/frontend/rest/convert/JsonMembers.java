@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
@@ -23,6 +24,15 @@ public final class JsonMembers {
   public static String getString(JsonNode object, String key, String defaultValue) {
     JsonNode node = object.get(key);
     return node == null || node.isNull() ? defaultValue : asString(node);
+  }
+
+  /// Like [#getString], but throws [#missing] if the member is absent or empty.
+  public static String requireString(JsonNode object, String key) {
+    String value = getString(object, key, "");
+    if (value.isEmpty()) {
+      throw missing(key);
+    }
+    return value;
   }
 
   /// Returns a 64-bit integer, given as a number or a string.
@@ -86,6 +96,11 @@ public final class JsonMembers {
     throw wrongType(key, "an object", node);
   }
 
+  /// Returns an object member, or a new empty object if it is absent.
+  public static ObjectNode getObjectOrEmpty(JsonNode object, String key) {
+    return Objects.requireNonNullElseGet(getObject(object, key), RestJson.NODES::objectNode);
+  }
+
   /// Returns the elements of an array of objects, or an empty list if it is absent.
   public static List<ObjectNode> getObjects(JsonNode object, String key) {
     JsonNode node = object.get(key);
@@ -107,12 +122,8 @@ public final class JsonMembers {
 
   /// Returns the members of an object as strings, or an empty map if it is absent.
   public static Map<String, String> getProperties(JsonNode object, String key) {
-    ObjectNode node = getObject(object, key);
-    if (node == null) {
-      return Map.of();
-    }
     Map<String, String> values = new TreeMap<>();
-    node.properties().forEach(e -> values.put(e.getKey(), asString(e.getValue())));
+    getObjectOrEmpty(object, key).forEachEntry((name, value) -> values.put(name, asString(value)));
     return Collections.unmodifiableMap(values);
   }
 
@@ -124,26 +135,20 @@ public final class JsonMembers {
   /// Returns the error for an absent required member, in Milvus's wording.
   public static DbException missing(String key) {
     String field = Character.toUpperCase(key.charAt(0)) + key.substring(1);
-    return DbException.withExactMessage(
+    return error(
         ErrorCode.MISSING_REQUIRED_PARAMETERS,
-        ErrorCode.MISSING_REQUIRED_PARAMETERS.text()
-            + ", error: Key: '"
-            + field
-            + "' Error:Field validation for '"
-            + field
-            + "' failed on the 'required' tag");
+        "Key: '%s' Error:Field validation for '%s' failed on the 'required' tag"
+            .formatted(field, field));
   }
 
   /// Returns the error for a member of the wrong type; `expected` reads like "an array".
   public static DbException wrongType(String key, String expected, JsonNode actual) {
-    return DbException.withExactMessage(
-        ErrorCode.INCORRECT_PARAMETER_FORMAT,
-        ErrorCode.INCORRECT_PARAMETER_FORMAT.text()
-            + ", error: "
-            + key
-            + " should be "
-            + expected
-            + ", got "
-            + actual);
+    return error(
+        ErrorCode.INCORRECT_PARAMETER_FORMAT, key + " should be " + expected + ", got " + actual);
+  }
+
+  /// Returns an error in the wording of Milvus's REST API: `base text, error: reason`.
+  public static DbException error(ErrorCode code, String reason) {
+    return DbException.withExactMessage(code, code.text() + ", error: " + reason);
   }
 }

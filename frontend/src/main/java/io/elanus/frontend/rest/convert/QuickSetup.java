@@ -10,7 +10,6 @@ import io.elanus.role.proxy.validation.IndexParamsResolver;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.ObjectNode;
 
 /// The collection that `/collections/create` sets up if no schema is given: a primary key, a vector
@@ -26,9 +25,9 @@ public record QuickSetup(CollectionSchema schema, Map<String, String> index) {
   ///
   /// @throws DbException PARAMETER_INVALID for an invalid type, dimension or metric
   public static QuickSetup of(RestCall call, String name) {
-    @Nullable ObjectNode params = JsonMembers.getObject(call.body(), "params");
+    ObjectNode params = JsonMembers.getObjectOrEmpty(call.body(), "params");
     FieldSchema vector = vectorField(call);
-    boolean dynamic = params == null || JsonMembers.getBoolean(params, "enableDynamicField", true);
+    boolean dynamic = JsonMembers.getBoolean(params, "enableDynamicField", true);
     return new QuickSetup(
         new CollectionSchema(
             name,
@@ -39,7 +38,7 @@ public record QuickSetup(CollectionSchema schema, Map<String, String> index) {
         indexParams(vector, call.getString("metricType", "")));
   }
 
-  private static FieldSchema primaryKeyField(RestCall call, @Nullable ObjectNode params) {
+  private static FieldSchema primaryKeyField(RestCall call, ObjectNode params) {
     String idType = call.getString("idType", "Int64");
     boolean isString =
         switch (idType) {
@@ -51,11 +50,7 @@ public record QuickSetup(CollectionSchema schema, Map<String, String> index) {
         };
     Map<String, String> keyParams = new TreeMap<>();
     if (isString) {
-      String length =
-          params == null ? "" : JsonMembers.getString(params, TypeParamKeys.MAX_LENGTH, "");
-      if (length.isEmpty()) {
-        throw JsonMembers.missing(TypeParamKeys.MAX_LENGTH);
-      }
+      String length = JsonMembers.requireString(params, TypeParamKeys.MAX_LENGTH);
       keyParams.put(TypeParamKeys.MAX_LENGTH, length);
     }
     boolean autoId = call.getBoolean("autoID", false);

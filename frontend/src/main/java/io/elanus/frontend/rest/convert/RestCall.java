@@ -49,11 +49,7 @@ public record RestCall(
 
   /// Returns a required string, which must not be empty.
   public String requireString(String key) {
-    String value = getString(key, "");
-    if (value.isEmpty()) {
-      throw JsonMembers.missing(key);
-    }
-    return value;
+    return JsonMembers.requireString(body, key);
   }
 
   /// Returns a required member of any type.

@@ -1,5 +1,7 @@
 package io.elanus.frontend.rest.convert;
 
+import static io.elanus.frontend.rest.convert.RestReadOptions.putIfSet;
+
 import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.wire.service.DdlRequest;
 import java.util.Map;
@@ -17,18 +19,12 @@ public final class RestIndexParams {
   /// string, the form that gRPC clients send and expect from DescribeIndex.
   private static Map<String, String> params(JsonNode node) {
     Map<String, String> params = new TreeMap<>();
-    ObjectNode nested = JsonMembers.getObject(node, "params");
-    if (nested != null && !nested.isEmpty()) {
+    ObjectNode nested = JsonMembers.getObjectOrEmpty(node, "params");
+    if (!nested.isEmpty()) {
       params.put("params", nested.toString());
     }
-    String metric = JsonMembers.getString(node, "metricType", "");
-    if (!metric.isEmpty()) {
-      params.put(IndexParamKeys.METRIC_TYPE, metric);
-    }
-    String type = JsonMembers.getString(node, "indexType", "");
-    if (!type.isEmpty()) {
-      params.put(IndexParamKeys.INDEX_TYPE, type);
-    }
+    putIfSet(params, IndexParamKeys.METRIC_TYPE, JsonMembers.getString(node, "metricType", ""));
+    putIfSet(params, IndexParamKeys.INDEX_TYPE, JsonMembers.getString(node, "indexType", ""));
     return params;
   }
 

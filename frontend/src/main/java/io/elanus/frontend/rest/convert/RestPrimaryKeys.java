@@ -67,10 +67,7 @@ public final class RestPrimaryKeys {
     try {
       return NODES.numberNode(Long.parseLong(JsonMembers.asString(RestValues.integral(id))));
     } catch (NumberFormatException e) {
-      throw DbException.withExactMessage(
-              ErrorCode.CHECK_PRIMARY_KEY,
-              ErrorCode.CHECK_PRIMARY_KEY.text() + ", error: " + id + " is not an integer")
-          .causedBy(e);
+      throw JsonMembers.error(ErrorCode.CHECK_PRIMARY_KEY, id + " is not an integer").causedBy(e);
     }
   }
 }

@@ -17,7 +17,6 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.node.ObjectNode;
 
 /// Reads the options that REST queries and searches share.
 ///
@@ -115,10 +114,8 @@ public final class RestReadOptions {
             travelTimestamp(object.path("searchParams")))
         .filter(time -> time != null && !time.isNull())
         .forEach(time -> out.put(History.AS_OF, template(History.AS_OF, time)));
-    @Nullable ObjectNode params = JsonMembers.getObject(object, "exprParams");
-    if (params != null) {
-      params.properties().forEach(e -> out.put(e.getKey(), template(e.getKey(), e.getValue())));
-    }
+    JsonMembers.getObjectOrEmpty(object, "exprParams")
+        .forEachEntry((name, value) -> out.put(name, template(name, value)));
     return out;
   }
 

@@ -191,7 +191,7 @@ public final class RestRowWriter {
     };
   }
 
-  static JsonNode longNode(long value, boolean asNumber) {
+  public static JsonNode longNode(long value, boolean asNumber) {
     return asNumber ? NODES.numberNode(value) : NODES.stringNode(Long.toString(value));
   }
 }

@@ -65,10 +65,7 @@ public final class RestSchemas {
 
   /// Reads a struct array field without its sub-fields; see [#readStructFields].
   public static StructSchema readStruct(JsonNode node) {
-    String name = JsonMembers.getString(node, "fieldName", "");
-    if (name.isEmpty()) {
-      throw JsonMembers.missing("fieldName");
-    }
+    String name = JsonMembers.requireString(node, "fieldName");
     return new StructSchema(
         new FieldId(0), name, JsonMembers.getString(node, "description", ""), typeParams(node));
   }
@@ -114,8 +111,7 @@ public final class RestSchemas {
 
   private static void putParams(ObjectNode out, Map<String, String> typeParams) {
     if (!typeParams.isEmpty()) {
-      ArrayNode params = out.putArray("params");
-      typeParams.forEach((key, text) -> params.addObject().put("key", key).put("value", text));
+      RestJson.putPairs(out, "params", typeParams);
     }
   }
 
@@ -142,20 +138,14 @@ public final class RestSchemas {
     function.inputs().forEach(inputs::add);
     ArrayNode outputs = out.putArray("outputFieldNames");
     function.outputs().forEach(outputs::add);
-    ArrayNode params = out.putArray("params");
-    function.params().forEach((key, text) -> params.addObject().put("key", key).put("value", text));
+    RestJson.putPairs(out, "params", function.params());
     return out;
   }
 
   /// Reads a field. Its ID is assigned later; `autoId` applies only to the primary key.
   public static FieldSchema readField(JsonNode node, boolean autoId) {
-    String name = JsonMembers.getString(node, "fieldName", "");
-    if (name.isEmpty()) {
-      throw JsonMembers.missing("fieldName");
-    }
-    if (JsonMembers.getString(node, "dataType", "").isEmpty()) {
-      throw JsonMembers.missing("dataType");
-    }
+    String name = JsonMembers.requireString(node, "fieldName");
+
     DataType type = typeOf(node, "dataType");
     @Nullable DataType element =
         JsonMembers.getString(node, "elementDataType", "").isEmpty()
@@ -251,7 +241,7 @@ public final class RestSchemas {
   /// Returns the data type with the case-sensitive name in member `key`, or throws
   /// PARAMETER_INVALID.
   private static DataType typeOf(JsonNode object, String key) {
-    String name = JsonMembers.getString(object, key, "");
+    String name = JsonMembers.requireString(object, key);
     for (DataType type : DataType.values()) {
       if (type.wireName().equals(name)) {
         return type;

@@ -61,10 +61,7 @@ public final class RestSearchAggregations {
   }
 
   private static boolean hasSearchParam(RestCall call, String key) {
-    ObjectNode params = JsonMembers.getObject(call.body(), "searchParams");
-    if (params == null) {
-      return false;
-    }
+    ObjectNode params = JsonMembers.getObjectOrEmpty(call.body(), "searchParams");
     return params.has(key) || (params.get("params") instanceof ObjectNode inner && inner.has(key));
   }
 
@@ -99,21 +96,15 @@ public final class RestSearchAggregations {
 
   private static Map<String, BucketRequest.Metric> readMetrics(ObjectNode spec) {
     Map<String, BucketRequest.Metric> metrics = new TreeMap<>();
-    ObjectNode json = JsonMembers.getObject(spec, "metrics");
-    if (json != null) {
-      json.properties()
-          .forEach(entry -> {
-            String name = entry.getKey().strip();
-            rejectIf(name.isEmpty(), MEMBER + ".metrics alias must be non-empty");
-            metrics.put(
-                name,
-                new BucketRequest.Metric(
-                    nonEmptyString(entry.getValue(), "op", MEMBER + ".metrics." + name + ".op"),
-                    nonEmptyString(
-                        entry.getValue(),
-                        "fieldName",
-                        MEMBER + ".metrics." + name + ".fieldName")));
-          });
+    for (var entry : JsonMembers.getObjectOrEmpty(spec, "metrics").properties()) {
+      String name = entry.getKey().strip();
+      rejectIf(name.isEmpty(), MEMBER + ".metrics alias must be non-empty");
+      String path = MEMBER + ".metrics." + name;
+      metrics.put(
+          name,
+          new BucketRequest.Metric(
+              nonEmptyString(entry.getValue(), "op", path + ".op"),
+              nonEmptyString(entry.getValue(), "fieldName", path + ".fieldName")));
     }
     return metrics;
   }
@@ -159,10 +150,7 @@ public final class RestSearchAggregations {
           .addObject()
           .set("buckets", writeBuckets(buckets, response.fields().primaryField(), int64AsNumber));
     }
-    ObjectNode members = RestJson.data(queries);
-    members.put("cost", 0);
-    members.set("aggTopks", counts);
-    return members;
+    return RestJson.withCost(queries).set("aggTopks", counts);
   }
 
   private static ArrayNode writeBuckets(

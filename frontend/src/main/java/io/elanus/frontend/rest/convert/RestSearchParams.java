@@ -18,7 +18,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -56,10 +55,8 @@ public final class RestSearchParams {
   public static void flatten(Map<String, String> out, JsonNode object, String... names) {
     ObjectNode inner = RestJson.NODES.objectNode();
     for (String name : names) {
-      @Nullable ObjectNode json = JsonMembers.getObject(object, name);
-      if (json != null) {
-        json.propertyNames().forEach(key -> put(out, inner, json, key));
-      }
+      ObjectNode json = JsonMembers.getObjectOrEmpty(object, name);
+      json.propertyNames().forEach(key -> put(out, inner, json, key));
     }
     out.put("params", inner.toString());
   }
@@ -67,10 +64,7 @@ public final class RestSearchParams {
   private static void put(Map<String, String> out, ObjectNode inner, ObjectNode json, String key) {
     JsonNode value = json.get(key);
     if (key.equals("params")) {
-      @Nullable ObjectNode members = JsonMembers.getObject(json, key);
-      if (members != null) {
-        inner.setAll(members);
-      }
+      inner.setAll(JsonMembers.getObjectOrEmpty(json, key));
     } else if (key.equals("metricType")) {
       out.put(IndexParamKeys.METRIC_TYPE, JsonMembers.asString(value));
     } else if (key.equals("ignoreGrowing")) {
@@ -95,18 +89,9 @@ public final class RestSearchParams {
               JsonMembers.getString(function, "type", ""),
               JsonMembers.getStrings(function, "inputFieldNames"),
               JsonMembers.getStrings(function, "outputFieldNames"),
-              stringParams(function)));
+              JsonMembers.getProperties(function, "params")));
     }
-    return new FunctionScore(functions, stringParams(score));
-  }
-
-  private static Map<String, String> stringParams(ObjectNode object) {
-    Map<String, String> values = new TreeMap<>();
-    @Nullable ObjectNode params = JsonMembers.getObject(object, "params");
-    if (params != null) {
-      params.properties().forEach(e -> values.put(e.getKey(), JsonMembers.asString(e.getValue())));
-    }
-    return values;
+    return new FunctionScore(functions, JsonMembers.getProperties(score, "params"));
   }
 
   /// Encodes the queries in the vector type of the searched field. Strings remain text for a

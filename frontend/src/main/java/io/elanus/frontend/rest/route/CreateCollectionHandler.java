@@ -22,7 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -55,11 +54,10 @@ final class CreateCollectionHandler implements RouteHandler {
   @Override
   public CompletableFuture<ObjectNode> handle(RestCall call) {
     String name = call.collectionName();
-    @Nullable ObjectNode schemaJson = JsonMembers.getObject(call.body(), "schema");
+    ObjectNode schemaJson = JsonMembers.getObjectOrEmpty(call.body(), "schema");
     CollectionSchema schema;
     List<DdlRequest.CreateIndex> indexes;
-    if (schemaJson == null
-        || schemaJson.isEmpty()
+    if (schemaJson.isEmpty()
         || (call.body().has("dimension")
             && JsonMembers.getObjects(schemaJson, "fields").isEmpty())) {
       if (!JsonMembers.getObjects(call.body(), "indexParams").isEmpty()) {
@@ -92,22 +90,18 @@ final class CreateCollectionHandler implements RouteHandler {
   }
 
   private static DdlRequest createRequest(RestCall call, CollectionSchema schema) {
-    @Nullable ObjectNode params = JsonMembers.getObject(call.body(), "params");
-    int shards = 1;
-    // 0 leaves the number of partitions to the proxy.
-    int partitions = 0;
+    ObjectNode params = JsonMembers.getObjectOrEmpty(call.body(), "params");
     Map<String, String> properties =
         new TreeMap<>(JsonMembers.getProperties(call.body(), "properties"));
     UnsupportedOptionValidator.check(JsonMembers.getProperties(call.body(), "params"));
-    if (params != null) {
-      shards = intParam(params, "shardsNum", 1);
-      partitions = intParam(params, "partitionsNum", 0);
-      copyIfSet(params, "ttlSeconds", properties, PropertyKeys.TTL_SECONDS);
-      copyIfSet(params, "ttlField", properties, PropertyKeys.TTL_FIELD);
-      copyIfSet(params, "partitionKeyIsolation", properties, PropertyKeys.PARTITION_KEY_ISOLATION);
-      for (String key : PASS_THROUGH_PROPERTIES) {
-        copyIfSet(params, key, properties, key);
-      }
+    int shards = intParam(params, "shardsNum", 1);
+    // 0 leaves the number of partitions to the proxy.
+    int partitions = intParam(params, "partitionsNum", 0);
+    copyIfSet(params, "ttlSeconds", properties, PropertyKeys.TTL_SECONDS);
+    copyIfSet(params, "ttlField", properties, PropertyKeys.TTL_FIELD);
+    copyIfSet(params, "partitionKeyIsolation", properties, PropertyKeys.PARTITION_KEY_ISOLATION);
+    for (String key : PASS_THROUGH_PROPERTIES) {
+      copyIfSet(params, key, properties, key);
     }
     return new DdlRequest.CreateCollection(
         call.database(),
@@ -118,9 +112,9 @@ final class CreateCollectionHandler implements RouteHandler {
   }
 
   /// Returns the consistency level, which may be given at the top level or in `params`.
-  private static ConsistencyLevel consistency(RestCall call, @Nullable ObjectNode params) {
+  private static ConsistencyLevel consistency(RestCall call, ObjectNode params) {
     String topLevel = call.getString("consistencyLevel", "");
-    String nested = params == null ? "" : JsonMembers.getString(params, "consistencyLevel", "");
+    String nested = JsonMembers.getString(params, "consistencyLevel", "");
     if (!topLevel.isEmpty() && !nested.isEmpty() && !topLevel.equals(nested)) {
       throw DbException.invalid(
           "top-level consistencyLevel conflicts with params.consistencyLevel",
@@ -144,10 +138,7 @@ final class CreateCollectionHandler implements RouteHandler {
 
   private static void copyIfSet(
       JsonNode params, String from, Map<String, String> properties, String to) {
-    String text = JsonMembers.getString(params, from, "");
-    if (!text.isEmpty()) {
-      properties.put(to, text);
-    }
+    RestReadOptions.putIfSet(properties, to, JsonMembers.getString(params, from, ""));
   }
 
   private static List<DdlRequest.CreateIndex> indexesOf(
@@ -156,12 +147,8 @@ final class CreateCollectionHandler implements RouteHandler {
     for (JsonNode node : JsonMembers.getObjects(call.body(), "indexParams")) {
       String field = JsonMembers.getString(node, "fieldName", "");
       if (schema.field(field) == null) {
-        throw DbException.withExactMessage(
-            ErrorCode.MISSING_REQUIRED_PARAMETERS,
-            ErrorCode.MISSING_REQUIRED_PARAMETERS.text()
-                + ", error: `"
-                + field
-                + "` hasn't defined in schema");
+        throw JsonMembers.error(
+            ErrorCode.MISSING_REQUIRED_PARAMETERS, "`" + field + "` hasn't defined in schema");
       }
       indexes.add(RestIndexParams.read(call, collection, field, node));
     }

@@ -4,6 +4,7 @@ import static io.elanus.frontend.rest.convert.RestJson.NODES;
 
 import io.elanus.frontend.rest.convert.RestCall;
 import io.elanus.frontend.rest.convert.RestJson;
+import io.elanus.frontend.rest.convert.RestRowWriter;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.access.Operation;
 import io.elanus.wire.service.CatalogService;
@@ -55,11 +56,7 @@ final class FileResourceRoutes {
               .resources()
               .forEach(resource -> {
                 ObjectNode out = resources.addObject();
-                if (call.int64AsNumber()) {
-                  out.put("id", resource.id());
-                } else {
-                  out.put("id", String.valueOf(resource.id()));
-                }
+                out.set("id", RestRowWriter.longNode(resource.id(), call.int64AsNumber()));
                 out.put("name", resource.name()).put("path", resource.path());
               });
           return RestJson.data(resources);

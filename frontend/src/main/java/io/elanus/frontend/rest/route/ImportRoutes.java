@@ -117,13 +117,8 @@ final class ImportRoutes {
 
   private static Map<String, String> options(RestCall call) {
     Map<String, String> options = new TreeMap<>();
-    ObjectNode json = JsonMembers.getObject(call.body(), "options");
-    if (json != null) {
-      json.properties()
-          .forEach(option ->
-              options.put(
-                  option.getKey(), strictString("options." + option.getKey(), option.getValue())));
-    }
+    JsonMembers.getObjectOrEmpty(call.body(), "options")
+        .forEachEntry((name, value) -> options.put(name, strictString("options." + name, value)));
     return options;
   }
 

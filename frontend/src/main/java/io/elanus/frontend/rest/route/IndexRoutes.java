@@ -144,10 +144,7 @@ final class IndexRoutes {
     call.requireNode("indexParams");
     CompletableFuture<?> done = CompletableFuture.completedFuture(true);
     for (JsonNode node : JsonMembers.getObjects(call.body(), "indexParams")) {
-      String field = JsonMembers.getString(node, "fieldName", "");
-      if (field.isEmpty()) {
-        throw JsonMembers.missing("fieldName");
-      }
+      String field = JsonMembers.requireString(node, "fieldName");
       DdlRequest.CreateIndex request = RestIndexParams.read(call, collection, field, node);
       done = done.thenCompose(_ -> proxy.ddl(call.context(), request));
     }

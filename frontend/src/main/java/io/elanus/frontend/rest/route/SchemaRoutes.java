@@ -1,7 +1,5 @@
 package io.elanus.frontend.rest.route;
 
-import static io.elanus.frontend.rest.convert.RestJson.NODES;
-
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.FieldSchema;
@@ -15,7 +13,6 @@ import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.access.Operation;
 import io.elanus.wire.service.DdlRequest;
 import java.util.List;
-import java.util.Objects;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -122,8 +119,7 @@ final class SchemaRoutes {
   private static DdlRequest addFunctionField(RestCall call) {
     String collection = call.collectionName();
     FieldSchema field = RestSchemas.readField(call.requireNode("outputField"), /* autoId= */ false);
-    ObjectNode indexParams = JsonMembers.getObject(call.body(), "indexParams");
-    ObjectNode index = indexParams == null ? NODES.objectNode() : indexParams;
+    ObjectNode index = JsonMembers.getObjectOrEmpty(call.body(), "indexParams");
     String indexed = JsonMembers.getString(index, "fieldName", field.name());
     if (!indexed.equals(field.name())) {
       throw DbException.invalid("indexParams.fieldName", field.name(), indexed);
@@ -153,8 +149,7 @@ final class SchemaRoutes {
 
   private static FunctionSchema function(RestCall call) {
     call.requireNode("function");
-    return RestSchemas.readFunction(
-        Objects.requireNonNull(JsonMembers.getObject(call.body(), "function")));
+    return RestSchemas.readFunction(JsonMembers.getObjectOrEmpty(call.body(), "function"));
   }
 
   /// Milvus documents this member as `FunctionName`, so both spellings are accepted.

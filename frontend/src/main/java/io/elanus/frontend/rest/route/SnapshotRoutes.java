@@ -35,11 +35,11 @@ final class SnapshotRoutes {
             .summary("Creates a snapshot, optionally of a past time")
             .required("collectionName", "snapshotName")
             .optional("description", "asOf")
-            .handler(this::create),
+            .ddl(proxy, SnapshotRoutes::create),
         RestRoute.post("/jobs/snapshot/drop", Operation.DROP_SNAPSHOT)
             .summary("Drops a snapshot")
             .required("collectionName", "snapshotName")
-            .handler(this::drop),
+            .ddl(proxy, SnapshotRoutes::drop),
         RestRoute.post("/jobs/snapshot/export", Operation.EXPORT_SNAPSHOT)
             .summary("Exports a snapshot to the object store")
             .required("collectionName", "snapshotName", "targetS3Path")
@@ -60,28 +60,22 @@ final class SnapshotRoutes {
             .handler(this::list));
   }
 
-  private CompletableFuture<ObjectNode> create(RestCall call) {
+  private static DdlRequest create(RestCall call) {
     JsonNode asOf = call.body().get("asOf");
     History.Time time =
         asOf == null || asOf.isNull() ? null : History.parse(JsonMembers.asString(asOf));
-    return proxy
-        .ddl(
-            call.context(),
-            new DdlRequest.CreateSnapshot(
-                call.database(),
-                call.collectionName(),
-                call.requireString("snapshotName"),
-                call.getString("description", ""),
-                time == null ? null : time.ts(),
-                time != null && time.isTimeOfDay()))
-        .thenApply(_ -> RestJson.data(NODES.objectNode()));
+    return new DdlRequest.CreateSnapshot(
+        call.database(),
+        call.collectionName(),
+        call.requireString("snapshotName"),
+        call.getString("description", ""),
+        time == null ? null : time.ts(),
+        time != null && time.isTimeOfDay());
   }
 
-  private CompletableFuture<ObjectNode> drop(RestCall call) {
-    DdlRequest request =
-        new DdlRequest.DropSnapshot(
-            call.database(), call.collectionName(), call.requireString("snapshotName"));
-    return proxy.ddl(call.context(), request).thenApply(_ -> RestJson.data(NODES.objectNode()));
+  private static DdlRequest drop(RestCall call) {
+    return new DdlRequest.DropSnapshot(
+        call.database(), call.collectionName(), call.requireString("snapshotName"));
   }
 
   private CompletableFuture<ObjectNode> export(RestCall call) {
