@@ -24,6 +24,7 @@ import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.ToLongFunction;
@@ -119,58 +120,49 @@ public final class WireJson {
 
   private static <T> void registerAsNumber(
       SimpleModule module, Class<T> type, ToLongFunction<T> out, LongFunction<T> in) {
-    module.addSerializer(
+    register(
+        module,
         type,
-        new ValueSerializer<T>() {
-          @Override
-          public void serialize(T value, JsonGenerator generator, SerializationContext context) {
-            generator.writeNumber(out.applyAsLong(value));
-          }
-        });
-    module.addDeserializer(
-        type,
-        new ValueDeserializer<T>() {
-          @Override
-          public T deserialize(JsonParser parser, DeserializationContext context) {
-            return in.apply(parser.getLongValue());
-          }
-        });
+        (value, generator) -> generator.writeNumber(out.applyAsLong(value)),
+        parser -> in.apply(parser.getLongValue()));
   }
 
   private static <T> void registerAsString(
       SimpleModule module, Class<T> type, Function<T, String> out, Function<String, T> in) {
-    module.addSerializer(
+    register(
+        module,
         type,
-        new ValueSerializer<T>() {
-          @Override
-          public void serialize(T value, JsonGenerator generator, SerializationContext context) {
-            generator.writeString(out.apply(value));
-          }
-        });
-    module.addDeserializer(
-        type,
-        new ValueDeserializer<T>() {
-          @Override
-          public T deserialize(JsonParser parser, DeserializationContext context) {
-            return in.apply(parser.getString());
-          }
-        });
-  }
-
-  private interface Encoder<T> {
-    void write(T value, ByteWriter out);
+        (value, generator) -> generator.writeString(out.apply(value)),
+        parser -> in.apply(parser.getString()));
   }
 
   private static <T> void registerAsBytes(
-      SimpleModule module, Class<T> type, Encoder<T> out, Function<ByteReader, T> in) {
+      SimpleModule module,
+      Class<T> type,
+      BiConsumer<T, ByteWriter> out,
+      Function<ByteReader, T> in) {
+    register(
+        module,
+        type,
+        (value, generator) -> {
+          ByteWriter bytes = new ByteWriter(256);
+          out.accept(value, bytes);
+          generator.writeBinary(bytes.buffer(), 0, bytes.size());
+        },
+        parser -> in.apply(new ByteReader(parser.getBinaryValue())));
+  }
+
+  private static <T> void register(
+      SimpleModule module,
+      Class<T> type,
+      BiConsumer<T, JsonGenerator> out,
+      Function<JsonParser, T> in) {
     module.addSerializer(
         type,
         new ValueSerializer<T>() {
           @Override
           public void serialize(T value, JsonGenerator generator, SerializationContext context) {
-            ByteWriter bytes = new ByteWriter(256);
-            out.write(value, bytes);
-            generator.writeBinary(bytes.buffer(), 0, bytes.size());
+            out.accept(value, generator);
           }
         });
     module.addDeserializer(
@@ -178,7 +170,7 @@ public final class WireJson {
         new ValueDeserializer<T>() {
           @Override
           public T deserialize(JsonParser parser, DeserializationContext context) {
-            return in.apply(new ByteReader(parser.getBinaryValue()));
+            return in.apply(parser);
           }
         });
   }
