@@ -4,7 +4,6 @@ import io.elanus.base.error.DbException;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -169,13 +168,7 @@ record EmbeddingProvider(
           }
           return params.dim() == 0 ? body : body.put("output_dimension", params.dim());
         },
-        response -> list(response.path("embeddings").path(type)));
-  }
-
-  private static List<JsonNode> list(JsonNode array) {
-    List<JsonNode> items = new ArrayList<>();
-    array.forEach(items::add);
-    return items;
+        response -> List.copyOf(response.path("embeddings").path(type).values()));
   }
 
   private static EmbeddingProvider tei(EmbeddingParams params) {
@@ -199,7 +192,7 @@ record EmbeddingProvider(
                   .put("truncate", truncate);
           return direction.isEmpty() ? body : body.put("truncation_direction", direction);
         },
-        EmbeddingProvider::list);
+        response -> List.copyOf(response.values()));
   }
 
   private static EmbeddingProvider dashScope(EmbeddingParams params) {
@@ -252,6 +245,6 @@ record EmbeddingProvider(
           return body;
         },
         response ->
-            list(response.path("embeddings")).stream().map(item -> item.path("values")).toList());
+            response.path("embeddings").valueStream().map(item -> item.path("values")).toList());
   }
 }

@@ -18,7 +18,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -158,10 +157,10 @@ final class ModelHttpClient implements AutoCloseable {
   /// Sorts the items of an array by their numeric member `index`. The sort is stable, and a missing
   /// member counts as 0.
   static List<JsonNode> sortByIndex(JsonNode array, String index) {
-    List<JsonNode> items = new ArrayList<>();
-    array.forEach(items::add);
-    items.sort(Comparator.comparingInt(item -> item.path(index).asInt(0)));
-    return items;
+    return array
+        .valueStream()
+        .sorted(Comparator.comparingInt(item -> item.path(index).asInt(0)))
+        .toList();
   }
 
   private static JsonNode read(HttpResponse<byte[]> response) {

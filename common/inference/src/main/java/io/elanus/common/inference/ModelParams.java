@@ -55,8 +55,7 @@ class ModelParams {
   final String required(String name) {
     String value = get(name, "");
     if (value.isEmpty()) {
-      throw DbException.withMessagePrefix(
-          ErrorCode.PARAMETER_MISSING, name + " is required for the provider " + provider);
+      throw DbException.missing(name + " is required for the provider " + provider);
     }
     return value;
   }

@@ -72,12 +72,8 @@ public final class TextEmbeddings implements AutoCloseable {
   /// Embeds a probe string with each function of the schema, to verify that the model is available
   /// and matches the output field.
   public CompletableFuture<Void> check(CollectionSchema schema, CallContext context) {
-    CompletableFuture<Void> checked = CompletableFuture.completedFuture(null);
-    for (FunctionSchema function : functions(schema)) {
-      FieldSchema output = output(schema, function);
-      checked = checked.thenCompose(_ -> check(function, output, context));
-    }
-    return checked;
+    return Futures.forEach(
+        functions(schema), function -> check(function, output(schema, function), context));
   }
 
   private CompletableFuture<Void> check(
