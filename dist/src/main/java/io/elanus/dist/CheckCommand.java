@@ -50,14 +50,12 @@ final class CheckCommand {
 
   /// Reads the settings and binds every configuration record of `kind`.
   static UserSettings validate(ServerKind kind, ServerOptions options) throws StartupException {
-    List<Class<? extends Record>> additional =
-        kind == ServerKind.STANDALONE ? List.of() : ClusterStorage.CONFIG_TYPES;
-    UserSettings settings = UserSettings.merge(options, additional);
+    UserSettings settings = UserSettings.merge(kind, options);
     NodeSettings node = NodeSettings.bind(settings.settings());
     if (ServerKind.singleRoles().contains(kind)) {
       ClusterNode.checkSettings(node);
     }
-    for (Class<? extends Record> type : UserSettings.configTypes(additional)) {
+    for (Class<? extends Record> type : UserSettings.additionalTypes(kind)) {
       ConfigBinder.bind(type, settings.settings());
     }
     return settings;

@@ -32,30 +32,7 @@ import org.jspecify.annotations.Nullable;
 /// connects on first use.
 ///
 /// Immutable.
-final class ClusterStorage {
-  /// The configuration records that only cluster processes read.
-  static final List<Class<? extends Record>> CONFIG_TYPES =
-      List.of(
-          ClusterStorageConfig.class,
-          EtcdConfig.class,
-          KafkaConfig.class,
-          S3Config.class,
-          BlockCacheConfig.class);
-
-  private final ClusterStorageConfig stores;
-  private final EtcdConfig etcd;
-  private final KafkaConfig kafka;
-  private final S3Config s3;
-  private final BlockCacheConfig cache;
-
-  ClusterStorage(Settings settings) {
-    this.stores = ConfigBinder.bind(ClusterStorageConfig.class, settings);
-    this.etcd = ConfigBinder.bind(EtcdConfig.class, settings);
-    this.kafka = ConfigBinder.bind(KafkaConfig.class, settings);
-    this.s3 = ConfigBinder.bind(S3Config.class, settings);
-    this.cache = ConfigBinder.bind(BlockCacheConfig.class, settings);
-  }
-
+record ClusterStorage(ClusterStorageConfig stores, EtcdConfig etcd, KafkaConfig kafka, S3Config s3, BlockCacheConfig cache) {
   /// Describes the stores for logs and the web console, without credentials.
   String description() {
     return etcd

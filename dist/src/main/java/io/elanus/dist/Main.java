@@ -96,7 +96,7 @@ public final class Main {
       case "settings" ->
           print(
               rest,
-              SettingsPage.render(UserSettings.declared(ClusterStorage.CONFIG_TYPES))
+              SettingsPage.render(UserSettings.declared(ServerKind.CLUSTER))
                   .stripTrailing());
       case "version", "--version", "-V" -> print(rest, version());
       case "", "help", "--help", "-h" -> print(List.of(), resource("help.txt"));

@@ -1,5 +1,6 @@
 package io.elanus.dist;
 
+import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.error.DbException;
 import io.elanus.server.config.StartupException;
 import io.elanus.server.node.ClusterNode;
@@ -41,13 +42,13 @@ final class RoleCommand {
 
   private static ClusterNode start(ServerKind kind, ServerOptions options) throws StartupException {
     Logging.allToConsole();
-    UserSettings settings = UserSettings.read(options, ClusterStorage.CONFIG_TYPES);
+    UserSettings settings = UserSettings.read(kind, options);
     settings.warnIfExposed("elanus.management.bind");
     if (kind.hasClients()) {
       settings.warnIfExposed("proxy.bind");
     }
     settings.logIgnored();
-    ClusterStorage storage = new ClusterStorage(settings.settings());
+    ClusterStorage storage = ConfigBinder.bind(ClusterStorage.class, settings.settings());
     ClusterNode node =
         ClusterNode.start(
             kind.roles(),

@@ -39,7 +39,7 @@ final class StandaloneCommand {
   /// Configures logging and starts a server.
   static StandaloneNode start(ServerOptions options) throws StartupException {
     Logging.toConsole();
-    UserSettings settings = UserSettings.read(options, List.of());
+    UserSettings settings = UserSettings.read(ServerKind.STANDALONE, options);
     StandaloneNode node =
         StandaloneNode.start(
             options.data(),

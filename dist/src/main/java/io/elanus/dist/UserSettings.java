@@ -29,26 +29,23 @@ record UserSettings(Settings settings, Set<String> ignored) {
   /// Limits the warning, because a complete milvus.yaml has hundreds of unknown keys.
   private static final int SHOWN_KEYS = 10;
 
-  /// Returns the configuration records of every server, followed by `additional`.
-  static List<Class<? extends Record>> configTypes(List<Class<? extends Record>> additional) {
-    List<Class<? extends Record>> records = new ArrayList<>(NodeSettings.configTypes());
-    records.add(TraceConfig.class);
-    records.addAll(additional);
-    return records;
+  /// Returns the configuration records that `kind` reads besides [NodeSettings].
+  static List<Class<? extends Record>> additionalTypes(ServerKind kind) {
+    return kind == ServerKind.STANDALONE
+        ? List.of(TraceConfig.class)
+        : List.of(TraceConfig.class, ClusterStorage.class);
   }
 
-  /// Returns the settings of every server, followed by those of `additional`.
-  static List<Setting> declared(List<Class<? extends Record>> additional) {
+  /// Returns all settings of `kind`.
+  static List<Setting> declared(ServerKind kind) {
     List<Setting> settings = new ArrayList<>(NodeSettings.declared());
-    settings.addAll(ConfigBinder.settings(List.of(TraceConfig.class)));
-    settings.addAll(ConfigBinder.settings(additional));
+    additionalTypes(kind).forEach(type -> settings.addAll(ConfigBinder.settings(type)));
     return settings;
   }
 
   /// Like [#merge], for a server in this JVM: also warns if its heap does not fit the budget.
-  static UserSettings read(ServerOptions options, List<Class<? extends Record>> additional)
-      throws StartupException {
-    UserSettings merged = merge(options, additional);
+  static UserSettings read(ServerKind kind, ServerOptions options) throws StartupException {
+    UserSettings merged = merge(kind, options);
     if (ConfigBinder.bind(MemoryConfig.class, merged.settings()).isHeapOversized()) {
       Main.printMessage(
           "warning: with this maximum heap size the process can exceed its memory budget; lower -Xmx or raise "
@@ -60,11 +57,9 @@ record UserSettings(Settings settings, Set<String> ignored) {
   /// Reads and merges the settings. An unknown key is an error on the command line, but only a
   /// warning in the file, which may have been written for Milvus, and in the environment, which
   /// other programs share.
-  ///
-  /// @param additional configuration records specific to the command
-  static UserSettings merge(ServerOptions options, List<Class<? extends Record>> additional)
+  static UserSettings merge(ServerKind kind, ServerOptions options)
       throws StartupException {
-    Set<String> known = ConfigBinder.knownKeys(declared(additional));
+    Set<String> known = ConfigBinder.knownKeys(declared(kind));
     Settings fromFile =
         options.config() == null ? Settings.EMPTY : ConfigFile.read(options.config());
     Set<String> unknown = Settings.of(options.overrides()).unknownKeys(known);

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class EnvironmentSettingsTest {
   private static final Set<String> KEYS =
-      ConfigBinder.knownKeys(UserSettings.declared(ClusterStorage.CONFIG_TYPES));
+      ConfigBinder.knownKeys(UserSettings.declared(ServerKind.CLUSTER));
 
   private static EnvironmentSettings read(Map<String, String> environment) {
     return EnvironmentSettings.read(environment, KEYS);
@@ -105,7 +105,7 @@ class EnvironmentSettingsTest {
             .orElseThrow()
             .withEnvironment(Map.of("ELANUS_PROXY_MAXFIELDNUM", "2", "ELANUS_PROXY_PORT", "2"));
 
-    Settings settings = UserSettings.read(options, List.of()).settings();
+    Settings settings = UserSettings.read(ServerKind.STANDALONE, options).settings();
 
     assertThat(settings.get("proxy.maxDimension")).isEqualTo("1");
     assertThat(settings.get("proxy.maxFieldNum")).isEqualTo("2");

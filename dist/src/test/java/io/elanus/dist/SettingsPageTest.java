@@ -17,12 +17,12 @@ class SettingsPageTest {
 
     assertThat(Files.readString(page))
         .as("regenerate the page: bin/elanus settings > docs/reference/settings.md")
-        .isEqualTo(SettingsPage.render(UserSettings.declared(ClusterStorage.CONFIG_TYPES)));
+        .isEqualTo(SettingsPage.render(UserSettings.declared(ServerKind.CLUSTER)));
   }
 
   @Test
   void frequentlyUsedSettingsHaveEntries() {
-    String page = SettingsPage.render(UserSettings.declared(ClusterStorage.CONFIG_TYPES));
+    String page = SettingsPage.render(UserSettings.declared(ServerKind.CLUSTER));
 
     assertThat(Pattern.compile("\\[(`.+?`)]").matcher(page).results())
         .isNotEmpty()

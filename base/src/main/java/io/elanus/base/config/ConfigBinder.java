@@ -17,9 +17,13 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A component is an `int`, `long`, `double`, `boolean`, `String` or [Duration]; a duration without
 /// a suffix has the key's unit. A `Map<String, String>` component with the key `prefix.*` receives
-/// all settings under that prefix.
+/// all settings under that prefix. A component without a [Key] is a nested configuration record.
 public final class ConfigBinder {
   private ConfigBinder() {}
+
+  /// Marks a record whose keys are computed. It is created through its constructor that takes the
+  /// [Settings], and [ConfigBinder#settings] omits its keys.
+  public interface Computed {}
 
   /// Creates a configuration record, using defaults for the keys that `settings` lacks.
   ///
@@ -27,13 +31,23 @@ public final class ConfigBinder {
   ///   key and the expected and actual values. Errors from the record's constructor are passed
   ///   through.
   public static <R extends Record> R bind(Class<R> type, Settings settings) {
+    if (Computed.class.isAssignableFrom(type)) {
+      return construct(type, new Class<?>[] {Settings.class}, new Object[] {settings});
+    }
     RecordComponent[] components = type.getRecordComponents();
     Class<?>[] types = new Class<?>[components.length];
     Object[] values = new Object[components.length];
     for (int i = 0; i < components.length; i++) {
       types[i] = components[i].getType();
-      values[i] = setting(type, components[i]).read(settings);
+      values[i] =
+          types[i].isRecord()
+              ? bind(types[i].asSubclass(Record.class), settings)
+              : setting(type, components[i]).read(settings);
     }
+    return construct(type, types, values);
+  }
+
+  private static <R> R construct(Class<R> type, Class<?>[] types, Object[] values) {
     try {
       Constructor<R> constructor = type.getDeclaredConstructor(types);
       constructor.setAccessible(true);
@@ -143,12 +157,14 @@ public final class ConfigBinder {
     }
   }
 
-  /// Returns the settings of the records in declaration order.
-  public static List<Setting> settings(List<Class<? extends Record>> types) {
+  /// Returns the settings of a record and of its nested records, in declaration order.
+  public static List<Setting> settings(Class<? extends Record> type) {
     List<Setting> settings = new ArrayList<>();
-    for (Class<? extends Record> type : types) {
-      for (RecordComponent component : type.getRecordComponents()) {
+    for (RecordComponent component : type.getRecordComponents()) {
+      if (!component.getType().isRecord()) {
         settings.add(setting(type, component));
+      } else if (!Computed.class.isAssignableFrom(component.getType())) {
+        settings.addAll(settings(component.getType().asSubclass(Record.class)));
       }
     }
     return settings;

@@ -24,6 +24,23 @@ class ConfigBinderTest {
       @Key(value = "a.pause", defaultValue = "1s", unit = "ms", doc = "Pause.") Duration pause,
       @Key(value = "a.on", defaultValue = "true", doc = "On.") boolean on) {}
 
+  record Raw(String name) implements ConfigBinder.Computed {
+    Raw(Settings settings) {
+      this(String.valueOf(settings.get("b.name")));
+    }
+  }
+
+  record Group(Sample sample, Raw raw) {}
+
+  @Test
+  void bindsAndListsNestedRecords() {
+    Group group = ConfigBinder.bind(Group.class, Settings.of(Map.of("a.count", "7", "b.name", "y")));
+
+    assertThat(group.sample().count()).isEqualTo(7);
+    assertThat(group.raw().name()).isEqualTo("y");
+    assertThat(ConfigBinder.settings(Group.class)).isEqualTo(ConfigBinder.settings(Sample.class));
+  }
+
   @Test
   void usesDefaultsForMissingKeys() {
     assertThat(ConfigBinder.defaults(Sample.class))
@@ -94,7 +111,7 @@ class ConfigBinderTest {
 
     assertThat(
             settings.unknownKeys(
-                ConfigBinder.knownKeys(ConfigBinder.settings(List.of(Sample.class)))))
+                ConfigBinder.knownKeys(ConfigBinder.settings(Sample.class))))
         .containsExactly("b.other");
   }
 }

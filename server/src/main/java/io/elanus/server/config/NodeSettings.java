@@ -79,92 +79,15 @@ public record NodeSettings(Frontend frontend, Coord coord, Workers workers, Memo
 
   /// Returns every setting, for detecting unknown keys and generating the settings reference.
   public static List<Setting> declared() {
-    List<Setting> settings = new ArrayList<>(ConfigBinder.settings(configTypes()));
+    List<Setting> settings = new ArrayList<>(ConfigBinder.settings(NodeSettings.class));
     settings.addAll(RateTable.settings());
     return settings;
-  }
-
-  /// Returns every configuration record type.
-  public static List<Class<? extends Record>> configTypes() {
-    List<Class<? extends Record>> records = new ArrayList<>();
-    records.add(ServerConfig.class);
-    records.add(MemoryConfig.class);
-    records.add(PortConfig.class);
-    records.add(TlsConfig.class);
-    records.add(AccessLogConfig.Output.class);
-    records.add(AccessLogConfig.Formats.class);
-    records.add(ClusterConfig.class);
-    records.add(BrowserConfig.class);
-    records.add(InternalAuthConfig.class);
-    records.add(ProxyConfig.Schema.class);
-    records.add(ProxyConfig.Requests.class);
-    records.add(ProxyConfig.Timing.class);
-    records.add(ProxyConfig.Rest.class);
-    records.add(AccessConfig.class);
-    records.addAll(QuotaConfig.CONFIG_TYPES);
-    records.add(ModelConfig.class);
-    records.add(CoordConfig.Channels.class);
-    records.add(CoordConfig.Limits.class);
-    records.add(CoordConfig.Broadcasts.class);
-    records.add(CoordConfig.Users.class);
-    records.add(CoordConfig.Roles.class);
-    records.add(CoordConfig.Drops.class);
-    records.add(CoordConfig.Writes.class);
-    records.add(CoordConfig.Time.class);
-    records.add(PrivilegeGroupConfig.class);
-    records.add(DataCoordConfig.Indexing.class);
-    records.add(DataCoordConfig.Compaction.class);
-    records.add(DataCoordConfig.GarbageCollection.class);
-    records.add(DataCoordConfig.Scrub.class);
-    records.add(LoadConfig.class);
-    records.add(ImportConfig.class);
-    records.add(ReplicationConfig.class);
-    records.add(ReplicationTlsConfig.class);
-    records.add(ReplicationTargets.class);
-    records.addAll(StreamingConfig.CONFIG_TYPES);
-    records.add(QueryConfig.class);
-    records.addAll(LoadDefaults.CONFIG_TYPES);
-    records.add(DataConfig.class);
-    return records;
   }
 
   /// Binds and validates every record. Throws `PARAMETER_INVALID` for an invalid value or an
   /// unsupported setting.
   public static NodeSettings bind(Settings settings) {
     UnsupportedSettings.reject(settings);
-    return new NodeSettings(
-        new Frontend(
-            ConfigBinder.bind(ServerConfig.class, settings),
-            ConfigBinder.bind(PortConfig.class, settings),
-            ConfigBinder.bind(TlsConfig.class, settings),
-            new AccessLogConfig(
-                ConfigBinder.bind(AccessLogConfig.Output.class, settings),
-                ConfigBinder.bind(AccessLogConfig.Formats.class, settings)),
-            ConfigBinder.bind(ClusterConfig.class, settings),
-            new Security(
-                ConfigBinder.bind(BrowserConfig.class, settings),
-                ConfigBinder.bind(InternalAuthConfig.class, settings),
-                ConfigBinder.bind(ReplicationTlsConfig.class, settings),
-                ConfigBinder.bind(ReplicationTargets.class, settings)),
-            new ProxyConfig(
-                ConfigBinder.bind(ProxyConfig.Schema.class, settings),
-                ConfigBinder.bind(ProxyConfig.Requests.class, settings),
-                ConfigBinder.bind(ProxyConfig.Timing.class, settings),
-                ConfigBinder.bind(ProxyConfig.Rest.class, settings),
-                ConfigBinder.bind(AccessConfig.class, settings),
-                QuotaConfig.bind(settings),
-                ConfigBinder.bind(ModelConfig.class, settings))),
-        new Coord(
-            CoordConfig.bind(settings),
-            DataCoordConfig.bind(settings),
-            ConfigBinder.bind(LoadConfig.class, settings),
-            ConfigBinder.bind(ImportConfig.class, settings),
-            ConfigBinder.bind(ReplicationConfig.class, settings)),
-        new Workers(
-            StreamingConfig.bind(settings),
-            ConfigBinder.bind(QueryConfig.class, settings),
-            LoadDefaults.bind(settings),
-            ConfigBinder.bind(DataConfig.class, settings)),
-        ConfigBinder.bind(MemoryConfig.class, settings));
+    return ConfigBinder.bind(NodeSettings.class, settings);
   }
 }

@@ -2,6 +2,7 @@ package io.elanus.server.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -77,7 +78,7 @@ class ClusterQuotasTest {
     for (int i = 0; i < count; i++) {
       proxies.add(
           new QuotaManager(
-              QuotaConfig.bind(Settings.of(settings)),
+              ConfigBinder.bind(QuotaConfig.class, Settings.of(settings)),
               new QuotaManager.Sources(
                   silent(CatalogService.class),
                   silent(DataCoordService.class),

@@ -17,24 +17,4 @@ public record StreamingConfig(
     FlushConfig flush,
     RecoveryConfig recovery,
     IdempotencyWindow.Config idempotency) {
-  /// The setting records, used to generate the reference page and to detect unknown keys.
-  public static final List<Class<? extends Record>> CONFIG_TYPES =
-      List.of(
-          SequencerConfig.class,
-          SealConfig.class,
-          TailConfig.class,
-          FlushConfig.class,
-          RecoveryConfig.class,
-          IdempotencyWindow.Config.class);
-
-  /// Parses the streaming settings. Throws PARAMETER_INVALID for an invalid value.
-  public static StreamingConfig bind(Settings settings) {
-    return new StreamingConfig(
-        ConfigBinder.bind(SequencerConfig.class, settings),
-        ConfigBinder.bind(SealConfig.class, settings),
-        ConfigBinder.bind(TailConfig.class, settings),
-        ConfigBinder.bind(FlushConfig.class, settings),
-        ConfigBinder.bind(RecoveryConfig.class, settings),
-        ConfigBinder.bind(IdempotencyWindow.Config.class, settings));
-  }
 }

@@ -10,6 +10,7 @@ import static io.elanus.role.streaming.StreamingFixtures.withWriteHeader;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -273,7 +274,7 @@ final class ChannelRecoveryTest {
                     (_, _) -> {},
                     new SimpleMeterRegistry(),
                     new GrowingRowStore(MemoryBudget.unlimited())),
-                StreamingConfig.bind(Settings.EMPTY)));
+                ConfigBinder.defaults(StreamingConfig.class)));
 
     assertThatThrownBy(() ->
             harness.threads.await(

@@ -1,5 +1,6 @@
 package io.elanus.role.streaming;
 
+import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.loop.SystemThreads;
@@ -59,7 +60,7 @@ final class OnDiskStreamingNode implements AutoCloseable {
                     (_, fault) -> faults.add(fault),
                     new SimpleMeterRegistry(),
                     new GrowingRowStore(MemoryBudget.unlimited())),
-                StreamingConfig.bind(Settings.of(settings))));
+                ConfigBinder.bind(StreamingConfig.class, Settings.of(settings))));
   }
 
   CompletableFuture<ChannelOpened> open(PChannel pchannel, long term) {

@@ -18,7 +18,7 @@ final class StreamingConfigTest {
   @Test
   void documentedKeysHaveTheirDocumentedDefaults() {
     Map<String, String> defaults = new TreeMap<>();
-    for (Setting setting : ConfigBinder.settings(StreamingConfig.CONFIG_TYPES)) {
+    for (Setting setting : ConfigBinder.settings(StreamingConfig.class)) {
       Key key = setting.key();
       if (!key.value().startsWith("elanus.")) {
         defaults.put(key.value(), key.defaultValue());
@@ -44,7 +44,7 @@ final class StreamingConfigTest {
 
   @Test
   void sizesAndDurationsAreReadInTheirUnits() {
-    StreamingConfig config = StreamingConfig.bind(Settings.EMPTY);
+    StreamingConfig config = ConfigBinder.defaults(StreamingConfig.class);
 
     assertThat(config.tail().capacityBytes()).isEqualTo(64L << 20);
     assertThat(config.seal().maxSizeMb()).isEqualTo(1024);
@@ -56,7 +56,7 @@ final class StreamingConfigTest {
   @Test
   void rejectsMalformedSize() {
     assertThatThrownBy(() ->
-            StreamingConfig.bind(
+            ConfigBinder.bind(StreamingConfig.class, 
                 Settings.of(Map.of("streaming.walWriteAheadBuffer.capacity", "lots"))))
         .isInstanceOf(DbException.class);
   }

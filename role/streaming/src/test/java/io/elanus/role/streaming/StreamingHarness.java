@@ -2,6 +2,7 @@ package io.elanus.role.streaming;
 
 import static io.elanus.role.streaming.StreamingFixtures.PCHANNEL;
 
+import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
 import io.elanus.base.error.FaultHandler;
 import io.elanus.base.id.MessageId;
@@ -105,7 +106,7 @@ final class StreamingHarness implements AutoCloseable {
             new StreamingDeps.Coordinator(
                 tso, coord, coord, (context, request) -> retention.retained(context, request)),
             new StreamingDeps.Process(threads, new Rng(7), handler, meters, rows),
-            StreamingConfig.bind(Settings.of(settings))));
+            ConfigBinder.bind(StreamingConfig.class, Settings.of(settings))));
   }
 
   /// Opens the PChannel at the next term.

@@ -2,6 +2,7 @@ package io.elanus.bench.streaming;
 
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
 import io.elanus.base.fs.LocalDirectory;
 import io.elanus.base.id.CollectionId;
@@ -102,7 +103,7 @@ public final class TailBench {
                 BenchCluster::logError,
                 new SimpleMeterRegistry(),
                 new GrowingRowStore(MemoryBudget.unlimited())),
-            StreamingConfig.bind(Settings.EMPTY)));
+            ConfigBinder.defaults(StreamingConfig.class)));
   }
 
   private static CollectionMeta createCollection(BenchCluster cluster) {

@@ -21,24 +21,7 @@ public record CoordConfig(
     Drops drops,
     Writes writes,
     Time time) {
-  public static final CoordConfig DEFAULT = bind(Settings.EMPTY);
-
-  /// Reads the configuration, using defaults for missing keys.
-  ///
-  /// @throws io.elanus.base.error.DbException PARAMETER_INVALID if a value is malformed or out of
-  ///   range
-  public static CoordConfig bind(Settings settings) {
-    return new CoordConfig(
-        ConfigBinder.bind(Channels.class, settings),
-        ConfigBinder.bind(Limits.class, settings),
-        ConfigBinder.bind(Broadcasts.class, settings),
-        ConfigBinder.bind(Users.class, settings),
-        ConfigBinder.bind(Roles.class, settings),
-        ConfigBinder.bind(PrivilegeGroupConfig.class, settings),
-        ConfigBinder.bind(Drops.class, settings),
-        ConfigBinder.bind(Writes.class, settings),
-        ConfigBinder.bind(Time.class, settings));
-  }
+  public static final CoordConfig DEFAULT = ConfigBinder.defaults(CoordConfig.class);
 
   /// The number and the balancing of PChannels, and their names: `<clusterPrefix>-<dmlPrefix>_<i>`.
   public record Channels(

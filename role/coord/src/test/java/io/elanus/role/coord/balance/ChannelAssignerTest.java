@@ -2,6 +2,7 @@ package io.elanus.role.coord.balance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -229,7 +230,7 @@ class ChannelAssignerTest {
                     new FakeServiceRegistry<>()),
                 new FakeStreamingNodes(),
                 Leadership.SOLE,
-                CoordConfig.bind(Settings.of(settings)),
+                ConfigBinder.bind(CoordConfig.class, Settings.of(settings)),
                 ReplicationConnector.NONE),
             store,
             new ChannelTerms());

@@ -8,6 +8,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.engine.storage.meta.KeyRange;
@@ -283,7 +284,7 @@ class RoleDdlTest {
   @Test
   void builtInRolesAndGroupsFollowSettings() {
     fixture.config =
-        CoordConfig.bind(
+        ConfigBinder.bind(CoordConfig.class, 
             Settings.of(
                 Map.of(
                     "builtinRoles.enable",
@@ -310,7 +311,7 @@ class RoleDdlTest {
 
   private Instance startWithRoles(String roles) {
     fixture.config =
-        CoordConfig.bind(
+        ConfigBinder.bind(CoordConfig.class, 
             Settings.of(Map.of("builtinRoles.enable", "true", "builtinRoles.roles", roles)));
     return fixture.start();
   }

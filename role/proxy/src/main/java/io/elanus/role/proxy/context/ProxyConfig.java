@@ -21,14 +21,7 @@ public record ProxyConfig(
     ModelConfig models) {
   /// The configuration in which every setting has its default value.
   public static final ProxyConfig DEFAULT =
-      new ProxyConfig(
-          ConfigBinder.defaults(Schema.class),
-          ConfigBinder.defaults(Requests.class),
-          ConfigBinder.defaults(Timing.class),
-          ConfigBinder.defaults(Rest.class),
-          ConfigBinder.defaults(AccessConfig.class),
-          QuotaConfig.DEFAULT,
-          ModelConfig.DEFAULT);
+      ConfigBinder.defaults(ProxyConfig.class);
 
   /// Limits on a collection schema.
   public record Schema(

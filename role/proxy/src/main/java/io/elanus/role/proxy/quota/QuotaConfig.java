@@ -10,26 +10,9 @@ import java.util.Map;
 /// The settings for quotas and rate limits. Keys follow Milvus's configuration.
 public record QuotaConfig(
     Switches switches, Protection protection, DiskQuotas diskQuotas, RateTable rates) {
-  /// The records that declare quota settings. [RateTable#settings] lists the others.
-  public static final List<Class<? extends Record>> CONFIG_TYPES =
-      List.of(Switches.class, Protection.class, DiskQuotas.class);
-
-  /// The default configuration, in which quotas are disabled.
-  public static final QuotaConfig DEFAULT = bind(Settings.EMPTY);
-
-  /// Reads and validates the quota settings.
-  public static QuotaConfig bind(Settings settings) {
-    return new QuotaConfig(
-        ConfigBinder.bind(Switches.class, settings),
-        ConfigBinder.bind(Protection.class, settings),
-        ConfigBinder.bind(DiskQuotas.class, settings),
-        RateTable.bind(settings));
-  }
-
   /// Returns a configuration in which no setting limits or denies a request.
   QuotaConfig withoutLimits() {
-    QuotaConfig unlimited =
-        bind(
+    QuotaConfig unlimited = ConfigBinder.bind(QuotaConfig.class, 
             Settings.of(
                 Map.of(
                     "quotaAndLimits.flushRate.enabled", "false",

@@ -1,5 +1,6 @@
 package io.elanus.role.proxy.quota;
 
+import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.ConfigBinder.Setting;
 import io.elanus.base.config.Settings;
 import io.elanus.wire.access.RateClass;
@@ -13,12 +14,17 @@ import java.util.Objects;
 import java.util.Set;
 
 /// The configured rate limits of each [RateClass].
-public record RateTable(Map<RateClass, Rates> rates) {
+public record RateTable(Map<RateClass, Rates> rates) implements ConfigBinder.Computed {
   /// The allowed cost per second at each level; infinite if there is no limit.
   record Rates(double cluster, double database, double collection, double partition) {}
 
   public RateTable {
     rates = Collections.unmodifiableMap(new EnumMap<>(rates));
+  }
+
+  /// Reads and validates the [#settings].
+  public RateTable(Settings settings) {
+    this(bind(settings));
   }
 
   Rates of(RateClass rateClass) {
@@ -36,12 +42,12 @@ public record RateTable(Map<RateClass, Rates> rates) {
     return List.copyOf(all);
   }
 
-  static RateTable bind(Settings settings) {
+  private static Map<RateClass, Rates> bind(Settings settings) {
     Map<RateClass, Rates> rates = new EnumMap<>(RateClass.class);
     for (RateClass rateClass : RateClass.values()) {
       rates.put(rateClass, bind(rateClass, settings));
     }
-    return new RateTable(rates);
+    return rates;
   }
 
   private static Rates bind(RateClass rateClass, Settings settings) {

@@ -3,6 +3,7 @@ package io.elanus.role.proxy.quota;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -78,7 +79,7 @@ class QuotaManagerTest {
                                     storedBytes)))));
     QuotaManager quotas =
         new QuotaManager(
-            QuotaConfig.bind(Settings.of(settings)),
+            ConfigBinder.bind(QuotaConfig.class, Settings.of(settings)),
             new QuotaManager.Sources(catalog, data, () -> memoryUsage, QuotaPeers.NONE),
             threads,
             metrics);

@@ -14,7 +14,7 @@ class RateTableTest {
   @Test
   void bindsEachLevelOfAnEnabledClass() {
     RateTable table =
-        RateTable.bind(
+        new RateTable(
             Settings.of(
                 Map.of(
                     "quotaAndLimits.dml.enabled", "true",
@@ -35,7 +35,7 @@ class RateTableTest {
   void validatesADisabledLimit() {
     Settings settings = Settings.of(Map.of("quotaAndLimits.ddl.db.partitionRate", "-2"));
 
-    assertThatThrownBy(() -> RateTable.bind(settings))
+    assertThatThrownBy(() -> new RateTable(settings))
         .hasMessageContaining("quotaAndLimits.ddl.db.partitionRate");
   }
 }

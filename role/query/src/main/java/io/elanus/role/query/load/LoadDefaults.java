@@ -10,10 +10,6 @@ import java.util.Objects;
 
 /// A node's default mmap and warm-up settings, which apply unless the collection overrides them.
 public record LoadDefaults(Mapped mapped, Warmups warmups) {
-  /// The setting records, used to generate the reference page and to detect unknown keys.
-  public static final List<Class<? extends Record>> CONFIG_TYPES =
-      List.of(Mapped.class, Warmups.class);
-
   private static final String AUTO = "auto";
 
   /// A file of this size takes about one disk access, so warming it up costs no more than its first
@@ -92,12 +88,6 @@ public record LoadDefaults(Mapped mapped, Warmups warmups) {
 
   /// The effective load mode of a file. Unmapped files always have synchronous warm-up.
   record FileMode(boolean isMapped, WarmupPolicy warmup) {}
-
-  /// Reads the defaults from the server's settings.
-  public static LoadDefaults bind(Settings settings) {
-    return new LoadDefaults(
-        ConfigBinder.bind(Mapped.class, settings), ConfigBinder.bind(Warmups.class, settings));
-  }
 
   /// Returns the mode of a file whose size is not known, as if it were small.
   FileMode resolve(DataKind kind, LoadMode requested) {

@@ -155,7 +155,7 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
     HitWindowCache windows = HitWindowCache.of(memory);
     SegmentLoader loader =
         new SegmentLoader(
-            store, LoadDefaults.bind(Settings.EMPTY), new LoadedDataMemory(memory, metrics));
+            store, ConfigBinder.defaults(LoadDefaults.class), new LoadedDataMemory(memory, metrics));
     this.nodeFactory = () -> new QueryNode(loader, threads, pool, filters, windows, metrics);
     this.node = nodeFactory.get();
     nodes.put(NODE, node);

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -102,7 +103,7 @@ class CachedSegmentsTest {
     cache = BlockCache.open(remote, "bucket", directory.resolve("query"), config, threads);
     return new SegmentLoader(
         new CachedObjectStore(remote, cache),
-        LoadDefaults.bind(Settings.EMPTY),
+        ConfigBinder.defaults(LoadDefaults.class),
         new LoadedDataMemory(fixture.budget, new QueryMetrics(new SimpleMeterRegistry())));
   }
 

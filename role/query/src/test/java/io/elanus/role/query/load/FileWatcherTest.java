@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.time.HybridTs;
@@ -80,7 +81,7 @@ class FileWatcherTest {
   private SegmentLoader loaderOf(ObjectStore source) {
     return new SegmentLoader(
         source,
-        LoadDefaults.bind(Settings.EMPTY),
+        ConfigBinder.defaults(LoadDefaults.class),
         new LoadedDataMemory(MemoryBudget.unlimited(), metrics));
   }
 

@@ -3,6 +3,7 @@ package io.elanus.role.query.load;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
 import io.elanus.role.query.load.LoadDefaults.DataKind;
 import io.elanus.role.query.load.LoadDefaults.FileMode;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class LoadDefaultsTest {
   @Test
   void defaultsToMmapWithSyncWarmup() {
-    LoadDefaults defaults = LoadDefaults.bind(Settings.EMPTY);
+    LoadDefaults defaults = ConfigBinder.defaults(LoadDefaults.class);
     for (DataKind kind : DataKind.values()) {
       assertThat(defaults.resolve(kind, LoadMode.UNSPECIFIED))
           .as(kind.name())
@@ -26,7 +27,7 @@ class LoadDefaultsTest {
 
   @Test
   void warmsUpLargeFieldsOnlyOnRequest() {
-    LoadDefaults defaults = LoadDefaults.bind(Settings.EMPTY);
+    LoadDefaults defaults = ConfigBinder.defaults(LoadDefaults.class);
     LoadMode sync = new LoadMode(/* isMapped= */ true, WarmupPolicy.SYNC);
     for (DataKind kind : List.of(DataKind.SCALAR_FIELD, DataKind.VECTOR_FIELD)) {
       assertThat(defaults.resolve(kind, LoadMode.UNSPECIFIED, 2 << 20).warmup())
@@ -45,9 +46,9 @@ class LoadDefaultsTest {
             DataKind.VECTOR_INDEX, "vectorIndex");
     names.forEach((kind, name) -> {
       LoadDefaults resident =
-          LoadDefaults.bind(Settings.of(Map.of("queryNode.mmap." + name, "false")));
+          ConfigBinder.bind(LoadDefaults.class, Settings.of(Map.of("queryNode.mmap." + name, "false")));
       LoadDefaults lazy =
-          LoadDefaults.bind(
+          ConfigBinder.bind(LoadDefaults.class, 
               Settings.of(Map.of("queryNode.segcore.tieredStorage.warmup." + name, "disable")));
       for (DataKind other : DataKind.values()) {
         assertThat(resident.resolve(other, LoadMode.UNSPECIFIED).isMapped())
@@ -61,7 +62,7 @@ class LoadDefaultsTest {
   @Test
   void collectionSettingsOverrideNodeDefaults() {
     LoadDefaults defaults =
-        LoadDefaults.bind(
+        ConfigBinder.bind(LoadDefaults.class, 
             Settings.of(
                 Map.of(
                     "queryNode.mmap.vectorField", "false",
@@ -78,7 +79,7 @@ class LoadDefaultsTest {
   @Test
   void residentDataImpliesSyncWarmup() {
     assertThat(
-            LoadDefaults.bind(Settings.EMPTY)
+            ConfigBinder.defaults(LoadDefaults.class)
                 .resolve(
                     DataKind.VECTOR_INDEX,
                     new LoadMode(/* isMapped= */ false, WarmupPolicy.DISABLE)))
@@ -88,7 +89,7 @@ class LoadDefaultsTest {
   @Test
   void rejectsUnknownWarmupPolicy() {
     assertThatThrownBy(() ->
-            LoadDefaults.bind(
+            ConfigBinder.bind(LoadDefaults.class, 
                 Settings.of(Map.of("queryNode.segcore.tieredStorage.warmup.vectorIndex", "later"))))
         .hasMessageContaining("invalid warmup policy: later");
   }

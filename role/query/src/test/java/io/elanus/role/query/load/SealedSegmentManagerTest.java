@@ -5,6 +5,7 @@ import static io.elanus.role.query.load.QueryNodeFixture.SEGMENT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PartitionId;
@@ -38,7 +39,7 @@ class SealedSegmentManagerTest {
       new SealedSegmentManager(
           new SegmentLoader(
               fixture.store,
-              LoadDefaults.bind(Settings.EMPTY),
+              ConfigBinder.defaults(LoadDefaults.class),
               new LoadedDataMemory(MemoryBudget.unlimited(), metrics)),
           fixture.threads,
           metrics);
