@@ -27,15 +27,10 @@ final class ClusterCommand {
 
   private ClusterCommand() {}
 
-  /// Blocks until the cluster stops and returns the exit code.
-  static int run(List<String> args) throws StartupException, InterruptedException {
-    Optional<ServerOptions> options = ServerOptions.parse(ServerKind.CLUSTER, args);
-    if (options.isEmpty()) {
-      ServerOptions.printHelp(ServerKind.CLUSTER);
-      return 0;
-    }
+  /// Blocks until the cluster stops.
+  static void run(ServerOptions options) throws StartupException, InterruptedException {
     long startNanos = SystemClock.INSTANCE.nanoTime();
-    ClusterSpec spec = specOf(options.get());
+    ClusterSpec spec = specOf(options);
     try (LocalCluster cluster = new LocalCluster(spec, SystemClock.INSTANCE, Main::printMessage)) {
       ShutdownSignal.closing(cluster);
       cluster.start();
@@ -48,7 +43,6 @@ final class ClusterCommand {
     } catch (IOException e) {
       throw new StartupException("cannot run the cluster in " + spec.data() + ": " + e, e);
     }
-    return 0;
   }
 
   /// Validates the settings here, so that a mistake is reported once and before anything starts.

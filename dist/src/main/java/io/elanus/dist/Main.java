@@ -5,6 +5,7 @@ import io.elanus.cli.Command;
 import io.elanus.cli.UsageException;
 import io.elanus.server.config.ServerConfig;
 import io.elanus.server.config.SettingsPage;
+import io.elanus.server.config.StartupException;
 import io.elanus.server.node.BuildVersion;
 import io.elanus.server.node.ListenAddress;
 import java.io.Console;
@@ -81,12 +82,8 @@ public final class Main {
     }
     Optional<ServerKind> server = ServerKind.of(command);
     if (server.isPresent()) {
-      return switch (server.get()) {
-        case STANDALONE -> StandaloneCommand.run(rest);
-        case CLUSTER -> ClusterCommand.run(rest);
-        case COORDINATOR, PROXY, STREAMINGNODE, QUERYNODE, DATANODE ->
-            RoleCommand.run(server.get(), rest);
-      };
+      runServer(server.get(), rest);
+      return 0;
     }
     switch (command) {
       case "check" -> {
@@ -104,6 +101,22 @@ public final class Main {
       default -> throw new UsageException("unknown command '" + command + "'", "");
     }
     return 0;
+  }
+
+  /// Blocks until the server stops.
+  private static void runServer(ServerKind kind, List<String> args)
+      throws StartupException, InterruptedException {
+    Optional<ServerOptions> options = ServerOptions.parse(kind, args);
+    if (options.isEmpty()) {
+      ServerOptions.printHelp(kind);
+      return;
+    }
+    switch (kind) {
+      case STANDALONE -> StandaloneCommand.run(options.get());
+      case CLUSTER -> ClusterCommand.run(options.get());
+      case COORDINATOR, PROXY, STREAMINGNODE, QUERYNODE, DATANODE ->
+          RoleCommand.run(kind, options.get());
+    }
   }
 
   private static void print(List<String> options, String text) {

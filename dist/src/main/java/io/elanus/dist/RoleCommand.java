@@ -13,25 +13,13 @@ import java.util.Optional;
 final class RoleCommand {
   private RoleCommand() {}
 
-  /// Blocks until the server stops and returns the exit code.
-  static int run(ServerKind kind, List<String> args) {
-    Optional<ServerOptions> options = ServerOptions.parse(kind, args);
-    if (options.isEmpty()) {
-      ServerOptions.printHelp(kind);
-      return 0;
-    }
-    ClusterNode node;
-    try {
-      node = start(kind, options.get());
-    } catch (StartupException | DbException e) {
-      Main.printMessage(String.valueOf(e.getMessage()));
-      return 1;
-    }
+  /// Blocks until the server stops.
+  static void run(ServerKind kind, ServerOptions options) throws StartupException {
+    ClusterNode node = start(kind, options);
     node.failure().thenAccept(ShutdownSignal::halt);
     ShutdownSignal signal = ShutdownSignal.closing(() -> stop(node));
     System.out.println(readyLine(kind, node));
     HeapTrimmer.forThisJvm(node::activity).runUntil(signal.closed());
-    return 0;
   }
 
   private static void stop(ClusterNode node) {

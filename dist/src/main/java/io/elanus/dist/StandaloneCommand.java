@@ -12,28 +12,16 @@ import java.util.Optional;
 final class StandaloneCommand {
   private StandaloneCommand() {}
 
-  /// Blocks until the server stops and returns the exit code.
-  static int run(List<String> args) {
-    Optional<ServerOptions> options = ServerOptions.parse(ServerKind.STANDALONE, args);
-    if (options.isEmpty()) {
-      ServerOptions.printHelp(ServerKind.STANDALONE);
-      return 0;
-    }
-    if (options.get().stopsOnEof()) {
+  /// Blocks until the server stops.
+  static void run(ServerOptions options) throws StartupException {
+    if (options.stopsOnEof()) {
       ShutdownSignal.exitOnEof();
     }
-    StandaloneNode node;
-    try {
-      node = start(options.get());
-    } catch (StartupException | DbException e) {
-      Main.printMessage(String.valueOf(e.getMessage()));
-      return 1;
-    }
+    StandaloneNode node = start(options);
     node.failure().thenAccept(ShutdownSignal::halt);
     ShutdownSignal signal = ShutdownSignal.closing(node);
     System.out.println(readyLine(node));
     HeapTrimmer.forThisJvm(node::activity).runUntil(signal.closed());
-    return 0;
   }
 
   /// Configures logging and starts a server.
