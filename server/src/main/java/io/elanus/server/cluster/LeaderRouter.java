@@ -22,6 +22,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Routes calls to the active coordinator. A call is retried, within its deadline and
@@ -85,28 +86,19 @@ public final class LeaderRouter implements AutoCloseable {
   ///   and return a future
   public <S> S client(Class<S> service) {
     ServiceRegistry<S> registry = members.registry(Role.COORDINATOR, service);
-    Object client =
-        Proxy.newProxyInstance(
-            service.getClassLoader(),
-            new Class<?>[] {service},
-            (proxy, method, arguments) ->
-                method.getDeclaringClass() == Object.class
-                    ? method.invoke(this, arguments)
-                    : call(registry, method, arguments));
-    return service.cast(client);
+    return SessionGuard.intercept(
+        service, this, (arguments, call) -> callLeader(registry, arguments, call));
   }
 
-  private <S> CompletableFuture<Object> call(
-      ServiceRegistry<S> registry, Method method, Object @Nullable [] arguments) {
-    if (arguments == null || !(arguments[0] instanceof CallContext context)) {
-      throw new IllegalArgumentException(method + " is not an internal RPC method");
-    }
+  private CompletableFuture<?> callLeader(
+      ServiceRegistry<?> registry, Object[] arguments, Function<Object, CompletableFuture<?>> call) {
+    CallContext context = (CallContext) arguments[0];
     Deadline deadline =
         context.deadline().earlier(Deadline.after(threads.clock(), MAX_LEADER_WAIT));
     return scheduler.retry(
         () ->
             awaitLeader(context, deadline)
-                .thenCompose(node -> invoke(coordinator(registry, node), method, arguments)),
+                .thenCompose(node -> call.apply(coordinator(registry, node))),
         (cause, _) ->
             isSafeToRetry(cause, arguments) && !deadline.hasPassed(threads.clock())
                 ? RETRY_DELAY
@@ -159,19 +151,6 @@ public final class LeaderRouter implements AutoCloseable {
     } catch (DbException e) {
       throw DbException.withMessageSuffix(ErrorCode.SERVICE_NOT_READY, "no coordinator is active")
           .causedBy(e);
-    }
-  }
-
-  @SuppressWarnings("unchecked")
-  private static CompletableFuture<Object> invoke(
-      Object target, Method method, Object[] arguments) {
-    try {
-      return (CompletableFuture<Object>) method.invoke(target, arguments);
-    } catch (InvocationTargetException e) {
-      Throwable cause = e.getCause() == null ? e : e.getCause();
-      return CompletableFuture.failedFuture(cause);
-    } catch (IllegalAccessException e) {
-      throw new IllegalStateException(e);
     }
   }
 
