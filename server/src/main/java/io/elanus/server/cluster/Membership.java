@@ -21,6 +21,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -150,22 +151,24 @@ public final class Membership implements AutoCloseable {
 
   /// Returns a live view of the members with `role`, with a `service` client for each.
   public <S> ServiceRegistry<S> registry(Role role, Class<S> service) {
-    return registry(role, service, client -> client);
+    return new RemoteServiceRegistry<>(role, service, /* isLeader= */ null);
   }
 
-  /// Like [#registry(Role, Class)], but passes each new client through `decorator`.
-  public <S> ServiceRegistry<S> registry(Role role, Class<S> service, UnaryOperator<S> decorator) {
-    return new RemoteServiceRegistry<>(role, service, decorator);
+  /// Like [#registry], for a coordinator. While `isLeader` is false, the clients reject calls and
+  /// no node is evicted: a coordinator that wakes from a pause must not contradict its successor,
+  /// and every node that it was calling seems silent.
+  public <S> ServiceRegistry<S> leaderRegistry(Role role, Class<S> service, BooleanSupplier isLeader) {
+    return new RemoteServiceRegistry<>(role, service, isLeader);
   }
 
   private final class RemoteServiceRegistry<S> implements ServiceRegistry<S> {
     private final Role role;
     private final Class<S> service;
-    private final UnaryOperator<S> decorator;
+    private final @Nullable BooleanSupplier isLeader;
     private final ConcurrentSkipListMap<NodeId, S> clients = new ConcurrentSkipListMap<>();
 
-    RemoteServiceRegistry(Role role, Class<S> service, UnaryOperator<S> decorator) {
-      this.decorator = decorator;
+    RemoteServiceRegistry(Role role, Class<S> service, @Nullable BooleanSupplier isLeader) {
+      this.isLeader = isLeader;
       listeners.add(() -> clients.keySet().retainAll(current.alive.keySet()));
       this.role = role;
       this.service = service;
@@ -199,7 +202,9 @@ public final class Membership implements AutoCloseable {
 
     @Override
     public void evict(NodeId id) {
-      Session.requestEviction(meta, id);
+      if (isLeader == null || isLeader.getAsBoolean()) {
+Session.requestEviction(meta, id);
+}
     }
 
     @Override
@@ -208,7 +213,12 @@ public final class Membership implements AutoCloseable {
       if (member == null || !member.roles().contains(role)) {
         throw DbException.withFields(ErrorCode.NODE_NOT_FOUND, "node", id);
       }
-      return clients.computeIfAbsent(id, _ -> decorator.apply(connect(member, service)));
+      return clients.computeIfAbsent(id, _ -> newClient(member));
+    }
+
+    private S newClient(Member member) {
+      S client = connect(member, service);
+      return isLeader == null ? client : SessionGuard.guard(service, client, isLeader);
     }
   }
 

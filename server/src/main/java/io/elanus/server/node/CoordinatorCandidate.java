@@ -117,57 +117,8 @@ final class CoordinatorCandidate implements AutoCloseable {
             settings.coord().options().withMemoryBudget(host.memory()));
   }
 
-  /// A coordinator that wakes from a pause must not give orders that contradict its successor's.
   private <S> ServiceRegistry<S> nodes(Role role, Class<S> service) {
-    return new LeaderRegistry<>(
-        members.registry(
-            role, service, client -> SessionGuard.guard(service, client, this::isElected)));
-  }
-
-  /// Evicts only while elected: after a pause, every node that was being called seems silent.
-  private final class LeaderRegistry<S> implements ServiceRegistry<S> {
-    private final ServiceRegistry<S> registry;
-
-    LeaderRegistry(ServiceRegistry<S> registry) {
-      this.registry = registry;
-    }
-
-    @Override
-    public void evict(NodeId id) {
-      if (isElected()) {
-        registry.evict(id);
-      }
-    }
-
-    @Override
-    public List<NodeId> nodes() {
-      return registry.nodes();
-    }
-
-    @Override
-    public boolean contains(NodeId id) {
-      return registry.contains(id);
-    }
-
-    @Override
-    public boolean isStopping(NodeId id) {
-      return registry.isStopping(id);
-    }
-
-    @Override
-    public void onChange(Runnable listener) {
-      registry.onChange(listener);
-    }
-
-    @Override
-    public CompletableFuture<Void> refresh() {
-      return registry.refresh();
-    }
-
-    @Override
-    public S node(NodeId id) {
-      return registry.node(id);
-    }
+    return members.leaderRegistry(role, service, this::isElected);
   }
 
   /// Joins the election as `self`, and starts the coordinator after winning it.
