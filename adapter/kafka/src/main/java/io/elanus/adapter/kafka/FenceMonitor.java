@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 /// Each writer starts its [WriterEpoch] with a *marker* record. A record is *valid* if it belongs
 /// to the epoch in effect at its offset.
 ///
-/// Thread-safe: the consumer is confined to the loop, and `lock` guards the listeners.
+/// Thread-safe: the consumer is confined to the loop, and `lock` guards the writers.
 final class FenceMonitor implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(FenceMonitor.class);
 
@@ -41,33 +41,6 @@ final class FenceMonitor implements AutoCloseable {
 
   private record Marker(long epoch, long offset) {}
 
-  /// Observes the tail of one log.
-  interface Listener {
-    /// Returns the partition to monitor.
-    TopicPartition partition();
-
-    /// Returns the offset after the writer's own marker.
-    long startOffset();
-
-    /// Returns whether the writer needs the monitor to read on. It calls [FenceMonitor#resume]
-    /// after that has become true.
-    boolean isWaiting();
-
-    /// Returns the first offset from `offset` on that is not known to hold one of the writer's own
-    /// records. Those need not be fetched, because they are not markers.
-    long skipOwnRecords(long offset);
-
-    /// Reports the marker of `epoch` at `offset`, before [#onRead] passes that offset.
-    void onMarker(long epoch, long offset);
-
-    /// Reports that all records before `offset` have been read.
-    void onRead(long offset);
-
-    /// Reports that the tail can no longer be followed, because a later writer has truncated unread
-    /// records or the brokers have lost some. The listener must remove itself.
-    void onLost();
-  }
-
   private final KafkaConsumer<byte[], byte[]> consumer;
   private final Threads threads;
   private final Loop loop;
@@ -75,9 +48,9 @@ final class FenceMonitor implements AutoCloseable {
   private final Object lock = new Object();
 
   @GuardedBy("lock")
-  private final Map<TopicPartition, List<Listener>> listeners = new HashMap<>();
+  private final Map<TopicPartition, List<KafkaLog>> writers = new HashMap<>();
 
-  /// The markers seen in each partition, which are replayed to listeners that register later.
+  /// The markers seen in each partition, which are replayed to writers that register later.
   @GuardedBy("lock")
   private final Map<TopicPartition, List<Marker>> markers = new HashMap<>();
 
@@ -93,13 +66,13 @@ final class FenceMonitor implements AutoCloseable {
     this.idleTimer = threads.timers().every(IDLE_INTERVAL, Runnable::run, this::resume);
   }
 
-  void add(Listener listener) {
+  void add(KafkaLog writer) {
     List<Marker> seen;
     synchronized (lock) {
-      listeners.computeIfAbsent(listener.partition(), _ -> new ArrayList<>()).add(listener);
-      seen = List.copyOf(markers.getOrDefault(listener.partition(), List.of()));
+      writers.computeIfAbsent(writer.partition(), _ -> new ArrayList<>()).add(writer);
+      seen = List.copyOf(markers.getOrDefault(writer.partition(), List.of()));
     }
-    seen.forEach(marker -> listener.onMarker(marker.epoch, marker.offset));
+    seen.forEach(marker -> writer.onMarker(marker.epoch, marker.offset));
     resume();
   }
 
@@ -110,22 +83,22 @@ final class FenceMonitor implements AutoCloseable {
     }
   }
 
-  void remove(Listener listener) {
+  void remove(KafkaLog writer) {
     synchronized (lock) {
-      List<Listener> partitionListeners = listeners.get(listener.partition());
-      if (partitionListeners != null
-          && partitionListeners.remove(listener)
-          && partitionListeners.isEmpty()) {
-        listeners.remove(listener.partition());
+      List<KafkaLog> partitionWriters = writers.get(writer.partition());
+      if (partitionWriters != null
+          && partitionWriters.remove(writer)
+          && partitionWriters.isEmpty()) {
+        writers.remove(writer.partition());
       }
     }
   }
 
-  private Map<TopicPartition, List<Listener>> snapshotListeners() {
+  private Map<TopicPartition, List<KafkaLog>> snapshotWriters() {
     synchronized (lock) {
-      Map<TopicPartition, List<Listener>> snapshot = new HashMap<>();
-      listeners.forEach((partition, partitionListeners) ->
-          snapshot.put(partition, List.copyOf(partitionListeners)));
+      Map<TopicPartition, List<KafkaLog>> snapshot = new HashMap<>();
+      writers.forEach((partition, partitionWriters) ->
+          snapshot.put(partition, List.copyOf(partitionWriters)));
       return snapshot;
     }
   }
@@ -144,15 +117,15 @@ final class FenceMonitor implements AutoCloseable {
   }
 
   private boolean isAwaited() {
-    return snapshotListeners().values().stream()
+    return snapshotWriters().values().stream()
         .flatMap(List::stream)
-        .anyMatch(Listener::isWaiting);
+        .anyMatch(KafkaLog::isWaiting);
   }
 
-  /// Polls and notifies the listeners. Returns false after an error.
+  /// Polls and notifies the writers. Returns false after an error.
   private boolean pollOnce() {
     try {
-      Map<TopicPartition, List<Listener>> snapshot = snapshotListeners();
+      Map<TopicPartition, List<KafkaLog>> snapshot = snapshotWriters();
       assign(snapshot);
       if (!snapshot.isEmpty()) {
         snapshot.forEach((partition, each) -> skipOwnRecords(partition, each, position(partition)));
@@ -170,9 +143,9 @@ final class FenceMonitor implements AutoCloseable {
 
   /// Seeks past the writers' own records at `position`, and returns whether there were any.
   private boolean skipOwnRecords(
-      TopicPartition partition, List<Listener> partitionListeners, long position) {
-    for (Listener listener : partitionListeners) {
-      long next = listener.skipOwnRecords(position);
+      TopicPartition partition, List<KafkaLog> partitionWriters, long position) {
+    for (KafkaLog writer : partitionWriters) {
+      long next = writer.skipOwnRecords(position);
       if (next > position) {
         consumer.seek(partition, next);
         return true;
@@ -183,14 +156,14 @@ final class FenceMonitor implements AutoCloseable {
 
   /// Gives up the logs whose tail is gone, unless their writer has truncated only its own records.
   private void onOutOfRange(OffsetOutOfRangeException e) {
-    Map<TopicPartition, List<Listener>> snapshot = snapshotListeners();
+    Map<TopicPartition, List<KafkaLog>> snapshot = snapshotWriters();
     Set<TopicPartition> intact = new HashSet<>(consumer.assignment());
     e.offsetOutOfRangePartitions()
         .forEach((partition, position) -> {
-          List<Listener> partitionListeners = snapshot.getOrDefault(partition, List.of());
-          if (!skipOwnRecords(partition, partitionListeners, position)) {
+          List<KafkaLog> partitionWriters = snapshot.getOrDefault(partition, List.of());
+          if (!skipOwnRecords(partition, partitionWriters, position)) {
             log.atWarn().log("closing a log whose tail is gone: {}", e.getMessage());
-            partitionListeners.forEach(Listener::onLost);
+            partitionWriters.forEach(KafkaLog::abandon);
             intact.remove(partition);
           }
         });
@@ -199,7 +172,7 @@ final class FenceMonitor implements AutoCloseable {
 
   /// Assigns the consumer to the monitored partitions, keeping the positions of those that it
   /// already reads.
-  private void assign(Map<TopicPartition, List<Listener>> snapshot) {
+  private void assign(Map<TopicPartition, List<KafkaLog>> snapshot) {
     Set<TopicPartition> before = new HashSet<>(consumer.assignment());
     if (before.equals(snapshot.keySet())) {
       return;
@@ -208,9 +181,9 @@ final class FenceMonitor implements AutoCloseable {
     synchronized (lock) {
       markers.keySet().retainAll(snapshot.keySet());
     }
-    snapshot.forEach((partition, partitionListeners) -> {
+    snapshot.forEach((partition, partitionWriters) -> {
       if (!before.contains(partition)) {
-        consumer.seek(partition, partitionListeners.getFirst().startOffset());
+        consumer.seek(partition, partitionWriters.getFirst().startOffset());
       }
     });
   }
@@ -220,28 +193,28 @@ final class FenceMonitor implements AutoCloseable {
       long epoch = WriterEpoch.markerEpochOf(record.headers());
       if (epoch >= 0) {
         TopicPartition partition = new TopicPartition(record.topic(), record.partition());
-        List<Listener> partitionListeners;
+        List<KafkaLog> partitionWriters;
         synchronized (lock) {
           markers
               .computeIfAbsent(partition, _ -> new ArrayList<>())
               .add(new Marker(epoch, record.offset()));
-          partitionListeners = List.copyOf(listeners.getOrDefault(partition, List.of()));
+          partitionWriters = List.copyOf(writers.getOrDefault(partition, List.of()));
         }
-        partitionListeners.forEach(listener -> listener.onMarker(epoch, record.offset()));
+        partitionWriters.forEach(writer -> writer.onMarker(epoch, record.offset()));
       }
     }
     Set<TopicPartition> read = consumer.assignment();
-    snapshotListeners()
-        .forEach((partition, partitionListeners) -> {
+    snapshotWriters()
+        .forEach((partition, partitionWriters) -> {
           if (read.contains(partition)) {
-            report(partition, partitionListeners);
+            report(partition, partitionWriters);
           }
         });
   }
 
-  private void report(TopicPartition partition, List<Listener> partitionListeners) {
+  private void report(TopicPartition partition, List<KafkaLog> partitionWriters) {
     long position = position(partition);
-    partitionListeners.forEach(listener -> listener.onRead(position));
+    partitionWriters.forEach(writer -> writer.onRead(position));
   }
 
   /// Returns the offset of the next record to fetch, or -1 while it is being validated.

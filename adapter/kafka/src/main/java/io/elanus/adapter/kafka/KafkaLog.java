@@ -16,6 +16,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
@@ -45,7 +46,7 @@ import org.jspecify.annotations.Nullable;
 /// this one at the first gap, and nothing after a gap is acknowledged.
 ///
 /// Thread-safe: guarded by `lock`. Futures complete in order on a single loop.
-final class KafkaLog implements WalLog, FenceMonitor.Listener {
+final class KafkaLog implements WalLog {
   /// Maximum number of batches that are waiting to be sent.
   private static final int MAX_IN_FLIGHT = 1 << 16;
 
@@ -80,7 +81,7 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
   private final ArrayDeque<Batch> inFlight = new ArrayDeque<>();
 
   @GuardedBy("lock")
-  private final PriorityQueue<OffsetWaiter> waiting = new PriorityQueue<>();
+  private final PriorityQueue<OffsetWaiter> waiting = new PriorityQueue<>(Comparator.comparingLong(OffsetWaiter::offset));
 
   @GuardedBy("lock")
   private long bytesInFlight;
@@ -151,13 +152,7 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
     drained.thenRun(stallTimer::cancel);
   }
 
-  private record OffsetWaiter(long offset, CompletableFuture<Void> reached)
-      implements Comparable<OffsetWaiter> {
-    @Override
-    public int compareTo(OffsetWaiter other) {
-      return Long.compare(offset, other.offset);
-    }
-  }
+  private record OffsetWaiter(long offset, CompletableFuture<Void> reached) {}
 
   /// One append: `offsets[i]` is the Kafka offset of record `i` once its send has completed.
   private static final class Batch {
@@ -305,8 +300,9 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
     return null;
   }
 
-  @Override
-  public long skipOwnRecords(long offset) {
+  /// Returns the first offset from `offset` on that is not known to hold one of the writer's own
+  /// records. The monitor need not fetch those, because they are not markers.
+  long skipOwnRecords(long offset) {
     synchronized (lock) {
       return offset >= runStart && offset < runEnd ? runEnd : offset;
     }
@@ -392,18 +388,18 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
     return null;
   }
 
-  @Override
-  public TopicPartition partition() {
+  TopicPartition partition() {
     return partition;
   }
 
-  @Override
-  public long startOffset() {
+  /// Returns the offset after the writer's own marker.
+  long startOffset() {
     return ownEpoch.offset() + 1;
   }
 
-  @Override
-  public boolean isWaiting() {
+  /// Returns whether the writer needs the monitor to read on. It calls [FenceMonitor#resume] after
+  /// that has become true.
+  boolean isWaiting() {
     synchronized (lock) {
       long reached = read;
       return waiting.stream().anyMatch(waiter -> waiter.offset > reached)
@@ -412,8 +408,8 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
     }
   }
 
-  @Override
-  public void onMarker(long epoch, long offset) {
+  /// Receives the marker of `epoch` at `offset`, before [#onRead] passes that offset.
+  void onMarker(long epoch, long offset) {
     synchronized (lock) {
       if (epoch > ownEpoch.number()) {
         fencedAt = Math.min(fencedAt, offset);
@@ -421,8 +417,8 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
     }
   }
 
-  @Override
-  public void onRead(long offset) {
+  /// Records that the monitor has read all records before `offset`.
+  void onRead(long offset) {
     boolean advanced;
     synchronized (lock) {
       advanced = offset > read;
@@ -454,11 +450,6 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
     markClosed(
         DbException.withMessageSuffix(
             ErrorCode.CHANNEL_NOT_AVAILABLE, "timed out reading the tail of " + pchannel));
-    abandon();
-  }
-
-  @Override
-  public void onLost() {
     abandon();
   }
 
@@ -563,16 +554,7 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
   /// high-water mark that the next writer passes to `open`.
   @Override
   public CompletableFuture<MessageId> persistHighWater() {
-    CompletableFuture<MessageId> result = new CompletableFuture<>();
-    CompletableFuture<List<MessageId>> before = append(List.of());
-    before.whenComplete((_, failure) -> {
-      if (failure != null) {
-        result.completeExceptionally(failure);
-      } else {
-        result.complete(lastId());
-      }
-    });
-    return result;
+    return append(List.of()).thenApply(_ -> lastId());
   }
 
   @Override
@@ -605,7 +587,7 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
     return drained;
   }
 
-  /// Fails all in-flight appends, although their outcome is unknown.
+  /// Fails all in-flight appends, although their outcome is unknown, and leaves the monitor.
   void abandon() {
     List<Batch> left;
     synchronized (lock) {
