@@ -26,11 +26,6 @@ final class CollectionsCommand implements Command {
   }
 
   @Override
-  public List<String> parameters() {
-    return List.of();
-  }
-
-  @Override
   public List<String> options() {
     return List.of("db=", "json");
   }

@@ -8,7 +8,9 @@ public interface Command {
   String help();
 
   /// Returns the names of the positional arguments, of which those in brackets are optional.
-  List<String> parameters();
+  default List<String> parameters() {
+    return List.of();
+  }
 
   /// Returns the command's own options. A name that ends with `=` takes a value.
   List<String> options();

@@ -39,11 +39,6 @@ final class MigrateCommand implements Command {
   }
 
   @Override
-  public List<String> parameters() {
-    return List.of();
-  }
-
-  @Override
   public List<String> options() {
     return List.of(
         "db=",

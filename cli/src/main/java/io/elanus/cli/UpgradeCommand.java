@@ -22,11 +22,6 @@ final class UpgradeCommand implements Command {
   }
 
   @Override
-  public List<String> parameters() {
-    return List.of();
-  }
-
-  @Override
   public List<String> options() {
     return List.of("yes", "json");
   }

@@ -44,11 +44,6 @@ final class RepairCommand implements Command {
   }
 
   @Override
-  public List<String> parameters() {
-    return List.of();
-  }
-
-  @Override
   public List<String> options() {
     return List.of("data=", "yes");
   }
@@ -58,9 +53,7 @@ final class RepairCommand implements Command {
     if (!invocation.has("data")) {
       return repairServer(invocation);
     }
-    if (invocation.has("uri")) {
-      throw new UsageException("--data and --uri exclude each other");
-    }
+    invocation.checkExclusive("data", "uri");
     Terminal terminal = invocation.terminal();
     try (DataDirectory directory =
         DataDirectory.openExisting(Path.of(invocation.required("data")))) {

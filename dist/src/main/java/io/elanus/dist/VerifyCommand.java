@@ -37,11 +37,6 @@ final class VerifyCommand implements Command {
   }
 
   @Override
-  public List<String> parameters() {
-    return List.of();
-  }
-
-  @Override
   public List<String> options() {
     return List.of("data=");
   }
@@ -59,9 +54,7 @@ final class VerifyCommand implements Command {
       }
       return isIntact;
     }
-    if (invocation.has("uri")) {
-      throw new UsageException("--data and --uri exclude each other");
-    }
+    invocation.checkExclusive("data", "uri");
     try (DataDirectory directory =
         DataDirectory.openExisting(Path.of(invocation.required("data")))) {
       Inspection found = inspect(directory, terminal);
