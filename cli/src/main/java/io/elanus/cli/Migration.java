@@ -74,14 +74,7 @@ final class Migration {
     }
     new RowScanner(source, definition).open(); // Fails before the target is changed.
     if (start == null) {
-      start =
-          new Checkpoint(
-              sourceId,
-              /* partition= */ null,
-              /* after= */ null,
-              /* rows= */ 0,
-              /* sourceRows= */ null,
-              /* verified= */ false);
+      start = unverified(/* partition= */ null, /* after= */ null, /* rows= */ 0);
       Map<String, String> properties = new TreeMap<>(definition.copyProperties());
       properties.put(CollectionDefinition.CHECKPOINT_PROPERTY, encode(start));
       new ServerModels(target.client(), terminal, /* isDryRun= */ false)
@@ -175,14 +168,7 @@ final class Migration {
             page != null;
             page = scanner.next(partition, after, "")) {
           if (nextSave.hasPassed(terminal.clock())) {
-            save(
-                new Checkpoint(
-                    sourceId,
-                    partition,
-                    after,
-                    rows,
-                    /* sourceRows= */ null,
-                    /* verified= */ false));
+            save(unverified(partition, after, rows));
             nextSave = Deadline.after(terminal.clock(), CHECKPOINT_INTERVAL);
           }
           target.insert(partition, page.columns(), page.rows());
@@ -191,9 +177,7 @@ final class Migration {
           progress.update(rows, total);
         }
         if (after != null) {
-          save(
-              new Checkpoint(
-                  sourceId, partition, after, rows, /* sourceRows= */ null, /* verified= */ false));
+          save(unverified(partition, after, rows));
         }
       }
     }
@@ -211,6 +195,10 @@ final class Migration {
     new RowScanner(source, definition)
         .open()
         .scan(definition.scanUnits(), "", /* onlyShared= */ true, rewrite);
+  }
+
+  private Checkpoint unverified(@Nullable String partition, @Nullable String after, long rows) {
+    return new Checkpoint(sourceId, partition, after, rows, /* sourceRows= */ null, /* verified= */ false);
   }
 
   private void save(Checkpoint checkpoint) {
