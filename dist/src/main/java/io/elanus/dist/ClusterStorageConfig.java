@@ -1,6 +1,7 @@
 package io.elanus.dist;
 
 import io.elanus.base.config.Key;
+import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import java.util.Set;
@@ -31,17 +32,11 @@ record ClusterStorageConfig(
 
   ClusterStorageConfig {
     if (!REMOTE_TYPES.contains(storageType) && !storageType.equals("local")) {
-      throw invalidSetting("common.storageType", "remote, minio or local", storageType);
+      throw Settings.invalid("common.storageType", "remote, minio or local", storageType);
     }
     if (!WAL_TYPES.contains(walType)) {
-      throw invalidSetting("mq.type", "kafka or default", walType);
+      throw Settings.invalid("mq.type", "kafka or default", walType);
     }
-  }
-
-  private static DbException invalidSetting(String key, String expected, String actual) {
-    return DbException.withMessageSuffix(
-        ErrorCode.PARAMETER_INVALID,
-        "setting " + key + ": expected " + expected + ", got '" + actual + "'");
   }
 
   boolean isRemote() {

@@ -1,5 +1,7 @@
 package io.elanus.base.config;
 
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Set;
@@ -66,5 +68,15 @@ public final class Settings {
     return known.stream()
         .anyMatch(prefix ->
             prefix.endsWith(".*") && key.regionMatches(true, 0, prefix, 0, prefix.length() - 1));
+  }
+
+  /// Returns the `PARAMETER_INVALID` error for a `problem` with the setting `key`.
+  public static DbException invalid(String key, String problem) {
+    return DbException.withMessageSuffix(ErrorCode.PARAMETER_INVALID, "setting " + key + ": " + problem);
+  }
+
+  /// Returns the error for a setting whose value is not one of the `expected` ones.
+  public static DbException invalid(String key, String expected, String actual) {
+    return invalid(key, "expected " + expected + ", got '" + actual + "'");
   }
 }

@@ -1,5 +1,6 @@
 package io.elanus.dist.trace;
 
+import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.opentelemetry.exporter.otlp.http.trace.OtlpHttpSpanExporter;
@@ -46,10 +47,7 @@ final class Exporters {
       return headers;
     } catch (IllegalArgumentException | JacksonException e) {
       // The message omits the value, which may contain credentials.
-      throw DbException.withMessageSuffix(
-              ErrorCode.PARAMETER_INVALID,
-              "setting trace.otlp.headers: expected a JSON object of strings, optionally"
-                  + " base64-encoded")
+      throw Settings.invalid("trace.otlp.headers", "expected a JSON object of strings, optionally base64-encoded")
           .causedBy(e);
     }
   }

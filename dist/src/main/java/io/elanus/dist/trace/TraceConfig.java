@@ -1,6 +1,7 @@
 package io.elanus.dist.trace;
 
 import io.elanus.base.config.Key;
+import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.trace.Tracer;
@@ -48,23 +49,17 @@ public record TraceConfig(
       case "noop", "stdout" -> {}
       case "otlp" -> {
         if (endpoint.isEmpty()) {
-          throw invalidSetting(
+          throw Settings.invalid(
               "trace.otlp.endpoint", "host:port for trace.exporter=otlp", endpoint);
         }
         if (!method.equals("grpc") && !method.equals("http")) {
-          throw invalidSetting("trace.otlp.method", "grpc or http", method);
+          throw Settings.invalid("trace.otlp.method", "grpc or http", method);
         }
       }
       case "jaeger" ->
-          throw invalidSetting("trace.exporter", "otlp, which Jaeger also accepts", exporter);
-      default -> throw invalidSetting("trace.exporter", "noop, otlp or stdout", exporter);
+          throw Settings.invalid("trace.exporter", "otlp, which Jaeger also accepts", exporter);
+      default -> throw Settings.invalid("trace.exporter", "noop, otlp or stdout", exporter);
     }
-  }
-
-  private static DbException invalidSetting(String key, String expected, String actual) {
-    return DbException.withMessageSuffix(
-        ErrorCode.PARAMETER_INVALID,
-        "setting " + key + ": expected " + expected + ", got '" + actual + "'");
   }
 
   /// Creates the configured tracer. The caller closes it.

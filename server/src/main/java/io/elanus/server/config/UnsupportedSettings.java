@@ -38,10 +38,7 @@ final class UnsupportedSettings {
       if (value != null
           && !value.isBlank()
           && !value.strip().equalsIgnoreCase(rule.allowedValue())) {
-        throw DbException.withMessageSuffix(
-            ErrorCode.PARAMETER_INVALID,
-            "setting %s: %s is not supported; remove the setting"
-                .formatted(rule.key(), rule.feature()));
+        throw Settings.invalid(rule.key(), rule.feature() + " is not supported; remove the setting");
       }
     }
   }

@@ -1,6 +1,7 @@
 package io.elanus.adapter.etcd;
 
 import io.elanus.base.config.Key;
+import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import java.net.URI;
@@ -72,19 +73,14 @@ public record EtcdConfig(
         String sslMinVersion) {
   public EtcdConfig {
     if (!sslEnabled && endpoints.contains("https://")) {
-      throw invalid("etcd.endpoints", "an https address needs etcd.ssl.enabled=true");
+      throw Settings.invalid("etcd.endpoints", "an https address needs etcd.ssl.enabled=true");
     }
     if (sslEnabled && sslCertificate.isEmpty() != sslKey.isEmpty()) {
-      throw invalid("etcd.ssl.tlsCert", "set it together with etcd.ssl.tlsKey, or neither");
+      throw Settings.invalid("etcd.ssl.tlsCert", "set it together with etcd.ssl.tlsKey, or neither");
     }
     if (!sslMinVersion.matches("1\\.[0-3]")) {
-      throw invalid("etcd.ssl.tlsMinVersion", "expected 1.2 or 1.3, got '" + sslMinVersion + "'");
+      throw Settings.invalid("etcd.ssl.tlsMinVersion", "1.2 or 1.3", sslMinVersion);
     }
-  }
-
-  static DbException invalid(String key, String problem) {
-    return DbException.withMessageSuffix(
-        ErrorCode.PARAMETER_INVALID, "setting " + key + ": " + problem);
   }
 
   List<URI> uris() {

@@ -1,5 +1,6 @@
 package io.elanus.adapter.etcd;
 
+import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
 import io.grpc.netty.GrpcSslContexts;
 import io.netty.handler.ssl.SslContext;
@@ -35,14 +36,14 @@ final class EtcdTls {
       }
       return builder.build();
     } catch (IllegalArgumentException | SSLException e) {
-      throw EtcdConfig.invalid("etcd.ssl", String.valueOf(e.getMessage())).causedBy(e);
+      throw Settings.invalid("etcd.ssl", String.valueOf(e.getMessage())).causedBy(e);
     }
   }
 
   private static File readable(String key, String path) {
     File file = new File(path);
     if (!file.isFile() || !file.canRead()) {
-      throw EtcdConfig.invalid(key, path + " does not exist or is not readable");
+      throw Settings.invalid(key, path + " does not exist or is not readable");
     }
     return file;
   }
