@@ -198,7 +198,8 @@ final class Migration {
   }
 
   private Checkpoint unverified(@Nullable String partition, @Nullable String after, long rows) {
-    return new Checkpoint(sourceId, partition, after, rows, /* sourceRows= */ null, /* verified= */ false);
+    return new Checkpoint(
+        sourceId, partition, after, rows, /* sourceRows= */ null, /* verified= */ false);
   }
 
   private void save(Checkpoint checkpoint) {

@@ -6,8 +6,6 @@ import io.elanus.adapter.kafka.KafkaConfig;
 import io.elanus.adapter.kafka.KafkaWal;
 import io.elanus.adapter.s3.S3Config;
 import io.elanus.adapter.s3.S3ObjectStore;
-import io.elanus.base.config.ConfigBinder;
-import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Threads;
@@ -24,7 +22,6 @@ import io.elanus.server.node.StorageBackends;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -32,7 +29,12 @@ import org.jspecify.annotations.Nullable;
 /// connects on first use.
 ///
 /// Immutable.
-record ClusterStorage(ClusterStorageConfig stores, EtcdConfig etcd, KafkaConfig kafka, S3Config s3, BlockCacheConfig cache) {
+record ClusterStorage(
+    ClusterStorageConfig stores,
+    EtcdConfig etcd,
+    KafkaConfig kafka,
+    S3Config s3,
+    BlockCacheConfig cache) {
   /// Describes the stores for logs and the web console, without credentials.
   String description() {
     return etcd
@@ -80,37 +82,31 @@ record ClusterStorage(ClusterStorageConfig stores, EtcdConfig etcd, KafkaConfig 
 
     @Override
     public MetaStore meta() {
-      MetaStore open = meta;
-      if (open == null) {
+      if (meta == null) {
         // A clock-based seed could collide between processes that start simultaneously.
-        open = EtcdMetaStore.open(etcd, threads, new Rng(new SecureRandom().nextLong()));
-        meta = open;
+        meta = EtcdMetaStore.open(etcd, threads, new Rng(new SecureRandom().nextLong()));
       }
-      return open;
+      return meta;
     }
 
     @Override
     public WalBackend wal() {
-      WalBackend open = wal;
-      if (open == null) {
-        open = new KafkaWal(kafka, threads);
-        wal = open;
+      if (wal == null) {
+        wal = new KafkaWal(kafka, threads);
       }
-      return open;
+      return wal;
     }
 
     @Override
     public ObjectStore objects() {
-      ObjectStore open = objects;
-      if (open == null) {
+      if (objects == null) {
         Path directory = localDirectory();
-        open =
+        objects =
             stores.isRemote()
                 ? S3ObjectStore.open(s3, directory.resolve("tmp"))
                 : new LocalObjectStore(directory);
-        objects = open;
       }
-      return open;
+      return objects;
     }
 
     @Override

@@ -2,8 +2,6 @@ package io.elanus.dist;
 
 import io.elanus.base.config.Key;
 import io.elanus.base.config.Settings;
-import io.elanus.base.error.DbException;
-import io.elanus.base.error.ErrorCode;
 import java.util.Set;
 
 /// Selects the object store and the WAL backend of a cluster.

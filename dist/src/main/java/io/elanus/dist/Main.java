@@ -92,9 +92,7 @@ public final class Main {
       case "train" -> TrainCommand.run();
       case "settings" ->
           print(
-              rest,
-              SettingsPage.render(UserSettings.declared(ServerKind.CLUSTER))
-                  .stripTrailing());
+              rest, SettingsPage.render(UserSettings.declared(ServerKind.CLUSTER)).stripTrailing());
       case "version", "--version", "-V" -> print(rest, version());
       case "", "help", "--help", "-h" -> print(List.of(), resource("help.txt"));
 

@@ -1,11 +1,8 @@
 package io.elanus.dist;
 
 import io.elanus.base.config.ConfigBinder;
-import io.elanus.base.error.DbException;
 import io.elanus.server.config.StartupException;
 import io.elanus.server.node.ClusterNode;
-import java.util.List;
-import java.util.Optional;
 
 /// Runs one cluster role, such as `elanus proxy`, until SIGTERM, on which it drains.
 ///

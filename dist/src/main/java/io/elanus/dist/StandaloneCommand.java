@@ -1,10 +1,7 @@
 package io.elanus.dist;
 
-import io.elanus.base.error.DbException;
 import io.elanus.server.config.StartupException;
 import io.elanus.server.node.StandaloneNode;
-import java.util.List;
-import java.util.Optional;
 
 /// Implements `elanus standalone`, which runs all roles in one process until SIGTERM.
 ///

@@ -57,8 +57,7 @@ record UserSettings(Settings settings, Set<String> ignored) {
   /// Reads and merges the settings. An unknown key is an error on the command line, but only a
   /// warning in the file, which may have been written for Milvus, and in the environment, which
   /// other programs share.
-  static UserSettings merge(ServerKind kind, ServerOptions options)
-      throws StartupException {
+  static UserSettings merge(ServerKind kind, ServerOptions options) throws StartupException {
     Set<String> known = ConfigBinder.knownKeys(declared(kind));
     Settings fromFile =
         options.config() == null ? Settings.EMPTY : ConfigFile.read(options.config());

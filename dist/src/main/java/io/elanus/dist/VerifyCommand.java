@@ -2,7 +2,6 @@ package io.elanus.dist;
 
 import io.elanus.cli.Command;
 import io.elanus.cli.Invocation;
-import io.elanus.cli.UsageException;
 import io.elanus.cli.client.ApiClient;
 import io.elanus.cli.client.CommandException;
 import io.elanus.cli.terminal.Progress;

@@ -72,7 +72,8 @@ public final class Settings {
 
   /// Returns the `PARAMETER_INVALID` error for a `problem` with the setting `key`.
   public static DbException invalid(String key, String problem) {
-    return DbException.withMessageSuffix(ErrorCode.PARAMETER_INVALID, "setting " + key + ": " + problem);
+    return DbException.withMessageSuffix(
+        ErrorCode.PARAMETER_INVALID, "setting " + key + ": " + problem);
   }
 
   /// Returns the error for a setting whose value is not one of the `expected` ones.

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.error.DbException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,7 +33,8 @@ class ConfigBinderTest {
 
   @Test
   void bindsAndListsNestedRecords() {
-    Group group = ConfigBinder.bind(Group.class, Settings.of(Map.of("a.count", "7", "b.name", "y")));
+    Group group =
+        ConfigBinder.bind(Group.class, Settings.of(Map.of("a.count", "7", "b.name", "y")));
 
     assertThat(group.sample().count()).isEqualTo(7);
     assertThat(group.raw().name()).isEqualTo("y");
@@ -109,9 +109,7 @@ class ConfigBinderTest {
   void reportsUnknownKeys() {
     Settings settings = Settings.of(Map.of("a.count", "1", "b.other", "2"));
 
-    assertThat(
-            settings.unknownKeys(
-                ConfigBinder.knownKeys(ConfigBinder.settings(Sample.class))))
+    assertThat(settings.unknownKeys(ConfigBinder.knownKeys(ConfigBinder.settings(Sample.class))))
         .containsExactly("b.other");
   }
 }

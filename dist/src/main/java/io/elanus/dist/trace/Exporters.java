@@ -1,8 +1,6 @@
 package io.elanus.dist.trace;
 
 import io.elanus.base.config.Settings;
-import io.elanus.base.error.DbException;
-import io.elanus.base.error.ErrorCode;
 import io.opentelemetry.exporter.otlp.http.trace.OtlpHttpSpanExporter;
 import io.opentelemetry.exporter.otlp.trace.OtlpGrpcSpanExporter;
 import io.opentelemetry.sdk.trace.export.SpanExporter;
@@ -47,7 +45,8 @@ final class Exporters {
       return headers;
     } catch (IllegalArgumentException | JacksonException e) {
       // The message omits the value, which may contain credentials.
-      throw Settings.invalid("trace.otlp.headers", "expected a JSON object of strings, optionally base64-encoded")
+      throw Settings.invalid(
+              "trace.otlp.headers", "expected a JSON object of strings, optionally base64-encoded")
           .causedBy(e);
     }
   }

@@ -2,8 +2,6 @@ package io.elanus.dist.trace;
 
 import io.elanus.base.config.Key;
 import io.elanus.base.config.Settings;
-import io.elanus.base.error.DbException;
-import io.elanus.base.error.ErrorCode;
 import io.elanus.base.trace.Tracer;
 
 /// Tracing settings, with the same keys as in Milvus.

@@ -13,9 +13,6 @@ import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.ServiceRegistry;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.net.ConnectException;
 import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
@@ -91,7 +88,9 @@ public final class LeaderRouter implements AutoCloseable {
   }
 
   private CompletableFuture<?> callLeader(
-      ServiceRegistry<?> registry, Object[] arguments, Function<Object, CompletableFuture<?>> call) {
+      ServiceRegistry<?> registry,
+      Object[] arguments,
+      Function<Object, CompletableFuture<?>> call) {
     CallContext context = (CallContext) arguments[0];
     Deadline deadline =
         context.deadline().earlier(Deadline.after(threads.clock(), MAX_LEADER_WAIT));

@@ -23,7 +23,6 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
-import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -157,7 +156,8 @@ public final class Membership implements AutoCloseable {
   /// Like [#registry], for a coordinator. While `isLeader` is false, the clients reject calls and
   /// no node is evicted: a coordinator that wakes from a pause must not contradict its successor,
   /// and every node that it was calling seems silent.
-  public <S> ServiceRegistry<S> leaderRegistry(Role role, Class<S> service, BooleanSupplier isLeader) {
+  public <S> ServiceRegistry<S> leaderRegistry(
+      Role role, Class<S> service, BooleanSupplier isLeader) {
     return new RemoteServiceRegistry<>(role, service, isLeader);
   }
 
@@ -203,8 +203,8 @@ public final class Membership implements AutoCloseable {
     @Override
     public void evict(NodeId id) {
       if (isLeader == null || isLeader.getAsBoolean()) {
-Session.requestEviction(meta, id);
-}
+        Session.requestEviction(meta, id);
+      }
     }
 
     @Override

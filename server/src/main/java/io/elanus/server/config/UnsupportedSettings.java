@@ -1,8 +1,6 @@
 package io.elanus.server.config;
 
 import io.elanus.base.config.Settings;
-import io.elanus.base.error.DbException;
-import io.elanus.base.error.ErrorCode;
 import java.util.List;
 
 /// The Milvus settings that enable a security or isolation feature that Elanus lacks. Other unknown
@@ -38,7 +36,8 @@ final class UnsupportedSettings {
       if (value != null
           && !value.isBlank()
           && !value.strip().equalsIgnoreCase(rule.allowedValue())) {
-        throw Settings.invalid(rule.key(), rule.feature() + " is not supported; remove the setting");
+        throw Settings.invalid(
+            rule.key(), rule.feature() + " is not supported; remove the setting");
       }
     }
   }

@@ -2,8 +2,6 @@ package io.elanus.adapter.etcd;
 
 import io.elanus.base.config.Key;
 import io.elanus.base.config.Settings;
-import io.elanus.base.error.DbException;
-import io.elanus.base.error.ErrorCode;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Arrays;
@@ -76,7 +74,8 @@ public record EtcdConfig(
       throw Settings.invalid("etcd.endpoints", "an https address needs etcd.ssl.enabled=true");
     }
     if (sslEnabled && sslCertificate.isEmpty() != sslKey.isEmpty()) {
-      throw Settings.invalid("etcd.ssl.tlsCert", "set it together with etcd.ssl.tlsKey, or neither");
+      throw Settings.invalid(
+          "etcd.ssl.tlsCert", "set it together with etcd.ssl.tlsKey, or neither");
     }
     if (!sslMinVersion.matches("1\\.[0-3]")) {
       throw Settings.invalid("etcd.ssl.tlsMinVersion", "1.2 or 1.3", sslMinVersion);

@@ -97,8 +97,8 @@ final class FenceMonitor implements AutoCloseable {
   private Map<TopicPartition, List<KafkaLog>> snapshotWriters() {
     synchronized (lock) {
       Map<TopicPartition, List<KafkaLog>> snapshot = new HashMap<>();
-      writers.forEach((partition, partitionWriters) ->
-          snapshot.put(partition, List.copyOf(partitionWriters)));
+      writers.forEach(
+          (partition, partitionWriters) -> snapshot.put(partition, List.copyOf(partitionWriters)));
       return snapshot;
     }
   }
@@ -117,9 +117,7 @@ final class FenceMonitor implements AutoCloseable {
   }
 
   private boolean isAwaited() {
-    return snapshotWriters().values().stream()
-        .flatMap(List::stream)
-        .anyMatch(KafkaLog::isWaiting);
+    return snapshotWriters().values().stream().flatMap(List::stream).anyMatch(KafkaLog::isWaiting);
   }
 
   /// Polls and notifies the writers. Returns false after an error.

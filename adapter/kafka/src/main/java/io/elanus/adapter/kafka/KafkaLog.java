@@ -81,7 +81,8 @@ final class KafkaLog implements WalLog {
   private final ArrayDeque<Batch> inFlight = new ArrayDeque<>();
 
   @GuardedBy("lock")
-  private final PriorityQueue<OffsetWaiter> waiting = new PriorityQueue<>(Comparator.comparingLong(OffsetWaiter::offset));
+  private final PriorityQueue<OffsetWaiter> waiting =
+      new PriorityQueue<>(Comparator.comparingLong(OffsetWaiter::offset));
 
   @GuardedBy("lock")
   private long bytesInFlight;

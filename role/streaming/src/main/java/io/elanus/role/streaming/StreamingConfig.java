@@ -1,13 +1,10 @@
 package io.elanus.role.streaming;
 
-import io.elanus.base.config.ConfigBinder;
-import io.elanus.base.config.Settings;
 import io.elanus.role.streaming.flush.FlushConfig;
 import io.elanus.role.streaming.pchannel.SequencerConfig;
 import io.elanus.role.streaming.recovery.IdempotencyWindow;
 import io.elanus.role.streaming.shard.SealConfig;
 import io.elanus.role.streaming.tail.TailConfig;
-import java.util.List;
 
 /// The settings of a [StreamingNode], grouped by component.
 public record StreamingConfig(
@@ -16,5 +13,4 @@ public record StreamingConfig(
     TailConfig tail,
     FlushConfig flush,
     RecoveryConfig recovery,
-    IdempotencyWindow.Config idempotency) {
-}
+    IdempotencyWindow.Config idempotency) {}

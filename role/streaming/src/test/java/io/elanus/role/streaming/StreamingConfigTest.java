@@ -56,7 +56,8 @@ final class StreamingConfigTest {
   @Test
   void rejectsMalformedSize() {
     assertThatThrownBy(() ->
-            ConfigBinder.bind(StreamingConfig.class, 
+            ConfigBinder.bind(
+                StreamingConfig.class,
                 Settings.of(Map.of("streaming.walWriteAheadBuffer.capacity", "lots"))))
         .isInstanceOf(DbException.class);
   }

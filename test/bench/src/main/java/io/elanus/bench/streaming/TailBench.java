@@ -3,7 +3,6 @@ package io.elanus.bench.streaming;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.config.ConfigBinder;
-import io.elanus.base.config.Settings;
 import io.elanus.base.fs.LocalDirectory;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.MessageId;

@@ -2,7 +2,6 @@ package io.elanus.role.coord.context;
 
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Key;
-import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
 import io.elanus.wire.meta.UserMeta;
 import io.elanus.wire.meta.WritePolicy;

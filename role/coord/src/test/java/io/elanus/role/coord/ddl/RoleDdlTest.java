@@ -284,7 +284,8 @@ class RoleDdlTest {
   @Test
   void builtInRolesAndGroupsFollowSettings() {
     fixture.config =
-        ConfigBinder.bind(CoordConfig.class, 
+        ConfigBinder.bind(
+            CoordConfig.class,
             Settings.of(
                 Map.of(
                     "builtinRoles.enable",
@@ -311,7 +312,8 @@ class RoleDdlTest {
 
   private Instance startWithRoles(String roles) {
     fixture.config =
-        ConfigBinder.bind(CoordConfig.class, 
+        ConfigBinder.bind(
+            CoordConfig.class,
             Settings.of(Map.of("builtinRoles.enable", "true", "builtinRoles.roles", roles)));
     return fixture.start();
   }

@@ -20,8 +20,7 @@ public record ProxyConfig(
     QuotaConfig quotas,
     ModelConfig models) {
   /// The configuration in which every setting has its default value.
-  public static final ProxyConfig DEFAULT =
-      ConfigBinder.defaults(ProxyConfig.class);
+  public static final ProxyConfig DEFAULT = ConfigBinder.defaults(ProxyConfig.class);
 
   /// Limits on a collection schema.
   public record Schema(

@@ -4,7 +4,6 @@ import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Key;
 import io.elanus.base.config.Settings;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 
 /// The settings for quotas and rate limits. Keys follow Milvus's configuration.
@@ -12,7 +11,9 @@ public record QuotaConfig(
     Switches switches, Protection protection, DiskQuotas diskQuotas, RateTable rates) {
   /// Returns a configuration in which no setting limits or denies a request.
   QuotaConfig withoutLimits() {
-    QuotaConfig unlimited = ConfigBinder.bind(QuotaConfig.class, 
+    QuotaConfig unlimited =
+        ConfigBinder.bind(
+            QuotaConfig.class,
             Settings.of(
                 Map.of(
                     "quotaAndLimits.flushRate.enabled", "false",

@@ -1,8 +1,6 @@
 package io.elanus.role.query.load;
 
-import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Key;
-import io.elanus.base.config.Settings;
 import io.elanus.wire.meta.LoadMode;
 import io.elanus.wire.meta.WarmupPolicy;
 import java.util.List;

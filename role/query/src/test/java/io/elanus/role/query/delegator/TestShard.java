@@ -6,7 +6,6 @@ import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.column.ContentSummary;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.config.ConfigBinder;
-import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
@@ -155,7 +154,9 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
     HitWindowCache windows = HitWindowCache.of(memory);
     SegmentLoader loader =
         new SegmentLoader(
-            store, ConfigBinder.defaults(LoadDefaults.class), new LoadedDataMemory(memory, metrics));
+            store,
+            ConfigBinder.defaults(LoadDefaults.class),
+            new LoadedDataMemory(memory, metrics));
     this.nodeFactory = () -> new QueryNode(loader, threads, pool, filters, windows, metrics);
     this.node = nodeFactory.get();
     nodes.put(NODE, node);

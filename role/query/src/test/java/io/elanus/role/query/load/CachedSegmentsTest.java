@@ -10,7 +10,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.config.ConfigBinder;
-import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.SystemThreads;

@@ -12,7 +12,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.config.ConfigBinder;
-import io.elanus.base.config.Settings;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.segment.ReadPoint;

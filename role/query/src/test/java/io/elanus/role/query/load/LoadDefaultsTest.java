@@ -46,9 +46,11 @@ class LoadDefaultsTest {
             DataKind.VECTOR_INDEX, "vectorIndex");
     names.forEach((kind, name) -> {
       LoadDefaults resident =
-          ConfigBinder.bind(LoadDefaults.class, Settings.of(Map.of("queryNode.mmap." + name, "false")));
+          ConfigBinder.bind(
+              LoadDefaults.class, Settings.of(Map.of("queryNode.mmap." + name, "false")));
       LoadDefaults lazy =
-          ConfigBinder.bind(LoadDefaults.class, 
+          ConfigBinder.bind(
+              LoadDefaults.class,
               Settings.of(Map.of("queryNode.segcore.tieredStorage.warmup." + name, "disable")));
       for (DataKind other : DataKind.values()) {
         assertThat(resident.resolve(other, LoadMode.UNSPECIFIED).isMapped())
@@ -62,7 +64,8 @@ class LoadDefaultsTest {
   @Test
   void collectionSettingsOverrideNodeDefaults() {
     LoadDefaults defaults =
-        ConfigBinder.bind(LoadDefaults.class, 
+        ConfigBinder.bind(
+            LoadDefaults.class,
             Settings.of(
                 Map.of(
                     "queryNode.mmap.vectorField", "false",
@@ -89,7 +92,8 @@ class LoadDefaultsTest {
   @Test
   void rejectsUnknownWarmupPolicy() {
     assertThatThrownBy(() ->
-            ConfigBinder.bind(LoadDefaults.class, 
+            ConfigBinder.bind(
+                LoadDefaults.class,
                 Settings.of(Map.of("queryNode.segcore.tieredStorage.warmup.vectorIndex", "later"))))
         .hasMessageContaining("invalid warmup policy: later");
   }

@@ -7,7 +7,6 @@ import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.column.SegmentStats;
 import io.elanus.base.config.ConfigBinder;
-import io.elanus.base.config.Settings;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.IndexId;
@@ -99,7 +98,9 @@ final class QueryNodeFixture {
     node =
         new QueryNode(
             new SegmentLoader(
-                store, ConfigBinder.defaults(LoadDefaults.class), new LoadedDataMemory(budget, metrics)),
+                store,
+                ConfigBinder.defaults(LoadDefaults.class),
+                new LoadedDataMemory(budget, metrics)),
             threads,
             new FairPool(threads, "query/read", /* size= */ 2, /* queueBound= */ 100),
             new FilterCache(budget.requestCache()),
