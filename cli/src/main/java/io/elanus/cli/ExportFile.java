@@ -153,7 +153,7 @@ final class ExportFile {
         .columnWriter()
         .writeBatch(batch -> {
           for (FieldSchema field : fields) {
-            NamedColumn values = column(page, field);
+            NamedColumn values = page.named(field.name());
             if (field.type() == DataType.ARRAY) {
               int[] offsets = setElements(batch, field.name() + ELEMENT, field, values);
               setList(batch, field.name(), offsets, values.column());
@@ -170,17 +170,10 @@ final class ExportFile {
         });
   }
 
-  private static NamedColumn column(Page page, FieldSchema field) {
-    return page.columns().stream()
-        .filter(column -> column.name().equals(field.name()))
-        .findFirst()
-        .orElseThrow();
-  }
-
   private void setStructs(ColumnBatch batch, StructSchema struct, Page page) {
     List<FieldSchema> members = schema.membersOf(struct);
     for (FieldSchema member : members) {
-      NamedColumn values = column(page, member);
+      NamedColumn values = page.named(member.name());
       String path = struct.name() + ELEMENT + "." + struct.memberName(member);
       int[] offsets = setElements(batch, path, member, values);
       if (member.equals(members.getFirst())) {

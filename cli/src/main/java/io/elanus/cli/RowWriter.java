@@ -338,10 +338,8 @@ final class RowWriter {
 
   /// Returns null if the columns have no keys.
   private @Nullable Page pageOf(List<NamedColumn> columns) {
-    return columns.stream()
-        .filter(column -> column.name().equals(key.name()))
-        .findFirst()
-        .map(column -> new Page(columns, column.column()))
+    return Page.find(columns, key.name())
+        .map(found -> new Page(columns, found.column()))
         .orElse(null);
   }
 }

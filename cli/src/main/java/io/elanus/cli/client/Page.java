@@ -19,14 +19,12 @@ import java.util.stream.IntStream;
 public record Page(List<NamedColumn> columns, Column keys) {
   /// Returns the page of `columns`, which include the primary key `key`.
   public static Page of(List<NamedColumn> columns, String key) {
-    return new Page(columns, find(columns, key).orElseThrow());
+    return new Page(columns, find(columns, key).orElseThrow().column());
   }
 
-  private static Optional<Column> find(List<NamedColumn> columns, String name) {
-    return columns.stream()
-        .filter(column -> column.name().equals(name))
-        .findFirst()
-        .map(NamedColumn::column);
+  /// Returns the column called `name`, if there is one.
+  public static Optional<NamedColumn> find(List<NamedColumn> columns, String name) {
+    return columns.stream().filter(column -> column.name().equals(name)).findFirst();
   }
 
   public boolean has(String field) {
@@ -34,6 +32,11 @@ public record Page(List<NamedColumn> columns, Column keys) {
   }
 
   public Column column(String field) {
+    return named(field).column();
+  }
+
+  /// Like [#column], but includes the name and the declared types.
+  public NamedColumn named(String field) {
     return find(columns, field).orElseThrow();
   }
 
