@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.dist.launcher.Launcher;
 import java.io.IOException;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.CodeBuilder;
+import java.lang.constant.ClassDesc;
+import java.lang.constant.MethodTypeDesc;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
@@ -20,6 +24,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -27,7 +33,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.EnumSource.Mode;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Tests `bin/elanus` in a miniature checkout, with shell scripts in place of Maven and the JDK.
+/// Tests `bin/elanus` and `dist/checkout.sh` in a miniature checkout, with shell scripts in place
+/// of Maven and the JDK.
 @Timeout(120)
 class LauncherTest {
   private static final String SOURCE = "engine/index/src/main/java/Index.java";
@@ -45,6 +52,7 @@ class LauncherTest {
   @BeforeEach
   void createCheckout() throws Exception {
     write("bin/elanus", Files.readString(Path.of("../bin/elanus")));
+    write("dist/checkout.sh", Files.readString(Path.of("checkout.sh")));
     write("pom.xml", "");
     write(SOURCE, "original");
     write("dist/src/main/resources/io/elanus/dist/help.txt", "Usage");
@@ -79,7 +87,62 @@ class LauncherTest {
       for (Path each : files.toList()) {
         Files.copy(each, target.resolve(each.getFileName().toString()));
       }
+      Files.write(target.resolveSibling("Main.class"), emptyMainClass());
     }
+  }
+
+  private static byte[] emptyMainClass() {
+    return ClassFile.of()
+        .build(
+            ClassDesc.of("io.elanus.dist.Main"),
+            type ->
+                type.withMethodBody(
+                    "main",
+                    MethodTypeDesc.ofDescriptor("([Ljava/lang/String;)V"),
+                    ClassFile.ACC_PUBLIC | ClassFile.ACC_STATIC,
+                    CodeBuilder::return_));
+  }
+
+  /// The names are in UTF-8 and in Latin-1. `latin1` is a minimal locale, and `xx_YY` is missing.
+  @ParameterizedTest
+  @EnabledOnOs(OS.LINUX)
+  @CsvSource({
+    "caf\\303\\251, LC_ALL=C, UTF-8",
+    "caf\\303\\251, LC_ALL=POSIX, UTF-8",
+    "caf\\303\\251, LANG=xx_YY, UTF-8",
+    "caf\\303\\251, LC_CTYPE=latin1 LC_TIME=xx_YY, UTF-8",
+    "caf\\303\\251, LC_CTYPE=latin1, ISO-8859-1",
+    "caf\\351, LC_CTYPE=latin1, ISO-8859-1",
+  })
+  void distributionStartsFromDirectoryOutsideAscii(String name, String locale, String encoding)
+      throws Exception {
+    environment.put("ELANUS_JAVA_HOME", System.getProperty("java.home"));
+    environment.put("JAVA_OPTS", "-XshowSettings:properties");
+    write("definition", "LC_CTYPE\nEND LC_CTYPE\n");
+    write("charmap", "<code_set_name> ISO-8859-1\nCHARMAP\n<U0000>..<U007F> \\x00\nEND CHARMAP\n");
+    // A shell creates the directory, because this JVM may be unable to encode its name.
+    String script =
+        """
+        directory=$(printf "$1")
+        mkdir "$directory" locales
+        cp -r bin dist/target/elanus/lib "$directory"
+        localedef -c -i ./definition -f ./charmap locales/latin1 2>/dev/null
+        unset LANG ${!LC_@}
+        env LOCPATH="$PWD/locales" $2 bash "$directory/bin/elanus" collections
+        """;
+
+    Process launcher = startBash(List.of("-c", script, "bash", name, locale));
+
+    assertThat(output(launcher))
+        .contains("sun.jnu.encoding = " + encoding)
+        .doesNotContain("ClassNotFoundException");
+    assertThat(launcher.exitValue()).isZero();
+  }
+
+  @Test
+  void answersBuildScripts() throws Exception {
+    assertThat(run("java-home")).contains("building").endsWith(home.resolve("jdk") + "\n");
+    assertThat(home.resolve("dist/target/elanus/lib/.complete")).hasContent(run("source-checksum"));
   }
 
   @Test
@@ -340,10 +403,16 @@ class LauncherTest {
   }
 
   private Process start(String... args) throws IOException {
-    ProcessBuilder builder = new ProcessBuilder("bash", home.resolve("bin/elanus").toString());
-    builder.command().addAll(List.of(args));
+    return startBash(
+        Stream.concat(Stream.of(home.resolve("bin/elanus").toString()), Stream.of(args)).toList());
+  }
+
+  private Process startBash(List<String> arguments) throws IOException {
+    ProcessBuilder builder = new ProcessBuilder("bash").directory(home.toFile());
+    builder.command().addAll(arguments);
     builder.environment().put("ELANUS_JAVA_HOME", home.resolve("jdk").toString());
     builder.environment().put("PATH", home.resolve("tools") + ":" + System.getenv("PATH"));
+    builder.environment().remove("ELANUS_BUILDING");
     builder.environment().remove("HOME"); // As in a systemd service.
     builder.environment().keySet().removeIf(name -> name.matches(".*JAVA.*_OPT(ION)?S"));
     builder.environment().putAll(environment);

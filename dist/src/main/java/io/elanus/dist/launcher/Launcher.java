@@ -2,6 +2,8 @@ package io.elanus.dist.launcher;
 
 import java.io.File;
 import java.io.IOException;
+import java.io.InputStream;
+import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -64,9 +66,11 @@ public final class Launcher {
     String command = arguments.isEmpty() ? "" : arguments.getFirst();
     UserOptions user = UserOptions.parse(environment.getOrDefault("USER_JVM_OPTIONS", ""));
     List<String> variables = new ArrayList<>();
-    if (needsUtf8Locale(environment)
-        && (new File(LOCALES, "C.utf8").isDirectory()
-            || new File(LOCALES, "C.UTF-8").isDirectory())) {
+    // On Linux, the JVM garbles arguments and file names outside ASCII if the locale is C, or if
+    // any
+    // category names one that is not installed. A working legacy locale is left alone.
+    if ((new File(LOCALES, "C.utf8").isDirectory() || new File(LOCALES, "C.UTF-8").isDirectory())
+        && !(namesLegacyEncoding(environment) && isLocaleInstalled(environment))) {
       variables.add("LC_ALL=C.UTF-8");
     }
     List<String> options = new ArrayList<>(Installation.COMMON_OPTIONS);
@@ -101,17 +105,28 @@ public final class Launcher {
     return new Plan(variables, options, installation.classPath(withCluster));
   }
 
-  /// On Linux, the JVM garbles arguments and file names outside ASCII if the locale is C, or if any
-  /// category names one that is not installed. A locale with another encoding is left alone.
-  static boolean needsUtf8Locale(Map<String, String> environment) {
+  /// Returns whether the name of the user's locale implies an encoding other than ASCII and UTF-8.
+  static boolean namesLegacyEncoding(Map<String, String> environment) {
     for (String name : List.of("USER_LC_ALL", "LC_CTYPE", "LANG")) {
       String locale = environment.getOrDefault(name, "");
       if (!locale.isEmpty()) {
-        return locale.equals("C")
-            || locale.equals("POSIX")
-            || locale.toUpperCase(Locale.ROOT).contains("UTF");
+        return !locale.equals("C")
+            && !locale.equals("POSIX")
+            && !locale.toUpperCase(Locale.ROOT).contains("UTF");
       }
     }
-    return true;
+    return false;
+  }
+
+  /// Asks `locale`, which prints a warning unless every category of the user's locale is installed.
+  private static boolean isLocaleInstalled(Map<String, String> environment) {
+    ProcessBuilder locale = new ProcessBuilder("locale").redirectOutput(Redirect.DISCARD);
+    locale.environment().putAll(environment);
+    locale.environment().put("LC_ALL", environment.getOrDefault("USER_LC_ALL", ""));
+    try (InputStream warnings = locale.start().getErrorStream()) {
+      return warnings.readAllBytes().length == 0;
+    } catch (IOException _) {
+      return false; // A system without this program has no legacy locales either.
+    }
   }
 }

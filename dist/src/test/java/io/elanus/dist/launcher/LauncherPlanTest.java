@@ -24,22 +24,22 @@ class LauncherPlanTest {
   @BeforeEach
   void chooseCollector() {
     setUserOptions("-XX:+UseZGC");
-    environment.put("LANG", "en_US.ISO-8859-1");
   }
 
   @ParameterizedTest
   @CsvSource({
-    "'', '', '', true",
-    "C, de_DE.ISO-8859-1, '', true",
-    "'', POSIX, de_DE.ISO-8859-1, true",
-    "'', '', xx_YY.utf8, true",
-    "ja_JP.eucJP, C, C, false",
-    "'', de_DE, en_US.UTF-8, false"
+    "'', '', '', false",
+    "C, de_DE.ISO-8859-1, '', false",
+    "'', POSIX, de_DE.ISO-8859-1, false",
+    "'', '', xx_YY.utf8, false",
+    "ja_JP.eucJP, C, C, true",
+    "'', de_DE, en_US.UTF-8, true"
   })
-  void replacesLocaleUnlessItHasAnotherEncoding(
-      String all, String type, String lang, boolean replaces) {
-    assertThat(Launcher.needsUtf8Locale(Map.of("USER_LC_ALL", all, "LC_CTYPE", type, "LANG", lang)))
-        .isEqualTo(replaces);
+  void recognizesLegacyEncodingByNameOfLocale(
+      String all, String type, String lang, boolean isLegacy) {
+    Map<String, String> variables = Map.of("USER_LC_ALL", all, "LC_CTYPE", type, "LANG", lang);
+
+    assertThat(Launcher.namesLegacyEncoding(variables)).isEqualTo(isLegacy);
   }
 
   @Test
@@ -75,13 +75,13 @@ class LauncherPlanTest {
 
   @Test
   void limitsMallocArenasOfServersUnlessUserDoes() throws IOException {
-    assertThat(plan("querynode").variables())
+    assertThat(mallocVariables("querynode"))
         .containsExactlyInAnyOrder("MALLOC_ARENA_MAX=2", "MALLOC_MMAP_THRESHOLD_=262144");
-    assertThat(plan("import").variables()).isEmpty();
+    assertThat(mallocVariables("import")).isEmpty();
 
     environment.put("MALLOC_ARENA_MAX", "8");
 
-    assertThat(plan("querynode").variables()).containsExactly("MALLOC_MMAP_THRESHOLD_=262144");
+    assertThat(mallocVariables("querynode")).containsExactly("MALLOC_MMAP_THRESHOLD_=262144");
   }
 
   @Test
@@ -147,6 +147,10 @@ class LauncherPlanTest {
     String config = write("elanus.yaml", "budgetMb: 600 # 旧配置 budgetMb: 9000\n");
 
     assertThat(plan("standalone", "--config", config).options()).contains("-Xmx300m");
+  }
+
+  private List<String> mallocVariables(String command) throws IOException {
+    return plan(command).variables().stream().filter(each -> each.startsWith("MALLOC")).toList();
   }
 
   private void setUserOptions(String options) {
