@@ -8,16 +8,7 @@ import java.time.Duration;
 /// Settings of index building, compaction, garbage collection and the scrub.
 public record DataCoordConfig(
     Indexing indexing, Compaction compaction, GarbageCollection gc, Scrub scrub) {
-  public static final DataCoordConfig DEFAULT = bind(Settings.EMPTY);
-
-  /// Reads all groups of settings.
-  public static DataCoordConfig bind(Settings settings) {
-    return new DataCoordConfig(
-        ConfigBinder.bind(Indexing.class, settings),
-        ConfigBinder.bind(Compaction.class, settings),
-        ConfigBinder.bind(GarbageCollection.class, settings),
-        ConfigBinder.bind(Scrub.class, settings));
-  }
+  public static final DataCoordConfig DEFAULT = ConfigBinder.bind(DataCoordConfig.class, Settings.EMPTY);
 
   /// Settings of index builds.
   public record Indexing(
