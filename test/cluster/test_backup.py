@@ -55,7 +55,8 @@ def test_a_backup_under_load_equals_the_model_after_kills_of_either_end(tmp_path
         earlier.check(third, outbound)
         later.check(third, inbound)
         assert bulk_rows(third) == 120_000
-        assert "is not empty" in third.run("restore", "--from", back, status=1).stderr
+        error = third.run("restore", "--from", back, status=1).stderr
+        assert "is not empty" in error and "--collection" in error
 
 
 def test_a_second_backup_copies_what_is_new_or_damaged(tmp_path):
@@ -82,7 +83,8 @@ def test_a_second_backup_copies_what_is_new_or_damaged(tmp_path):
 
         original = next((source.data / "objects/segments").rglob("compound"))
         original.write_bytes(b"garbage")
-        assert "elanus verify" in source.run("backup", "--to", tmp_path / "other", status=1).stderr
+        error = source.run("backup", "--to", tmp_path / "other", status=1).stderr
+        assert "elanus verify" in error and f"{original.parent.name}/compound" in error
 
         smallest = min(location.rglob("compound"), key=lambda file: file.stat().st_size).parent
         shutil.copytree(smallest, damaged.parent, dirs_exist_ok=True)

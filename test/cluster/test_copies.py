@@ -184,6 +184,7 @@ def test_one_collection_is_restored_into_a_primary_that_is_in_use(source, tmp_pa
         assert "send the request to its primary" in west.run(*command, status=1).stderr
         assert "choose another name with --as" in east.run(*command, "--as", other, status=1).stderr
         assert "collection name" in east.run(*command, "--as", "1st", status=1).stderr
+        assert f"default.{name}" in east.run(*command[:-1], "misspelled", status=1).stderr
         assert_no_uploads()
 
         east.run(*command)

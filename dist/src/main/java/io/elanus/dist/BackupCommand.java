@@ -42,7 +42,8 @@ record BackupCommand(boolean isBackup) implements Command {
       --verify               Only verifies the backup.
       --collection [DATABASE.]NAME
                              Restores only this collection, into a server that may be in use.
-      --as [DATABASE.]NAME   The name of the restored collection, which must not exist.
+      --as [DATABASE.]NAME   The name of the restored collection, which must not exist. Without
+                             DATABASE, it is restored into the database that it came from.
     """;
   }
 

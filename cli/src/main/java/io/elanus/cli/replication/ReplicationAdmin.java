@@ -402,6 +402,10 @@ public final class ReplicationAdmin {
         throw new CommandException(
             "the server is too old for this command; use the commands of its own release", e);
       }
+      if (String.valueOf(e.getMessage()).startsWith("PrivilegeAll:")) {
+        throw new CommandException(
+            e.getMessage() + "; this command requires root or the admin role", e);
+      }
       throw new CommandException(
           e.is(ErrorCode.UNIMPLEMENTED)
               ? e.getMessage() + "; Elanus replicates only to Elanus, not to Milvus"

@@ -35,10 +35,11 @@ import tools.jackson.databind.node.ObjectNode;
 /// Restores one collection of a backup as a new collection. It is uploaded as an exported snapshot,
 /// which the server validates and restores like any other.
 ///
-/// Not thread-safe. Methods block, and throw [CommandException] or [DbException].
+/// Not thread-safe. Methods block, and throw [CommandException] or `DbException`.
 public record CollectionRestore(Invocation invocation, BackupRepository repository, String backup) {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
   private static final Duration END_TIMEOUT = Duration.ofSeconds(30);
+  private static final int MAX_LISTED_NAMES = 50;
 
   /// Restores the backup's collection with the qualified name `source` as `target`.
   public void run(String source, RemoteCollection target) {
@@ -53,7 +54,7 @@ public record CollectionRestore(Invocation invocation, BackupRepository reposito
     }
     if (target.exists()) {
       throw new CommandException(
-          "the collection "
+          "a collection or alias named "
               + target
               + " exists; rename or drop it, or choose another name with --as");
     }
@@ -80,17 +81,26 @@ public record CollectionRestore(Invocation invocation, BackupRepository reposito
 
   private SnapshotMeta snapshotOf(BackupManifest manifest, String source) {
     CollectionMeta found = null;
+    List<String> names = new ArrayList<>();
     List<IndexMeta> indexes = new ArrayList<>();
     for (Message definition : BackupLayout.decode(manifest.definitions())) {
-      if (definition instanceof Message.CreateCollection(var collection, _)
-          && collection.qualifiedName().equals(source)) {
-        found = collection;
+      if (definition instanceof Message.CreateCollection(var collection, _)) {
+        names.add(collection.qualifiedName());
+        if (collection.qualifiedName().equals(source)) {
+          found = collection;
+        }
       } else if (definition instanceof Message.CreateIndex create) {
         indexes.add(create.index());
       }
     }
     if (found == null) {
-      throw new CommandException("the backup " + backup + " has no collection " + source);
+      throw new CommandException(
+          "the backup %s has no collection %s; its collections are %s%s"
+              .formatted(
+                  backup,
+                  source,
+                  names.stream().sorted().limit(MAX_LISTED_NAMES).toList(),
+                  names.size() > MAX_LISTED_NAMES ? " and more" : ""));
     }
     CollectionId id = found.id();
     indexes.removeIf(index -> !index.collectionId().equals(id));

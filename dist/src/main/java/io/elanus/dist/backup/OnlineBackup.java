@@ -10,6 +10,7 @@ import io.elanus.cli.terminal.Progress;
 import io.elanus.cli.terminal.Terminal;
 import io.elanus.engine.segment.format.ChecksumVerifier;
 import io.elanus.engine.storage.object.ObjectStat;
+import io.elanus.engine.storage.object.ObjectVerifier;
 import io.elanus.engine.storage.object.ObjectWriter;
 import io.elanus.role.coord.replication.BackupLayout;
 import io.elanus.role.coord.replication.FileCopy;
@@ -46,6 +47,9 @@ public final class OnlineBackup implements FileCopy.Transport {
   private long totalBytes;
   private long doneBytes;
   private long copiedBytes;
+
+  /// Whether the current file has been transferred, so that its copy must be intact.
+  private boolean isTransferred;
 
   /// A complete backup.
   ///
@@ -95,6 +99,7 @@ public final class OnlineBackup implements FileCopy.Transport {
     for (FileCopy file : files) {
       long before = doneBytes;
       listOriginal(file); // Keeps the backup from expiring while files are skipped.
+      isTransferred = false;
       file.runBlocking(this);
       doneBytes = before + sizeOf(file);
       progress.update(doneBytes >> 20, totalBytes >> 20);
@@ -118,9 +123,22 @@ public final class OnlineBackup implements FileCopy.Transport {
 
   @Override
   public CompletableFuture<Boolean> isIntact(FileCopy file) {
-    return CompletableFuture.completedFuture(
-        new ChecksumVerifier(repository.store())
-            .isIntact(file.format(), file.to(), file.summary()));
+    try {
+      new ChecksumVerifier(repository.store()).verify(file.format(), file.to(), file.summary());
+      return CompletableFuture.completedFuture(true);
+    } catch (DbException e) {
+      if (!ObjectVerifier.isDamage(e)) {
+        throw e;
+      }
+      if (!isTransferred) {
+        return CompletableFuture.completedFuture(false);
+      }
+      // Names the server's object, because the repository's path means nothing to the user.
+      throw new CommandException(
+          "a new copy is damaged: %s; run 'elanus verify' to check the original"
+              .formatted(String.valueOf(e.getMessage()).replace(file.to(), file.from())),
+          e);
+    }
   }
 
   @Override
@@ -132,6 +150,7 @@ public final class OnlineBackup implements FileCopy.Transport {
   @Override
   public CompletableFuture<?> transfer(String from, String to) {
     repository.store().put(to, out -> download(from, out, this::advance));
+    isTransferred = true;
     return Futures.done();
   }
 

@@ -75,6 +75,10 @@ final class TargetChecks {
     if (contents.isEmpty()) {
       return null;
     }
+    if (source.equals(ReplicationState.RESTORE_SOURCE)) {
+      return "the server is not empty: it has %s; restore into a new server, or restore one collection with --collection"
+          .formatted(contents);
+    }
     return source.equals(state.source())
         ? "cluster %s follows %s, but its data belongs to another history of that cluster; resync it, or if %2$s has lost data, promote %1$s instead"
             .formatted(id, source)
