@@ -14,6 +14,7 @@ import io.elanus.role.coord.ddl.SnapshotDirectory;
 import io.elanus.role.coord.replication.BackupLayout;
 import io.elanus.role.coord.replication.FileCopy;
 import io.elanus.role.coord.replication.RestoreStaging;
+import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
@@ -21,7 +22,6 @@ import io.elanus.wire.meta.SnapshotMeta;
 import io.elanus.wire.service.BackupManifest;
 import io.elanus.wire.service.ReplicationRequest.BeginStaging;
 import io.elanus.wire.service.ReplicationRequest.EndStaging;
-import io.elanus.wire.service.ReplicationRequest.PutObject;
 import io.elanus.wire.service.ReplicationResponse;
 import io.elanus.wire.service.ReplicationResponse.AllocatedIds;
 import java.time.Duration;
@@ -32,8 +32,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
-/// Restores one collection of a backup as a new collection. It is uploaded as an exported snapshot,
-/// which the server validates and restores like any other.
+/// Restores one collection of a backup as a new collection. It is uploaded as an exported snapshot
+/// in [parts][SnapshotMeta.Parts], which the server validates and restores like any other.
 ///
 /// Not thread-safe. Methods block, and throw [CommandException] or `DbException`.
 public record CollectionRestore(Invocation invocation, BackupRepository repository, String backup) {
@@ -46,20 +46,14 @@ public record CollectionRestore(Invocation invocation, BackupRepository reposito
     ApiClient client = target.client();
     BackupManifest manifest = repository.read(backup);
     SnapshotMeta snapshot = snapshotOf(manifest, source);
-    byte[] json = SnapshotDirectory.manifestOf(snapshot);
-    if (json.length > SnapshotMeta.MAX_BYTES) {
-      throw new CommandException(
-          source
-              + " has too many segments; restore the whole backup into another server, and migrate it from there");
-    }
+    SnapshotMeta.Contents contents = snapshot.contents();
     if (target.exists()) {
       throw new CommandException(
           "a collection or alias named "
               + target
               + " exists; rename or drop it, or choose another name with --as");
     }
-    List<FileCopy> files =
-        FileCopy.allOf(snapshot.contents().segments(), snapshot.contents().deltas());
+    List<FileCopy> files = FileCopy.allOf(contents.segments(), contents.deltas());
     repository.verify(backup, files, invocation.terminal());
     long id =
         ReplicationAdmin.call(
@@ -71,7 +65,12 @@ public record CollectionRestore(Invocation invocation, BackupRepository reposito
     try (Progress progress = new Progress(invocation.terminal(), "uploading", "MB")) {
       Uploader uploader = new Uploader(client, id, files, progress);
       files.forEach(file -> uploader.upload(repository.store(), file, directory + file.from()));
-      uploader.send(new PutObject(id, uri, json.length, /* part= */ 0, json), json.length);
+      SnapshotMeta.Parts parts = new SnapshotMeta.Parts("", contents.segments().size());
+      for (int i = 0; i < parts.count(); i++) {
+        uploader.upload(WireJson.write(contents.part(i)), directory + parts.keyOf(i));
+      }
+      var inParts = new SnapshotMeta.Contents(contents.ts(), List.of(), List.of(), parts);
+      uploader.upload(SnapshotDirectory.manifestOf(snapshot.withContents(inParts)), uri);
     }
     await(client, start(target, id, uri));
     // Only reported: a backup must not cause downloads.
@@ -143,20 +142,18 @@ public record CollectionRestore(Invocation invocation, BackupRepository reposito
         ApiClient.pause(POLL_INTERVAL);
         job = client.rest("jobs/snapshot/describe", request);
         progress.update(job.path("progress").asLong(), 100);
-      } while (!job.path("state").asString().matches("RestoreSnapshot(Completed|Failed)"));
+      } while (!job.path("state").asString().endsWith("Completed")
+          && job.path("reason").asString().isEmpty());
     } catch (CommandException e) {
       throw new CommandException(
           "%s. The server continues the restore; the REST route jobs/snapshot/describe reports on its job %s"
               .formatted(e.getMessage(), request.path("jobId").asString()),
           e);
     }
-    if (job.path("state").asString().endsWith("Failed")) {
-      // The job has the collection's current name, and no database once it was dropped.
-      String database = job.path("dbName").asString();
-      if (!database.isEmpty()) {
-        new RemoteCollection(client, database, job.path("collectionName").asString()).drop();
-      }
-      throw new CommandException("the restore failed: " + job.path("reason").asString());
+    if (!job.path("reason").asString().isEmpty()) {
+      throw new CommandException(
+          "the restore failed: %s. The server drops the new collection, once it has no aliases"
+              .formatted(job.path("reason").asString()));
     }
   }
 

@@ -3,6 +3,7 @@ package io.elanus.dist.backup;
 import io.elanus.cli.client.ApiClient;
 import io.elanus.cli.replication.ReplicationAdmin;
 import io.elanus.cli.terminal.Progress;
+import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.storage.object.ObjectVerifier;
 import io.elanus.role.coord.replication.BackupLayout;
@@ -41,6 +42,15 @@ final class Uploader implements Upload.Sender {
     file.between(BackupLayout.pathOf(file), to)
         .runBlocking(new Upload(repository, ObjectVerifier.NONE, restoreId, this));
     doneBytes = before + file.sizeBytes();
+  }
+
+  /// Stores `content` as the server's object `key`.
+  void upload(byte[] content, String key) {
+    ObjectStore source = new MemoryObjectStore();
+    source.put(key, content);
+    long before = doneBytes;
+    FileCopy.await(new Upload(source, ObjectVerifier.NONE, restoreId, this).transfer(key, key));
+    doneBytes = before;
   }
 
   @Override

@@ -49,8 +49,13 @@ record ConsoleViews(Coordinator coordinator, Clock clock) {
   /// Some of `count` unfinished indexes, failed ones first.
   record IndexJobs(List<IndexJob> indexes, int count) {}
 
-  /// The role of the cluster `id`. `source` is its primary, or null if it is one.
-  record Replication(String id, @Nullable String source, long silenceMs, List<LinkStatus> links) {}
+  /// The role of the cluster `id`. `source` is its primary, or null if it has none.
+  record Replication(
+      String id,
+      @Nullable String source,
+      boolean restoring,
+      long silenceMs,
+      List<LinkStatus> links) {}
 
   /// Returns the state of `view` as a record. Throws PARAMETER_INVALID if there is no such view.
   CompletableFuture<?> get(CallContext context, String view) {
@@ -69,7 +74,11 @@ record ConsoleViews(Coordinator coordinator, Clock clock) {
               .thenApply(ReplicationStatus.class::cast)
               .thenApply(status ->
                   new Replication(
-                      status.id(), status.state().source(), status.silenceMs(), status.links()));
+                      status.id(),
+                      status.state().source(),
+                      status.state().restore() != null,
+                      status.silenceMs(),
+                      status.links()));
       default ->
           throw DbException.invalid("view", "broadcasts, channels, indexes or replication", view);
     };

@@ -13,6 +13,9 @@ public final class ClusterVersion {
   /// Adds eras to timestamps, and a checksum to the store identity.
   public static final int ERAS = 4;
 
+  /// Adds the phase of a restore to the replication state, and snapshots in parts.
+  public static final int RESTORES = 4;
+
   public static final int LATEST = ERAS;
 
   private ClusterVersion() {}

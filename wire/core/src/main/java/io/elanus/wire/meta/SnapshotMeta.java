@@ -1,9 +1,13 @@
 package io.elanus.wire.meta;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
 import java.util.List;
+import java.util.Set;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /// A point-in-time snapshot of a collection. The files that it references are not garbage-collected
 /// while it exists.
@@ -52,23 +56,23 @@ public record SnapshotMeta(
     return new SnapshotMeta(id, name, description, collection, indexes, contents, newPins);
   }
 
-  /// Returns a copy with `pathMapper` applied to the path of every segment and delta log.
+  /// See [Contents#relocate].
   public SnapshotMeta relocate(UnaryOperator<String> pathMapper) {
-    return new SnapshotMeta(
-        id,
-        name,
-        description,
-        collection,
-        indexes,
-        new Contents(
-            contents.ts(),
-            contents.segments().stream()
-                .map(segment -> segment.withPath(pathMapper.apply(segment.path())))
-                .toList(),
-            contents.deltas().stream()
-                .map(delta -> delta.withPath(pathMapper.apply(delta.path())))
-                .toList()),
-        pins);
+    return withContents(contents.relocate(pathMapper));
+  }
+
+  public SnapshotMeta withContents(Contents newContents) {
+    return new SnapshotMeta(id, name, description, collection, indexes, newContents, pins);
+  }
+
+  /// The objects that list the files of a snapshot which is too large for one record. Each holds
+  /// the [Contents] of one segment as JSON, with paths relative to `directory`.
+  ///
+  /// @param directory a key prefix
+  public record Parts(String directory, int count) {
+    public String keyOf(int index) {
+      return directory + "parts/" + index;
+    }
   }
 
   /// The data of a snapshot: the rows that are visible at `ts`.
@@ -76,10 +80,34 @@ public record SnapshotMeta(
   /// @param ts the MVCC read timestamp
   /// @param segments may also contain rows written after `ts`
   /// @param deltas may also contain deletes after `ts`
-  public record Contents(HybridTs ts, List<SegmentMeta> segments, List<DeltaLogMeta> deltas) {
+  /// @param parts replaces both lists in the restore of a collection from a backup, or null
+  public record Contents(
+      HybridTs ts,
+      List<SegmentMeta> segments,
+      List<DeltaLogMeta> deltas,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Parts parts) {
     public Contents {
       segments = List.copyOf(segments);
       deltas = List.copyOf(deltas);
+    }
+
+    public Contents(HybridTs ts, List<SegmentMeta> segments, List<DeltaLogMeta> deltas) {
+      this(ts, segments, deltas, /* parts= */ null);
+    }
+
+    /// Returns a copy with `pathMapper` applied to every path.
+    public Contents relocate(UnaryOperator<String> pathMapper) {
+      return new Contents(
+          ts,
+          segments.stream().map(each -> each.withPath(pathMapper.apply(each.path()))).toList(),
+          deltas.stream().map(each -> each.withPath(pathMapper.apply(each.path()))).toList(),
+          parts == null ? null : new Parts(pathMapper.apply(parts.directory()), parts.count()));
+    }
+
+    /// Returns the files that are needed to read the segment at `index`.
+    public Contents part(int index) {
+      SegmentMeta segment = segments.get(index);
+      return new Contents(ts, List.of(segment), deltasOf(segment));
     }
 
     public boolean contains(SegmentId id) {
@@ -88,12 +116,13 @@ public record SnapshotMeta(
 
     /// Returns the delta logs of the segment's shard, except those of the other segments.
     public List<DeltaLogMeta> deltasOf(SegmentMeta segment) {
+      Set<SegmentId> listed = segments.stream().map(SegmentMeta::id).collect(Collectors.toSet());
       return deltas.stream()
           .filter(delta -> delta.vchannel().equals(segment.location().vchannel()))
           .filter(delta -> {
             // A compaction output needs the delta logs of its inputs, which are not listed.
             SegmentId owner = delta.segment();
-            return owner == null || owner.equals(segment.id()) || !contains(owner);
+            return owner == null || owner.equals(segment.id()) || !listed.contains(owner);
           })
           .toList();
     }

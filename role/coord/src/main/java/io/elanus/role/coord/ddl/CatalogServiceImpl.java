@@ -92,6 +92,7 @@ final class CatalogServiceImpl implements CatalogService {
         new FileResourceDdl(
             catalog, runner, services.objects(), services.blocking(), services.tso());
     this.collections = new CollectionDdl(catalog, files, deps.placer(), retention, config);
+    importCoord.dropFailedRestoresWith(this::dropById);
     this.alterations = new AlterCollectionDdl(catalog, files, loads, importCoord.admission());
     this.fieldDrops = new DropFieldDdl(catalog);
     this.functions = new FunctionDdl(catalog);
@@ -106,6 +107,14 @@ final class CatalogServiceImpl implements CatalogService {
     this.imports = new ImportDdl(catalog, runner, importCoord, services.objects().disk());
     this.snapshots =
         new SnapshotDdl(catalog, runner, deps.dataCoord(), collections, importCoord, services);
+  }
+
+  private CompletableFuture<DdlResponse> dropById(CallContext context, CollectionMeta target) {
+    return runner.run(
+        context,
+        new DdlRequest.DropCollection(target.owner().databaseName(), target.name()),
+        DdlScope.of(new DdlRequest.PurgeCollection(target.id())), // Locks by id, not by name.
+        _ -> collections.drop(target.id()));
   }
 
   @Override

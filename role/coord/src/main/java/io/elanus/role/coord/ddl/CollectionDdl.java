@@ -122,6 +122,7 @@ final class CollectionDdl {
     }
     CollectionMeta before = snapshot.collection();
     checkLimits(database, before.shards(), before.partitions().size());
+    before.schema().fields().forEach(field -> field.files().forEach(files::requireForRestore));
     List<String> partitions = before.partitions().stream().map(PartitionMeta::name).toList();
     return reserve(
         new Draft(
@@ -355,6 +356,14 @@ final class CollectionDdl {
               + ", please remove all aliases before dropping the collection");
     }
     return DdlPlan.change(retention.drop(meta));
+  }
+
+  /// Drops a collection under its current name, unless it has been dropped.
+  DdlPlan drop(CollectionId id) {
+    CollectionMeta meta = catalog.collection(id);
+    return meta == null
+        ? DdlPlan.NO_OP
+        : drop(new DropCollection(meta.owner().databaseName(), meta.name()));
   }
 
   DdlPlan undrop(DdlRequest.UndropCollection request) {

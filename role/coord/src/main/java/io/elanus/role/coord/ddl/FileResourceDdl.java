@@ -193,6 +193,16 @@ final class FileResourceDdl {
     return field.withFiles(files);
   }
 
+  /// Throws PARAMETER_INVALID unless the resource `name` equals another server's copy `content`.
+  void requireForRestore(String name, String content) {
+    FileResourceMeta resource = catalog.fileResource(name);
+    if (resource == null || !resource.hasSameContentAs(content)) {
+      throw DbException.invalid(
+          "file resource %s is missing or has other content; copy the file named %s from the backup or export into the server's object store, register it with add_file_resource(\"%s\", PATH), and restore again"
+              .formatted(name, content.substring(content.lastIndexOf('/') + 1), name));
+    }
+  }
+
   /// Returns up to [#CHUNK_BYTES] of a stored copy, starting at the request's offset.
   CompletableFuture<FilePart> read(ReadFile request) {
     String content = request.contentPath();

@@ -3,6 +3,7 @@ package io.elanus.role.coord.ddl;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.object.ObjectStore;
@@ -10,6 +11,7 @@ import io.elanus.engine.storage.object.ObjectVerifier;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
 import io.elanus.role.coord.context.ClusterVersionStore;
+import io.elanus.role.coord.context.MetadataBudget.Share;
 import io.elanus.role.coord.context.RestoreJobs;
 import io.elanus.role.coord.datacoord.DataCoord;
 import io.elanus.role.coord.tso.Tso;
@@ -39,7 +41,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
-import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// Creates, drops, exports and restores collection snapshots.
 ///
@@ -54,6 +56,9 @@ import java.util.function.Supplier;
 final class SnapshotDdl {
   /// Larger than [SnapshotMeta#MAX_BYTES] because an exported snapshot has longer paths.
   private static final int MAX_RESTORED_BYTES = 700_000;
+
+  /// The least that a job's record of a restored segment weighs in the metadata budget.
+  private static final long MIN_JOB_BYTES_PER_PART = 1024;
 
   private final Catalog catalog;
   private final DdlRunner runner;
@@ -228,13 +233,25 @@ final class SnapshotDdl {
   /// Reads the manifest of an exported snapshot and checks that it is consistent. The proxy
   /// validates its schema against the limits for a new collection.
   CompletableFuture<SnapshotMeta> readExport(String uri) {
-    return runBlocking(() -> {
-      SnapshotMeta snapshot = SnapshotDirectory.ofUri(objects, uri).read();
-      checkSize(snapshot, MAX_RESTORED_BYTES);
-      SchemaAssembler.checkAssembled(snapshot.collection().schema());
-      checkReferences(snapshot);
-      return snapshot;
-    });
+    return Futures.submit(
+        blocking,
+        () -> {
+          SnapshotMeta snapshot = SnapshotDirectory.ofUri(objects, uri).read();
+          checkSize(snapshot, MAX_RESTORED_BYTES);
+          SchemaAssembler.checkAssembled(snapshot.collection().schema());
+          checkReferences(snapshot);
+          checkParts(snapshot.contents().parts());
+          return snapshot;
+        });
+  }
+
+  private void checkParts(SnapshotMeta.@Nullable Parts parts) {
+    if (parts != null) {
+      ClusterVersion.require(ClusterVersion.RESTORES, version.current(), "a snapshot in parts");
+      if (parts.count() * MIN_JOB_BYTES_PER_PART > runner.budget().limitBytes(Share.IMPORTS)) {
+        throw runner.budget().exceeded(Share.IMPORTS);
+      }
+    }
   }
 
   private static void checkReferences(SnapshotMeta snapshot) {
@@ -276,17 +293,14 @@ final class SnapshotDdl {
     SnapshotMeta snapshot = require(catalog, collection, request.name());
     SnapshotDirectory directory = SnapshotDirectory.of(objects, request.directory());
     exporting.merge(snapshot.id(), 1, Integer::sum);
-    return runBlocking(
+    return Futures.submit(
+            blocking,
             () -> {
               directory.write(verifier, snapshot.withPins(List.of()));
               return new SnapshotExported(directory.uri());
             })
         .whenComplete((_, _) ->
             exporting.computeIfPresent(snapshot.id(), (_, count) -> count > 1 ? count - 1 : null));
-  }
-
-  private <T> CompletableFuture<T> runBlocking(Supplier<T> task) {
-    return CompletableFuture.supplyAsync(task, blocking);
   }
 
   private CollectionMeta require(CollectionId id) {

@@ -1,7 +1,7 @@
 package io.elanus.role.coord.imports;
 
-import io.elanus.base.column.SegmentStats;
 import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.ExponentialBackoff;
@@ -13,6 +13,7 @@ import io.elanus.role.coord.runner.TaskKind;
 import io.elanus.role.coord.segment.TaskAttempts;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.role.coord.task.Repeat;
+import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.meta.SegmentMeta;
@@ -71,6 +72,12 @@ final class FileTasks {
 
   /// The same limit for timeouts, after which a retry is unlikely to be faster.
   private static final int MAX_TIMEOUTS = 2;
+
+  /// Bounds the waiting tasks of a restore, which can have any number of files.
+  private static final int MAX_PLANNED = 2048;
+
+  /// A part is read into memory. This is enough for about 80,000 delta logs in one shard.
+  private static final long MAX_PART_BYTES = 16 << 20;
 
   /// A file has one task at a time, so its history needs no id.
   private static final TaskAttempts NO_ATTEMPTS = TaskAttempts.none(/* task= */ 0);
@@ -155,6 +162,9 @@ final class FileTasks {
     boolean allDone = true;
     for (int index = 0; index < job.get().fileCount(); index++) {
       if (!isDone.test(index)) {
+        if (planned.size() == MAX_PLANNED) {
+          return false;
+        }
         allDone = false;
         if (!cancelled && planned.add(index)) {
           run(plan.apply(index));
@@ -333,10 +343,10 @@ final class FileTasks {
 
     @Override
     protected @Nullable ImportedFile knownResult() {
-      SnapshotMeta snapshot = job.get().snapshot(deps.catalog());
-      SegmentStats stats =
-          snapshot == null ? null : snapshot.contents().segments().get(index).stats();
-      return stats == null ? null : ImportedFile.checked(index, stats.sizeBytes(), stats.rows());
+      // The progress of a restore counts segments, whose metadata may not have been read yet.
+      return job.get().source() == null
+          ? null
+          : ImportedFile.checked(index, /* sizeBytes= */ 0, /* rows= */ 1);
     }
 
     @Override
@@ -387,44 +397,62 @@ final class FileTasks {
   /// Copies one segment of a snapshot. Shards are matched by position and partitions by name.
   private final class Restore extends FileTask {
     private final SnapshotMeta snapshot;
-    private final SegmentMeta segment;
 
     Restore(CollectionMeta collection, int index, SnapshotMeta snapshot) {
       super("restore", collection, index);
       this.snapshot = snapshot;
-      this.segment = snapshot.contents().segments().get(index);
-    }
-
-    /// Returns null if the partition has been dropped, even if a new one has its name.
-    private @Nullable PartitionMeta target() {
-      PartitionMeta source = snapshot.collection().partition(segment.location().partitionId());
-      PartitionMeta target = source == null ? null : collection().partition(source.name());
-      return target == null || target.createdTs().isAfter(collection().createdTs()) ? null : target;
-    }
-
-    @Override
-    protected @Nullable ImportedFile knownResult() {
-      return target() == null ? progress.file(index).withSegments(List.of()) : null;
     }
 
     @Override
     protected CompletableFuture<ImportedFile> send(
         DataNodeService node, CallContext context, long newId) {
-      int shard = snapshot.collection().vchannels().indexOf(segment.location().vchannel());
+      SnapshotMeta.Parts parts = snapshot.contents().parts();
+      return parts == null
+          ? copy(node, context, newId, snapshot.contents().part(index))
+          : deps.loop()
+              .onLoop(deps.loop().blocking(() -> read(parts)))
+              .thenCompose(part -> copy(node, context, newId, part));
+    }
+
+    /// Blocks.
+    private SnapshotMeta.Contents read(SnapshotMeta.Parts parts) {
+      String key = parts.keyOf(index);
+      long bytes = deps.objects().sizeOrFail(key);
+      if (bytes > MAX_PART_BYTES) {
+        throw DbException.outOfRange("size of " + key, bytes, 1, MAX_PART_BYTES);
+      }
+      SnapshotMeta.Contents part =
+          WireJson.read(deps.objects().get(key), SnapshotMeta.Contents.class);
+      if (part.segments().size() != 1 || shardOf(part.segments().getFirst()) < 0) {
+        throw DbException.withMessageSuffix(
+            ErrorCode.DATA_INTEGRITY, key + " must list one segment of the snapshot's shards");
+      }
+      return part.relocate(path -> parts.directory() + path);
+    }
+
+    private int shardOf(SegmentMeta segment) {
+      return snapshot.collection().vchannels().indexOf(segment.location().vchannel());
+    }
+
+    private CompletableFuture<ImportedFile> copy(
+        DataNodeService node, CallContext context, long newId, SnapshotMeta.Contents part) {
+      CollectionMeta collection = collection();
+      SegmentMeta segment = part.segments().getFirst();
+      PartitionMeta source = snapshot.collection().partition(segment.location().partitionId());
+      PartitionMeta target = source == null ? null : collection.partition(source.name());
+      // The partition has been dropped, even if a new one has its name.
+      if (target == null || target.createdTs().isAfter(collection.createdTs())) {
+        return CompletableFuture.completedFuture(progress.file(index).withSegments(List.of()));
+      }
       RestoreSegment request =
           new RestoreSegment(
-              collection(),
+              collection,
               new RestoreSegment.Origin(
-                  snapshot.collection(),
-                  segment,
-                  snapshot.contents().deltasOf(segment),
-                  snapshot.contents().ts()),
+                  snapshot.collection(), segment, part.deltas(), snapshot.contents().ts()),
               new SegmentId(newId),
               new SegmentMeta.Location(
-                  collection().id(),
-                  Objects.requireNonNull(target()).id(),
-                  collection().vchannels().get(shard)),
-              collection().createdTs());
+                  collection.id(), target.id(), collection.vchannels().get(shardOf(segment))),
+              collection.createdTs());
       return written(context, node.restoreSegment(context, request));
     }
   }

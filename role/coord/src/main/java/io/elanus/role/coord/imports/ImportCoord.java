@@ -23,6 +23,7 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.ImportPhase;
 import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.meta.PartitionMeta;
+import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.meta.SnapshotMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.FindImports;
@@ -43,6 +44,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -96,6 +98,8 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   private final Map<CollectionId, Supplier<ImportPhase>> restorePhases = new ConcurrentHashMap<>();
 
   private volatile @Nullable ImportLog outcomes;
+  private volatile @Nullable BiFunction<CallContext, CollectionMeta, CompletableFuture<?>>
+      dropCollection;
   private boolean started;
 
   /// Creates the service and attaches it to the [DataCoord], whose loop it shares.
@@ -113,7 +117,9 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
             context.deps().nodes().dataNodes(),
             (call, id, collection, outcome) ->
                 Objects.requireNonNull(outcomes)
-                    .publish(call, collection, outcome, () -> isDecided(id)));
+                    .publish(call, collection, outcome, () -> isDecided(id)),
+            context.deps().stores().objects(),
+            (call, collection) -> Objects.requireNonNull(dropCollection).apply(call, collection));
     this.config = config;
     this.history =
         new ImportHistory(
@@ -129,6 +135,13 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   /// Enables imports in a cluster with secondaries. Must be called before [#start].
   public void attach(ImportLog importLog) {
     outcomes = importLog;
+  }
+
+  /// Sets the DDL that drops the collection of a failed restore from a backup. Must be called
+  /// before [#start].
+  public void dropFailedRestoresWith(
+      BiFunction<CallContext, CollectionMeta, CompletableFuture<?>> drop) {
+    dropCollection = drop;
   }
 
   public ImportConfig config() {
@@ -262,26 +275,22 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   @Override
   public Supplier<CompletableFuture<Void>> begin(
       CollectionMeta collection, Restore restore, Txn.Builder txn) {
-    SnapshotMeta exported = restore.exported();
-    List<List<String>> segmentPaths =
-        (exported == null ? deps.catalog().snapshots(restore.source()) : List.of(exported))
-            .stream()
-                .filter(snapshot -> snapshot.id() == restore.snapshotId())
-                .flatMap(snapshot -> snapshot.contents().segments().stream())
-                .map(segment -> List.of(segment.path()))
-                .toList();
+    var source =
+        new ImportJob.SnapshotSource(
+            restore.source(), restore.snapshotId(), restore.snapshotName(), restore.exported());
+    SnapshotMeta snapshot = source.find(deps.catalog());
+    List<SegmentMeta> segments = snapshot == null ? List.of() : snapshot.contents().segments();
     ImportJob job =
         ImportJob.pending(
             new ImportJob.Request(
                 restore.jobId(),
                 new ImportStatus.Target(collection.id(), collection.name()),
                 Message.Import.HASHED,
-                segmentPaths,
+                segments.stream().map(segment -> List.of(segment.path())).toList(),
                 Map.of(),
                 deps.loop().wallMs(),
                 /* deadlineMs= */ 0),
-            new ImportJob.SnapshotSource(
-                restore.source(), restore.snapshotId(), restore.snapshotName(), exported),
+            source,
             isSecondary());
     putIfNew(job, txn);
     return () -> onJobPersisted(job);
@@ -305,13 +314,13 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     return published.values().stream().anyMatch(job -> Objects.equals(job.restoring(), snapshotId));
   }
 
-  /// Returns whether an unfinished job has an input below the key prefix `directory`.
+  /// Returns whether an unfinished job restores the snapshot below the key prefix `directory`.
   public CompletableFuture<Boolean> isReading(String directory) {
     return deps.loop()
         .supply(() ->
             runs.values().stream()
-                .flatMap(run -> run.job().request().files().stream().flatMap(List::stream))
-                .anyMatch(path -> path.startsWith(directory)));
+                .map(ImportRun::job)
+                .anyMatch(job -> job.fileCount() > 0 && job.unit(0).name().startsWith(directory)));
   }
 
   /// Persists a commit or abort in the broadcast's final transaction, so that the next coordinator

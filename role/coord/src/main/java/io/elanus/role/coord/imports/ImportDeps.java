@@ -1,5 +1,6 @@
 package io.elanus.role.coord.imports;
 
+import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.coord.context.CatalogView;
 import io.elanus.role.coord.datacoord.DataCoord;
 import io.elanus.role.coord.load.QueryCoord;
@@ -11,6 +12,7 @@ import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.ServiceRegistry;
 import io.elanus.wire.service.TsoService;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 
 /// The dependencies that all import jobs share.
 record ImportDeps(
@@ -22,7 +24,9 @@ record ImportDeps(
     DataCoord dataCoord,
     QueryCoord queryCoord,
     ServiceRegistry<DataNodeService> nodes,
-    Outcomes outcomes) {
+    Outcomes outcomes,
+    ObjectStore objects,
+    BiFunction<CallContext, CollectionMeta, CompletableFuture<?>> dropCollection) {
   /// Publishes the outcome of a job of a replicated cluster; see [ImportLog#publish].
   @FunctionalInterface
   interface Outcomes {

@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 /// @param ts the timestamp of the last imported rows, which restored rows do not take; zero until
 ///   it is assigned
 /// @param registered the number of its segments that have been added to the collection
-/// @param reason the cause of the failure, or an empty string
+/// @param reason the cause of the failure, or an empty string. A restore from a backup has it
+///   before it ends, while its collection is being dropped.
 /// @param finishedMs the end time in epoch milliseconds; 0 while the job runs
 /// @param source the snapshot to restore, whose segments count as files; null for a file import
 /// @param replicated whether the job runs in the primary cluster, which sends its segments
@@ -52,7 +53,17 @@ record ImportJob(
   ///
   /// @param exported the metadata of an exported snapshot, or null to look it up in the catalog
   record SnapshotSource(
-      CollectionId collection, long snapshotId, String name, @Nullable SnapshotMeta exported) {}
+      CollectionId collection, long snapshotId, String name, @Nullable SnapshotMeta exported) {
+    /// Returns the snapshot, or null if it was dropped.
+    @Nullable SnapshotMeta find(CatalogView catalog) {
+      return exported != null
+          ? exported
+          : catalog.snapshots(collection).stream()
+              .filter(each -> each.id() == snapshotId)
+              .findFirst()
+              .orElse(null);
+    }
+  }
 
   /// The client's request.
   ///
@@ -95,12 +106,23 @@ record ImportJob(
   }
 
   int fileCount() {
-    return request.files().size();
+    SnapshotMeta.Parts parts = parts();
+    return parts == null ? request.files().size() : parts.count();
+  }
+
+  /// Returns what replaces the request's files in a restore from a backup, and otherwise null.
+  SnapshotMeta.@Nullable Parts parts() {
+    return source == null || source.exported() == null
+        ? null
+        : source.exported().contents().parts();
   }
 
   /// Returns entry `index` of the request's files: the paths that are read together as one file.
   FileUnit unit(int index) {
-    return new FileUnit(request.files().get(index), request.options());
+    SnapshotMeta.Parts parts = parts();
+    return new FileUnit(
+        parts == null ? request.files().get(index) : List.of(parts.keyOf(index)),
+        request.options());
   }
 
   /// Returns whether the job is past the point at which it can be aborted.
@@ -166,18 +188,7 @@ record ImportJob(
 
   /// Returns the snapshot to restore, or null if it was dropped or the job imports files.
   @Nullable SnapshotMeta snapshot(CatalogView catalog) {
-    if (source == null) {
-      return null;
-    }
-    if (source.exported() != null) {
-      return source.exported();
-    }
-    for (SnapshotMeta snapshot : catalog.snapshots(source.collection())) {
-      if (snapshot.id() == source.snapshotId()) {
-        return snapshot;
-      }
-    }
-    return null;
+    return source == null ? null : source.find(catalog);
   }
 
   ImportJob withTimestamp(HybridTs newTs) {
@@ -192,6 +203,11 @@ record ImportJob(
 
   ImportJob withRegistered(int count) {
     return new ImportJob(request, phase, ts, count, reason, finishedMs, source, replicated, commit);
+  }
+
+  ImportJob withReason(String failure) {
+    return new ImportJob(
+        request, phase, ts, registered, failure, finishedMs, source, replicated, commit);
   }
 
   ImportJob finished(ImportPhase terminalPhase, String failReason, long nowMs) {

@@ -98,7 +98,7 @@ final class ImportProgress {
   /// @param isReady tests whether a segment is indexed and loaded
   ImportStatus status(ImportJob job, ImportStatus.Target target, Predicate<SegmentMeta> isReady) {
     List<ImportStatus.File> statuses = new ArrayList<>();
-    for (int index = 0; index < job.fileCount(); index++) {
+    for (int index = 0; index < job.request().files().size(); index++) {
       ImportedFile file = files.get(index);
       String name = job.unit(index).name();
       statuses.add(

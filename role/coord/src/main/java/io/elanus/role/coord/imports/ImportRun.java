@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,6 +41,8 @@ final class ImportRun {
   private static final Logger log = LoggerFactory.getLogger(ImportRun.class);
   private static final Duration SERVED_POLL_INTERVAL = Duration.ofMillis(100);
   private static final String DROPPED = "the collection was dropped";
+  private static final String NOT_COMMITTED =
+      "the former primary cluster did not commit the job; submit it again";
   private static final Duration STORE_RETRY_DELAY = Duration.ofSeconds(1);
   private static final Duration PUBLISH_TIMEOUT = Duration.ofMinutes(1);
 
@@ -229,12 +232,16 @@ final class ImportRun {
     } else if (commitCopies != null && progress.written().size() == job.fileCount()) {
       save(job.committedAt(commitCopies));
     } else if (job.replicated() && (commitCopies != null || replication.isPrimary())) {
-      finish(
-          ImportPhase.FAILED, "the former primary cluster did not commit the job; submit it again");
+      if (!publishing && !dropsCollectionFirst(collection, NOT_COMMITTED)) {
+        finish(ImportPhase.FAILED, NOT_COMMITTED);
+      }
     } else if (!job.replicated() && !publishing) {
       String failure = checkForFailure(collection);
       if (failure == null) {
         return false;
+      }
+      if (dropsCollectionFirst(collection, failure)) {
+        return true;
       }
       if (replication.hasSecondaries()) {
         publish(
@@ -247,18 +254,34 @@ final class ImportRun {
     return true;
   }
 
+  /// The collection of a failed restore from a backup would pass for a restored one, so the job
+  /// persists its `failure` and drops the collection before it ends. Returns whether either remains
+  /// to be done.
+  private boolean dropsCollectionFirst(CollectionMeta collection, String failure) {
+    if (job.parts() == null
+        || deps.catalog().collection(collection.id()) == null
+        || !deps.catalog().replicationState().isPrimary()) {
+      return false;
+    }
+    if (job.reason().isEmpty()) {
+      save(job.withReason(failure));
+    } else {
+      files.cancel();
+      publish(context -> deps.dropCollection().apply(context, collection));
+    }
+    return true;
+  }
+
   /// Broadcasts the job's outcome, whose callback continues the job.
   private void publish(CollectionMeta collection, Message.Broadcast outcome) {
+    publish(context -> deps.outcomes().publish(context, job.id(), collection, outcome));
+  }
+
+  private void publish(Function<CallContext, CompletableFuture<?>> broadcast) {
     publishing = true;
-    CompletableFuture<?> published =
-        deps.loop()
-            .rpc(
-                "end import " + job.id(),
-                PUBLISH_TIMEOUT,
-                context -> deps.outcomes().publish(context, job.id(), collection, outcome));
     deps.loop()
         .finish(
-            published,
+            deps.loop().rpc("end import " + job.id(), PUBLISH_TIMEOUT, broadcast::apply),
             (_, _) -> {
               publishing = false;
               if (!closed && !job.isCommitted() && !job.phase().isFinished()) {
@@ -270,7 +293,9 @@ final class ImportRun {
   /// Returns why the job must fail, or null if it can continue, and arms the timer for its
   /// deadline.
   private @Nullable String checkForFailure(CollectionMeta collection) {
-
+    if (!job.reason().isEmpty()) {
+      return job.reason();
+    }
     if (!commitRequested && deps.catalog().collection(collection.id()) == null) {
       return DROPPED;
     }
@@ -368,7 +393,9 @@ final class ImportRun {
   // Persistence of the job's record.
 
   private CompletableFuture<Void> finish(ImportPhase terminalPhase, String reason) {
-    return save(job.finished(terminalPhase, reason, deps.loop().wallMs()));
+    return save(
+        job.finished(
+            terminalPhase, job.reason().isEmpty() ? reason : job.reason(), deps.loop().wallMs()));
   }
 
   /// Persists `next` and then makes it current. After a failed write the step runs again, unless

@@ -97,8 +97,13 @@ public record FileCopy(
 
   /// Like [#run] for a blocking transport, whose exceptions it throws.
   public void runBlocking(Transport transport) {
+    await(run(transport));
+  }
+
+  /// Waits for a step of a blocking transport, and throws its exception.
+  public static void await(CompletableFuture<?> step) {
     try {
-      run(transport).join();
+      step.join();
     } catch (CompletionException e) {
       throw Futures.unwrap(e) instanceof RuntimeException cause ? cause : e;
     }

@@ -23,6 +23,7 @@ import io.elanus.role.coord.scrub.Scrubber;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.role.coord.task.Repeat;
 import io.elanus.role.coord.tso.Tso;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.ReplicationState;
 import io.elanus.wire.service.CallContext;
@@ -139,6 +140,12 @@ public record ReplicationDeps(
 
   int version() {
     return context.deps().stores().version().current();
+  }
+
+  /// Throws OPERATION_UNSUPPORTED unless all processes can restore a backup of `backupVersion`.
+  void requireVersionToRestore(int backupVersion) {
+    ClusterVersion.require(
+        Math.max(ClusterVersion.RESTORES, backupVersion), version(), "this restore");
   }
 
   Clock clock() {

@@ -10,7 +10,6 @@ import io.elanus.role.coord.segment.ObjectPaths;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageCodec;
 import io.elanus.wire.message.WalMessage;
-import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.meta.ReplicateConfig.Cluster;
@@ -39,7 +38,7 @@ record RestoreReceiver(ReplicationDeps deps, CopyReceiver copies) {
   private static final int MAX_IDS = 1 << 26;
 
   CompletableFuture<?> begin(CallContext context, BeginRestore request) {
-    ClusterVersion.require(request.version(), deps.version(), "this restore");
+    deps.requireVersionToRestore(request.version());
     if (request.idCount() < 0 || request.idCount() > MAX_IDS) {
       throw DbException.outOfRange("id count", request.idCount(), 0, MAX_IDS);
     }

@@ -6,7 +6,6 @@ import io.elanus.base.time.Deadline;
 import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.role.coord.task.Repeat;
-import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReplicationRequest.BeginStaging;
 import io.elanus.wire.service.ReplicationResponse.AllocatedIds;
@@ -48,7 +47,7 @@ public final class RestoreStaging {
   }
 
   CompletableFuture<AllocatedIds> begin(CallContext context, BeginStaging request) {
-    ClusterVersion.require(request.version(), deps.version(), "this restore");
+    deps.requireVersionToRestore(request.version());
     return deps.call(context, _ -> deps.timestamp(1))
         .thenApply(now -> {
           uploads.put(directoryOf(now.value()), expiry());

@@ -9,13 +9,17 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elanus.base.bytes.Sha256;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.time.HybridTs;
+import io.elanus.engine.storage.object.ObjectVerifier;
 import io.elanus.role.coord.fixture.CoordinatorFixture;
 import io.elanus.role.coord.fixture.CoordinatorFixture.Instance;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.FileResourceMeta;
+import io.elanus.wire.meta.SnapshotMeta;
 import io.elanus.wire.service.CatalogService.FilePart;
 import io.elanus.wire.service.CatalogService.ListFileResources;
 import io.elanus.wire.service.CatalogService.ReadFile;
@@ -119,6 +123,29 @@ class FileResourceDdlTest {
         .isEqualTo(Map.of("x", list(next).getFirst().contentPath()));
     next.ddl(drop("c"));
     next.ddl(new RemoveFileResource("x"));
+  }
+
+  @Test
+  void restoreSaysHowToRegisterAMissingResource() {
+    Instance instance = fixture.start();
+    instance.ddl(new AddFileResource("x", "words/a.txt"));
+    FileResourceMeta resource = list(instance).getFirst();
+    instance.ddl(collectionUsing("c", resource));
+    var empty = new SnapshotMeta.Contents(new HybridTs(1), List.of(), List.of());
+    SnapshotDirectory.of(fixture.objects, "e")
+        .write(
+            ObjectVerifier.NONE,
+            new SnapshotMeta(1, "s", "", instance.collection("c"), List.of(), empty, List.of()));
+    instance.ddl(drop("c"));
+    instance.ddl(new RemoveFileResource("x"));
+    DdlRequest restore = new DdlRequest.RestoreExternalSnapshot("e", CoordinatorFixture.DB, "c");
+
+    assertThat(instance.expectFailure(restore))
+        .hasMessageContainingAll(
+            "file named " + Sha256.hex("a".getBytes(UTF_8)), "add_file_resource(\"x\"");
+    fixture.objects.put("copied", fixture.objects.get("e/" + resource.contentPath()));
+    instance.ddl(new AddFileResource("x", "copied"));
+    instance.ddl(restore);
   }
 
   @Test

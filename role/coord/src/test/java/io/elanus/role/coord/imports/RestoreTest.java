@@ -12,11 +12,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PartitionId;
+import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.fixture.DataCoordFixture;
+import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.Message.CreateCollection.Restore;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
@@ -32,6 +35,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /// Tests the jobs that restore a snapshot into a new collection.
@@ -74,11 +78,15 @@ class RestoreTest {
   }
 
   private void restore() {
+    restore(/* exported= */ null);
+  }
+
+  private void restore(@Nullable SnapshotMeta exported) {
     CollectionMeta copy = target();
     Txn.Builder txn = Txn.builder();
     Supplier<CompletableFuture<Void>> startJob =
         fixture.importCoord.begin(
-            copy, new Restore(JOB, COLLECTION_ID, SNAPSHOT, "s", List.of(), null), txn);
+            copy, new Restore(JOB, COLLECTION_ID, SNAPSHOT, "s", List.of(), exported), txn);
     fixture.await(fixture.store.commit(txn));
     fixture.importCoord.announce(TARGET_ID, JOB);
     assertThat(fixture.importCoord.lacksRestoredRows(TARGET_ID)).isTrue();
@@ -178,6 +186,58 @@ class RestoreTest {
 
     assertThat(status().job().phase()).isEqualTo(ImportPhase.COMPLETED);
     assertThat(restored()).extracting(segment -> segment.stats().rows()).containsExactly(10, 20);
+  }
+
+  @Test
+  void skipsAPartitionThatIsDroppedWhileItsTaskWaits() {
+    snapshot(fixture.flush(1, PARTITION_1, SHARD_0, /* rows= */ 10));
+    NodeId node = fixture.dataNodes.nodes().getFirst();
+    fixture.dataNodes.remove(node);
+    restore();
+
+    fixture.catalog.collections.put(TARGET_ID, target().withPartitions(List.of()));
+    fixture.dataNodes.add(node, fixture.dataNode);
+    fixture.threads.pump();
+
+    assertThat(status().job().phase()).isEqualTo(ImportPhase.COMPLETED);
+    assertThat(restored()).isEmpty();
+  }
+
+  /// Stores the parts of a snapshot with `count` segments of one row each.
+  private SnapshotMeta snapshotInParts(int count) {
+    SnapshotMeta.Parts parts = new SnapshotMeta.Parts(".staging/1/", count);
+    HybridTs ts = new HybridTs(500);
+    var location = new SegmentMeta.Location(COLLECTION_ID, PARTITION_1, SHARD_1);
+    for (int i = 0; i < count; i++) {
+      SegmentMeta segment =
+          SegmentMeta.flushed(
+              new SegmentId(i + 1),
+              location,
+              "segments/" + i,
+              DataCoordFixture.stats(i + 1, /* rows= */ 1));
+      fixture.objects.put(
+          parts.keyOf(i),
+          WireJson.write(new SnapshotMeta.Contents(ts, List.of(segment), List.of())));
+    }
+    var contents = new SnapshotMeta.Contents(ts, List.of(), List.of(), parts);
+    return new SnapshotMeta(
+        SNAPSHOT, "s", "", fixture.collection(), List.of(), contents, List.of());
+  }
+
+  @Test
+  void restoresMoreSegmentsThanOneRecordCanListAcrossARestart() {
+    NodeId node = fixture.dataNodes.nodes().getFirst();
+    fixture.dataNodes.remove(node);
+    restore(snapshotInParts(2100));
+    assertThat(fixture.await(fixture.importCoord.isReading(".staging/1/"))).isTrue();
+
+    fixture.restart();
+    fixture.dataNodes.add(node, fixture.dataNode);
+    fixture.threads.pump();
+
+    assertThat(status().job().phase()).isEqualTo(ImportPhase.COMPLETED);
+    assertThat(restored().stream().mapToLong(segment -> segment.stats().rows()).sum())
+        .isEqualTo(2100);
   }
 
   @Test

@@ -1,21 +1,32 @@
 package io.elanus.role.coord.replication;
 
 import static io.elanus.role.coord.fixture.CoordinatorFixture.CONTEXT;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.column.SegmentStats;
 import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
+import io.elanus.engine.storage.meta.Txn;
+import io.elanus.role.coord.Coordinator;
+import io.elanus.role.coord.context.ClusterVersionStore;
+import io.elanus.role.coord.context.FencedStore;
 import io.elanus.role.coord.ddl.SnapshotDirectory;
 import io.elanus.role.coord.fixture.CoordinatorFixture;
 import io.elanus.role.coord.fixture.CoordinatorFixture.Instance;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.ImportPhase;
+import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.meta.SnapshotMeta;
+import io.elanus.wire.service.CatalogService.FindImports;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.ReplicationRequest;
+import io.elanus.wire.service.ReplicationRequest.BeginRestore;
 import io.elanus.wire.service.ReplicationRequest.BeginStaging;
 import io.elanus.wire.service.ReplicationRequest.EndStaging;
 import io.elanus.wire.service.ReplicationRequest.PutObject;
@@ -25,7 +36,8 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// Tests that the upload of a collection is kept while it is needed, and no longer.
+/// Tests the restore of an uploaded collection, and that the upload is kept only while it is
+/// needed.
 class RestoreStagingTest {
   private static final Duration MINUTE = Duration.ofMinutes(1);
 
@@ -81,6 +93,93 @@ class RestoreStagingTest {
     instance.threads.advance(MINUTE);
 
     assertThat(fixture.objects.list(directory)).isEmpty();
+  }
+
+  @Test
+  void dropsTheCollectionOfAFailedJobBeforeItEnds() {
+    instance.ddl(CoordinatorFixture.newCollection("source"));
+    long job = instance.ddl(restoreInParts(/* count= */ 1)).jobId();
+    instance.ddl(CoordinatorFixture.rename("copy", "renamed"));
+    instance.ddl(CoordinatorFixture.newCollection("copy"));
+    instance.ddl(CoordinatorFixture.alias("renamed", "alias"));
+    instance.coordinator.close();
+    // The job fails because its segment has used up its attempts.
+    String attempts = "import/begun/" + FencedStore.idInKey(job) + "/00000";
+    fixture.backingStore.txn(Txn.put(attempts, "{\"index\":0,\"times\":9}".getBytes(UTF_8))).join();
+
+    instance = fixture.start();
+    instance.threads.advance(MINUTE);
+    assertThat(status(job).phase().lacksRows()).as("while it has an alias").isTrue();
+    instance.ddl(new DdlRequest.DropAlias(CoordinatorFixture.DB, "alias"));
+    instance.coordinator.close();
+    instance = fixture.start();
+    instance.threads.advance(MINUTE);
+
+    assertThat(instance.find(CoordinatorFixture.DB, "renamed")).isNull();
+    assertThat(instance.find(CoordinatorFixture.DB, "copy")).isNotNull();
+    assertThat(status(job).phase()).isEqualTo(ImportPhase.FAILED);
+    assertThat(status(job).reason()).contains("parts/0 was abandoned");
+    assertThat(fixture.objects.list(directory)).isEmpty();
+  }
+
+  @Test
+  void rejectsMorePartsThanTheMetadataLimitAllows() {
+    instance.coordinator.close();
+    Coordinator.Options defaults = fixture.options;
+    fixture.options =
+        new Coordinator.Options(
+            defaults.segments(),
+            defaults.loads(),
+            defaults.imports(),
+            defaults.replication(),
+            /* maxMetadataBytes= */ 4 << 20);
+    instance = fixture.start();
+    instance.ddl(CoordinatorFixture.newCollection("source"));
+
+    assertThat(instance.expectFailure(restoreInParts(/* count= */ 2000)).code())
+        .isEqualTo(ErrorCode.MEMORY_LIMIT_EXCEEDED);
+  }
+
+  @Test
+  void rejectsRestoresThatAnEarlierBuildWouldMisread() {
+    instance.ddl(CoordinatorFixture.newCollection("source"));
+    DdlRequest inParts = restoreInParts(/* count= */ 1);
+    instance.coordinator.close();
+    fixture.version =
+        new ClusterVersionStore() {
+          @Override
+          public int current() {
+            return ClusterVersion.INITIAL;
+          }
+        };
+    instance = fixture.start();
+
+    assertThat(instance.expectFailure(inParts)).hasMessageContaining("elanus upgrade");
+    for (ReplicationRequest begin :
+        List.of(
+            new BeginStaging(ClusterVersion.INITIAL),
+            new BeginRestore(new HybridTs(1), ClusterVersion.INITIAL, /* idCount= */ 0))) {
+      assertThatThrownBy(() -> call(begin)).hasMessageContaining("elanus upgrade");
+    }
+  }
+
+  private DdlRequest restoreInParts(int count) {
+    var contents =
+        new SnapshotMeta.Contents(
+            new HybridTs(1), List.of(), List.of(), new SnapshotMeta.Parts("", count));
+    String uri = directory + "snapshot.json";
+    fixture.objects.put(uri, SnapshotDirectory.manifestOf(snapshot().withContents(contents)));
+    return new DdlRequest.RestoreExternalSnapshot(uri, CoordinatorFixture.DB, "copy");
+  }
+
+  private ImportStatus status(long job) {
+    FindImports request = new FindImports(job, /* collectionId= */ null);
+    return instance
+        .threads
+        .await(instance.coordinator.catalog().restores(CONTEXT, request))
+        .restores()
+        .getFirst()
+        .job();
   }
 
   private SnapshotMeta snapshot() {

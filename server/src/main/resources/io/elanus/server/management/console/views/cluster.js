@@ -24,7 +24,8 @@ const Processes = ({nodes}) => html`<${PagedTable} rows=${nodes} empty="No proce
   ['Version', ({resources}) => resources.version, 'key'],
 ]} />`;
 
-const Replication = ({id, source, silenceMs, links}) => html`
+const Replication = ({id, source, restoring, silenceMs, links}) => restoring ? html`
+  <p>Cluster <strong>${id}</strong> is read-only until <code>elanus restore</code> has completed.</p>` : html`
   <p>
     Cluster <strong>${id}</strong> is
     ${source ? html` a secondary of <strong>${source}</strong>, from which it last heard ${duration(silenceMs)} ago.` : ' a primary.'}
