@@ -21,6 +21,9 @@ public final class SnapshotDirectory {
   private static final String MANIFEST = "/" + ObjectKeys.SNAPSHOT_MANIFEST;
   private static final int VERSION = 1;
 
+  /// A reader of version 1 would ignore the parts and restore no rows.
+  private static final int VERSION_IN_PARTS = 2;
+
   /// A manifest is read into memory. That of a snapshot which can be restored is far smaller.
   private static final int MAX_MANIFEST_BYTES = 2 << 20;
 
@@ -73,7 +76,8 @@ public final class SnapshotDirectory {
 
   /// Returns the manifest of a directory that has the files of `snapshot` under their own paths.
   public static byte[] manifestOf(SnapshotMeta snapshot) {
-    return WireJson.write(new Manifest(VERSION, snapshot));
+    int version = snapshot.contents().parts() == null ? VERSION : VERSION_IN_PARTS;
+    return WireJson.write(new Manifest(version, snapshot));
   }
 
   String uri() {
@@ -124,14 +128,14 @@ public final class SnapshotDirectory {
           ? DbException.withFields(ErrorCode.SNAPSHOT_NOT_FOUND, "snapshot", uri()).causedBy(e)
           : e;
     }
-    if (manifest.version() != VERSION) {
+    if (manifest.version() != VERSION && manifest.version() != VERSION_IN_PARTS) {
       throw DbException.withMessagePrefix(
           ErrorCode.OPERATION_UNSUPPORTED,
           uri()
               + " has version "
               + manifest.version()
-              + ", but this server supports version "
-              + VERSION);
+              + ", but this server supports versions up to "
+              + VERSION_IN_PARTS);
     }
     return manifest.snapshot().relocate(path -> root + "/" + path);
   }
