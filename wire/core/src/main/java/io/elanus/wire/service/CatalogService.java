@@ -215,7 +215,8 @@ public interface CatalogService {
   /// @param clusterVersion the [io.elanus.wire.meta.ClusterVersion], whose raise invalidates no
   ///   cache
   /// @param awaitsRestore whether writes must wait for a restore, because they would neither see
-  ///   nor replace its rows; its end invalidates no cache
+  ///   nor replace its rows, or because its failure drops the collection; its end invalidates no
+  ///   cache
   record CollectionView(
       CollectionMeta meta,
       List<String> aliases,
@@ -232,8 +233,7 @@ public interface CatalogService {
     public CollectionView requireRestored() {
       if (awaitsRestore) {
         throw DbException.withMessageSuffix(
-            ErrorCode.COLLECTION_NOT_FULLY_LOADED,
-            "it is being restored, and has unique keys or a version field; write after the restore");
+            ErrorCode.COLLECTION_NOT_FULLY_LOADED, "it is being restored; write after the restore");
       }
       return this;
     }

@@ -27,26 +27,26 @@ import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.sparse.TermStatistics;
 import io.elanus.engine.segment.SearchSpec;
 import io.elanus.engine.segment.Segment;
+import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.engine.segment.Selection;
 import io.elanus.engine.segment.format.SegmentWriter;
 import io.elanus.engine.segment.growing.GrowingSegment;
 import io.elanus.engine.segment.sealed.SealedSegment;
+import io.elanus.engine.storage.object.LocalObjectStore;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.engine.text.analyzer.TermId;
 import io.elanus.engine.text.function.TextFunctions;
-import io.elanus.engine.segment.SegmentFilter;
-import io.elanus.engine.storage.object.LocalObjectStore;
 import java.io.IOException;
+import java.lang.foreign.ValueLayout;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import org.junit.jupiter.api.io.TempDir;
-import java.lang.foreign.ValueLayout;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /// Tests reading function outputs from segments that predate the function.
 ///

@@ -208,7 +208,9 @@ final class CatalogServiceImpl implements CatalogService {
         runner.budget().segmentDenial(meta.id()),
         fence.get(),
         versions.stored().current(),
-        importCoord.lacksRestoredRows(meta.id()) && WritePolicy.of(meta).spansPartitions());
+        importCoord.mayBeDropped(meta.id())
+            || (importCoord.lacksRestoredRows(meta.id())
+                && WritePolicy.of(meta).spansPartitions()));
   }
 
   @Override

@@ -108,6 +108,10 @@ final class ImportDdl {
               + WritePolicy.ON_CONFLICT
               + "; insert the rows, for example with 'elanus import', or set the property to allow during the job");
     }
+    if (imports.mayBeDropped(meta.id())) {
+      throw DbException.withMessagePrefix(
+          ErrorCode.IMPORT_FAILED, "the collection is being restored; import after the restore");
+    }
     imports.admission().checkRoomForJob(meta.id());
     disk.problem()
         .ifPresent(shortage -> {

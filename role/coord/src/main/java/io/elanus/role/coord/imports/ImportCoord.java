@@ -39,6 +39,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -96,6 +97,9 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
 
   /// The phases of the unfinished restores, by target.
   private final Map<CollectionId, Supplier<ImportPhase>> restorePhases = new ConcurrentHashMap<>();
+
+  /// The targets of the unfinished restores from a backup.
+  private final Set<CollectionId> backupTargets = ConcurrentHashMap.newKeySet();
 
   private volatile @Nullable ImportLog outcomes;
   private volatile @Nullable BiFunction<CallContext, CollectionMeta, CompletableFuture<?>>
@@ -206,6 +210,9 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     if (source != null) {
       restorePhases.put(run.collection(), () -> run.job().phase());
     }
+    if (job.parts() != null) {
+      backupTargets.add(run.collection());
+    }
     Long restoring = source != null && source.exported() == null ? source.snapshotId() : null;
     published.put(job.id(), new Published(/* finished= */ false, /* decided= */ false, restoring));
     return run;
@@ -292,6 +299,9 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
                 /* deadlineMs= */ 0),
             source,
             isSecondary());
+    if (job.parts() != null && !published.containsKey(job.id())) {
+      backupTargets.add(collection.id()); // The collection becomes visible before the job runs.
+    }
     putIfNew(job, txn);
     return () -> onJobPersisted(job);
   }
@@ -307,6 +317,12 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   public boolean lacksRestoredRows(CollectionId collection) {
     Supplier<ImportPhase> phase = restorePhases.get(collection);
     return phase != null && phase.get().lacksRows();
+  }
+
+  /// Returns whether the restore of a collection can still fail and drop it. Until then it must not
+  /// accept rows, which would be lost.
+  public boolean mayBeDropped(CollectionId collection) {
+    return backupTargets.contains(collection) && lacksRestoredRows(collection);
   }
 
   @Override
@@ -438,6 +454,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
       run.close();
       if (run.job().source() != null) {
         restorePhases.remove(run.collection());
+        backupTargets.remove(run.collection());
       }
     }
   }

@@ -8,7 +8,8 @@ import java.time.Duration;
 /// Settings of index building, compaction, garbage collection and the scrub.
 public record DataCoordConfig(
     Indexing indexing, Compaction compaction, GarbageCollection gc, Scrub scrub) {
-  public static final DataCoordConfig DEFAULT = ConfigBinder.bind(DataCoordConfig.class, Settings.EMPTY);
+  public static final DataCoordConfig DEFAULT =
+      ConfigBinder.bind(DataCoordConfig.class, Settings.EMPTY);
 
   /// Settings of index builds.
   public record Indexing(

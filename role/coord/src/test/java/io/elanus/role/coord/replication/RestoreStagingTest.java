@@ -23,6 +23,7 @@ import io.elanus.wire.meta.ImportPhase;
 import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.meta.SnapshotMeta;
+import io.elanus.wire.service.CatalogService.FindCollection;
 import io.elanus.wire.service.CatalogService.FindImports;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.ReplicationRequest;
@@ -34,6 +35,7 @@ import io.elanus.wire.service.ReplicationResponse;
 import io.elanus.wire.service.ReplicationResponse.AllocatedIds;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /// Tests the restore of an uploaded collection, and that the upload is kept only while it is
@@ -102,6 +104,7 @@ class RestoreStagingTest {
     instance.ddl(CoordinatorFixture.rename("copy", "renamed"));
     instance.ddl(CoordinatorFixture.newCollection("copy"));
     instance.ddl(CoordinatorFixture.alias("renamed", "alias"));
+    assertRejectsRows("renamed");
     instance.coordinator.close();
     // The job fails because its segment has used up its attempts.
     String attempts = "import/begun/" + FencedStore.idInKey(job) + "/00000";
@@ -110,6 +113,7 @@ class RestoreStagingTest {
     instance = fixture.start();
     instance.threads.advance(MINUTE);
     assertThat(status(job).phase().lacksRows()).as("while it has an alias").isTrue();
+    assertRejectsRows("renamed");
     instance.ddl(new DdlRequest.DropAlias(CoordinatorFixture.DB, "alias"));
     instance.coordinator.close();
     instance = fixture.start();
@@ -170,6 +174,17 @@ class RestoreStagingTest {
     String uri = directory + "snapshot.json";
     fixture.objects.put(uri, SnapshotDirectory.manifestOf(snapshot().withContents(contents)));
     return new DdlRequest.RestoreExternalSnapshot(uri, CoordinatorFixture.DB, "copy");
+  }
+
+  private void assertRejectsRows(String name) {
+    FindCollection find = FindCollection.byName(CoordinatorFixture.DB, name);
+    var view = instance.threads.await(instance.coordinator.catalog().collection(CONTEXT, find));
+    assertThat(view.awaitsRestore()).isTrue();
+    var files = List.of(List.of("rows.json"));
+    assertThat(
+            instance.expectFailure(
+                new DdlRequest.Import(CoordinatorFixture.DB, name, "", files, Map.of())))
+        .hasMessageContaining("being restored");
   }
 
   private ImportStatus status(long job) {
