@@ -29,8 +29,9 @@ enum Scenario {
   LATE_APPEND(5),
   /// The metadata writes of a broadcast arrive after their coordinator has been deposed.
   DEPOSED_COORDINATOR(15),
-  /// Like [#DEPOSED_COORDINATOR], with clients that run only DDL.
-  DEPOSED_COORDINATOR_AMID_DDL(9),
+  /// Like [#DEPOSED_COORDINATOR], with clients that run only DDL. Each delayed broadcast creates a
+  /// collection, which would reappear after its drop if a later coordinator ran it again.
+  DEPOSED_COORDINATOR_AMID_DDL(13),
   /// Every lease expires, and every process must rejoin.
   METADATA_OUTAGE(15),
   /// Each process is stopped gracefully in turn. No operation may fail or be held up for long.

@@ -16,6 +16,7 @@ import io.elanus.server.config.NodeSettings;
 import io.elanus.server.node.ClusterProcess;
 import io.elanus.server.node.Host;
 import io.elanus.server.node.OpenStorageBackends;
+import io.elanus.wire.message.MessageType;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,6 +26,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// A simulated cluster with one role per process over shared in-memory stores. A process that stops
@@ -433,17 +435,19 @@ final class SimCluster implements Deployment {
     scheduler.after(duration.toNanos(), network::heal);
   }
 
-  /// Deposes the active coordinator `rounds` times, each time during a broadcast, by delaying its
-  /// metadata writes until its successor has started.
-  void deposeCoordinators(int rounds) {
+  /// Deposes the active coordinator `rounds` times, each time during a matching broadcast, by
+  /// delaying its metadata writes until its successor has started.
+  void deposeCoordinators(int rounds, Predicate<MessageType> matches) {
     if (rounds == 0) {
       return;
     }
     Duration delay = TTL.multipliedBy(2);
-    network.onNextBroadcast(leader -> {
-      network.delayStoreRequests(leader.name(), delay);
-      scheduler.after(delay.toNanos(), () -> deposeCoordinators(rounds - 1));
-    });
+    network.onNextBroadcast(
+        matches,
+        leader -> {
+          network.delayStoreRequests(leader.name(), delay);
+          scheduler.after(delay.toNanos(), () -> deposeCoordinators(rounds - 1, matches));
+        });
   }
 
   private void partitionFromMetaStore(Rng faults) {

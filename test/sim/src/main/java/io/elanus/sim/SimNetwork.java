@@ -8,6 +8,7 @@ import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.server.cluster.Connector;
 import io.elanus.server.cluster.Session.Member;
 import io.elanus.wire.message.BroadcastHeader;
+import io.elanus.wire.message.MessageType;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.Done;
@@ -51,6 +52,7 @@ final class SimNetwork {
   private final Map<String, Long> delayedUntilNanos = new TreeMap<>();
   private final Set<Long> sentBroadcasts = new TreeSet<>();
   private @Nullable Consumer<SimMachine> broadcastAction;
+  private Predicate<MessageType> isAwaitedBroadcast = _ -> true;
   private @Nullable Consumer<String> appendAction;
   private boolean slow;
   private boolean storesAreReliable;
@@ -122,8 +124,9 @@ final class SimNetwork {
     delayedUntilNanos.put(machine, scheduler.nowNanos() + duration.toNanos());
   }
 
-  /// Passes the sender of the next broadcast append to `action`, once that call is on its way.
-  void onNextBroadcast(Consumer<SimMachine> action) {
+  /// Passes the sender of the next matching broadcast to `action`, once its append is on its way.
+  void onNextBroadcast(Predicate<MessageType> matches, Consumer<SimMachine> action) {
+    isAwaitedBroadcast = matches;
     broadcastAction = action;
   }
 
@@ -140,10 +143,10 @@ final class SimNetwork {
     }
   }
 
-  private void onBroadcastSent(SimMachine from, BroadcastHeader header) {
+  private void onBroadcastSent(SimMachine from, BroadcastHeader header, MessageType type) {
     sentBroadcasts.add(header.id().value());
     Consumer<SimMachine> action = broadcastAction;
-    if (action != null) {
+    if (action != null && isAwaitedBroadcast.test(type)) {
       broadcastAction = null;
       scheduler.after(0, () -> action.accept(from));
     }
@@ -271,7 +274,7 @@ final class SimNetwork {
       if (arguments[1] instanceof AppendRequest append) {
         BroadcastHeader header = append.messages().getFirst().header().broadcast();
         if (header != null) {
-          onBroadcastSent(from, header);
+          onBroadcastSent(from, header, append.messages().getFirst().type());
         } else {
           onAppendSent(to);
         }

@@ -2,6 +2,7 @@ package io.elanus.sim;
 
 import io.elanus.base.random.Rng;
 import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.ReplicationConnector;
@@ -220,8 +221,10 @@ public final class Simulation {
       case ISOLATED_PROXY -> cluster().isolateProxy();
       case DEPOSED_OWNER -> cluster().deposeOwnerWithAppendsInFlight();
       case LATE_APPEND -> afterMs(300, cluster()::delayNextAppendPastFailover);
-      case DEPOSED_COORDINATOR, DEPOSED_COORDINATOR_AMID_DDL ->
-          afterMs(1_000, () -> cluster().deposeCoordinators(3));
+      case DEPOSED_COORDINATOR -> afterMs(1_000, () -> cluster().deposeCoordinators(3, _ -> true));
+      case DEPOSED_COORDINATOR_AMID_DDL ->
+          afterMs(
+              1_000, () -> cluster().deposeCoordinators(3, MessageType.CREATE_COLLECTION::equals));
       case METADATA_OUTAGE ->
           afterMs(3_000, () -> cluster().interruptMetaStore(SimCluster.TTL.multipliedBy(3)));
       case STEADY_LOAD,

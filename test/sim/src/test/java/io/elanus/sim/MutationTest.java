@@ -20,8 +20,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// Checks that every [Mutation] is detected by its checker, and that the same scenario and seed
 /// pass all checkers without it.
 class MutationTest {
-  /// A scenario exposes its mutations on most seeds, so the first one usually suffices.
-  private static final long MAX_SEEDS = 12;
+  /// The first seed usually suffices. The rarest mutations show on a third of the seeds, which this
+  /// many miss about once in a million runs.
+  private static final long MAX_SEEDS = 32;
 
   /// Matches the rule and mutation columns of the specification's table.
   private static final Pattern ROW =
