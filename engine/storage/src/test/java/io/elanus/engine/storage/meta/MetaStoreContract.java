@@ -345,7 +345,7 @@ public abstract class MetaStoreContract {
     put("w/old", "1");
     RecordingListener listener = new RecordingListener();
     put("w/old", "2");
-    Watch watch = watch("w/", listener);
+    Watch _ = watch("w/", listener);
 
     put("w/b", "1");
     put("x", "1");
