@@ -68,6 +68,7 @@ class BlockCacheModelTest {
   private final LongAdder validReads = new LongAdder();
   private final LongAdder rejectedReads = new LongAdder();
   private long evictedBytes;
+  private volatile boolean isTruncated;
   private Mutation mutation = Mutation.NONE;
 
   @AfterEach
@@ -102,6 +103,7 @@ class BlockCacheModelTest {
     String version = Long.toString(rng.nextLong());
     var config = new BlockCacheConfig("", LIMIT_BYTES, Duration.ofMinutes(1), true, Duration.ZERO);
     for (int start = 0; start < STARTS; start++) {
+      isTruncated = false;
       try (BlockCache cache =
           BlockCache.open(store, version, directory.resolve("c"), config, threads)) {
         readConcurrently(cache, rng);
@@ -143,6 +145,7 @@ class BlockCacheModelTest {
       if (!files.isEmpty()) {
         Path path = files.get(rng.nextInt(files.size()));
         try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
+          isTruncated = true;
           file.setLength(Seeds.oneIn(rng, 3) ? 0 : rng.nextInt(OBJECT_BYTES));
         }
       }
@@ -205,6 +208,11 @@ class BlockCacheModelTest {
           assertThat(failure).isEmpty();
           validReads.increment();
         }
+      } catch (InternalError e) {
+        // An access beyond the end of a file fails the read, as in a QueryNode. The count of faults
+        // can be unchanged: the kernel may still be unmapping the file, and the JVM raises it late.
+        assertThat(isTruncated).as("%s: %s", WRONG_BYTES, e).isTrue();
+        rejectedReads.increment();
       } finally {
         running.remove(Thread.currentThread());
         ended.complete(true);
@@ -213,28 +221,24 @@ class BlockCacheModelTest {
 
     /// Returns what went wrong, or an empty string.
     private String attempt(Rng rng) {
-      try {
-        if (mutation == Mutation.RETAINED_PAGES_ARE_NOT_RESTORED) {
-          session.repair();
-        } else {
-          session.restore();
-        }
-        List<Range> readable = new ArrayList<>(List.of(held));
-        for (int step = 0; step < 4; step++) {
-          if (!step(rng, readable)) {
-            return WRONG_BYTES + " in a borrowed range";
-          }
-          disturb(rng);
-          for (Range range : readable) {
-            if (!matches(range)) {
-              return "%s in %s; held %s, retained %s".formatted(WRONG_BYTES, range, held, retained);
-            }
-          }
-        }
-        return "";
-      } catch (InternalError e) {
-        return WRONG_BYTES + ": " + e; // An access beyond the end of a truncated file.
+      if (mutation == Mutation.RETAINED_PAGES_ARE_NOT_RESTORED) {
+        session.repair();
+      } else {
+        session.restore();
       }
+      List<Range> readable = new ArrayList<>(List.of(held));
+      for (int step = 0; step < 4; step++) {
+        if (!step(rng, readable)) {
+          return WRONG_BYTES + " in a borrowed range";
+        }
+        disturb(rng);
+        for (Range range : readable) {
+          if (!matches(range)) {
+            return "%s in %s; held %s, retained %s".formatted(WRONG_BYTES, range, held, retained);
+          }
+        }
+      }
+      return "";
     }
 
     /// Adds the ranges that it loads for the rest of the read to `readable`. Returns false if
