@@ -20,11 +20,14 @@ import io.elanus.wire.proto.milvus.UpsertRequest;
 import io.elanus.wire.proto.newer.SearchRequestPart;
 import io.elanus.wire.proto.schema.CollectionSchema;
 import io.elanus.wire.proto.schema.FieldSchema;
+import io.elanus.wire.proto.schema.TemplateArrayValue;
 import io.elanus.wire.proto.schema.VectorField;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Estimates the heap size of a parsed request by scanning its serialized form. The wire size is
@@ -89,12 +92,22 @@ final class RequestHeapEstimator {
           field(GetMetricsRequest.getDescriptor(), "request"),
           field(DummyRequest.getDescriptor(), "request_type"));
 
+  /// The lists of a filter template, each of whose elements is converted to an object.
+  private static final Set<FieldDescriptor> TEMPLATE_LISTS =
+      Stream.of("bool_data", "long_data", "double_data", "string_data", "json_data")
+          .map(name -> field(TemplateArrayValue.getDescriptor(), name))
+          .collect(Collectors.toUnmodifiableSet());
+
+  /// Such a list and its converted form take this many times the heap of the list.
+  private static final int TEMPLATE_COPIES = 2;
+
   private final byte[] request;
   private final RequestStrings strings = new RequestStrings();
 
   /// Whether `BulkMarshaller` leaves the float vectors in the request instead of parsing them.
   private boolean extractsFloats;
 
+  private boolean isInTemplateList;
   private long bytes;
   private long floatVectorBytes;
 
@@ -225,7 +238,14 @@ final class RequestHeapEstimator {
     int length = in.readRawVarint32();
     if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
       int outerLimit = in.pushLimit(length);
+      long before = bytes;
+      boolean isTemplateList = TEMPLATE_LISTS.contains(field);
+      isInTemplateList |= isTemplateList;
       add(in, offset, field, field.getMessageType(), depth + 1);
+      if (isTemplateList) {
+        isInTemplateList = false;
+        bytes += (TEMPLATE_COPIES - 1) * (bytes - before);
+      }
       in.checkLastTagWas(0);
       in.popLimit(outerLimit);
       return;
@@ -248,7 +268,8 @@ final class RequestHeapEstimator {
       strings.add(field, length);
       addWideCharacters(start, length);
     }
-    if (JSON_STRINGS.contains(field)) {
+    if (JSON_STRINGS.contains(field)
+        || (isInTemplateList && field.getJavaType() == FieldDescriptor.JavaType.BYTE_STRING)) {
       bytes += JsonHeapEstimator.estimateBytes(request, start, length);
     }
   }

@@ -22,8 +22,11 @@ import io.elanus.wire.proto.milvus.UpdateReplicateConfigurationRequest;
 import io.elanus.wire.proto.newer.MetricAggSpec;
 import io.elanus.wire.proto.newer.SearchAggregationSpec;
 import io.elanus.wire.proto.newer.SearchRequestPart;
+import io.elanus.wire.proto.schema.TemplateArrayValue;
+import io.elanus.wire.proto.schema.TemplateValue;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -256,6 +259,21 @@ class AllocationFuzzIT {
     search.addAllSubReqs(Collections.nCopies(600_000, SubSearchRequest.getDefaultInstance()));
 
     assertThat(succeeds(search.build())).isFalse();
+  }
+
+  @Test
+  void reservesTheConvertedValuesOfTemplates() {
+    int count = 4_000_000;
+    TemplateArrayValue.Builder numbers = TemplateArrayValue.newBuilder();
+    numbers.getLongDataBuilder().addAllData(Collections.nCopies(count, 1L));
+    TemplateArrayValue.Builder json = TemplateArrayValue.newBuilder();
+    json.getJsonDataBuilder().addData(ByteString.copyFromUtf8("[" + "1,".repeat(count / 2) + "1]"));
+
+    for (TemplateArrayValue.Builder list : List.of(numbers, json)) {
+      TemplateValue value = TemplateValue.newBuilder().setArrayVal(list).build();
+      QueryRequest.Builder query = query("graphs", "n in {list} and n in {missing}").toBuilder();
+      assertThat(succeeds(query.putExprTemplateValues("list", value).build())).isFalse();
+    }
   }
 
   @Test
