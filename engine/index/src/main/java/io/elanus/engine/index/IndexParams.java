@@ -110,10 +110,17 @@ public final class IndexParams {
       }
       SparseParams sparse = SparseFamily.parseSearch(metric, params);
       return new SearchParams(
-          ef, nprobe, radius, rangeFilter, refineK, sparse, MinHashParams.DEFAULT);
+          ef, nprobe, radius, rangeFilter, refineK, sparse, MinHashParams.DEFAULT).withEffort(parseEffort(params));
     } catch (InvalidParamException e) {
       throw e.toSearchError();
     }
+  }
+
+  /// Returns the [SearchParams#effort] for the recall target, which the proxy has validated.
+  private static float parseEffort(Map<String, String> params) throws InvalidParamException {
+    float recall = IndexParamParser.searchFloat(params, "elanus.search.recall");
+    float factor = IndexParamParser.searchFloat(params, "elanus.search.effort");
+    return (Float.isNaN(recall) ? 1 : 0.03f / (1 - recall)) * (Float.isNaN(factor) ? 1 : factor);
   }
 
   /// Returns the multiple of `k` neighbors to retrieve per vector of a MAX_SIM query, or 0 if it is

@@ -18,6 +18,8 @@ import io.elanus.base.schema.MetricType;
 ///   multiple of `k` neighbors to retrieve per query vector, or 0 to choose adaptively.
 /// @param reproducible whether a scan must compute bit-identical scores in every process
 /// @param pageSize the number of hits that remain after the client's offset, or 0 without one
+/// @param effort AUTOINDEX: the factor by which the search misses fewer hits than at the default
+///   recall; infinite to scan all codes
 public record SearchParams(
     int ef,
     int nprobe,
@@ -27,7 +29,8 @@ public record SearchParams(
     SparseParams sparse,
     MinHashParams minHash,
     boolean reproducible,
-    int pageSize) {
+    int pageSize,
+    float effort) {
   /// A top-k search with the index's defaults.
   public static final SearchParams DEFAULT =
       new SearchParams(/* ef= */ 0, /* nprobe= */ 0, Float.NaN, Float.NaN);
@@ -49,7 +52,8 @@ public record SearchParams(
         sparse,
         minHash,
         /* reproducible= */ false,
-        /* pageSize= */ 0);
+        /* pageSize= */ 0,
+        /* effort= */ 1);
   }
 
   /// Creates parameters for dense vectors, without refinement.
@@ -59,17 +63,17 @@ public record SearchParams(
 
   public SearchParams withRange(float newRadius, float newRangeFilter) {
     return new SearchParams(
-        ef, nprobe, newRadius, newRangeFilter, refineK, sparse, minHash, reproducible, pageSize);
+        ef, nprobe, newRadius, newRangeFilter, refineK, sparse, minHash, reproducible, pageSize, effort);
   }
 
   public SearchParams withEf(int newEf) {
     return new SearchParams(
-        newEf, nprobe, radius, rangeFilter, refineK, sparse, minHash, reproducible, pageSize);
+        newEf, nprobe, radius, rangeFilter, refineK, sparse, minHash, reproducible, pageSize, effort);
   }
 
   public SearchParams withRefineK(float newRefineK) {
     return new SearchParams(
-        ef, nprobe, radius, rangeFilter, newRefineK, sparse, minHash, reproducible, pageSize);
+        ef, nprobe, radius, rangeFilter, newRefineK, sparse, minHash, reproducible, pageSize, effort);
   }
 
   public SearchParams withReproducibleScores() {
@@ -82,12 +86,18 @@ public record SearchParams(
         sparse,
         minHash,
         /* reproducible= */ true,
-        pageSize);
+        pageSize,
+        effort);
   }
 
   public SearchParams withPageSize(int newPageSize) {
     return new SearchParams(
-        ef, nprobe, radius, rangeFilter, refineK, sparse, minHash, reproducible, newPageSize);
+        ef, nprobe, radius, rangeFilter, refineK, sparse, minHash, reproducible, newPageSize, effort);
+  }
+
+  public SearchParams withEffort(float newEffort) {
+    return new SearchParams(
+        ef, nprobe, radius, rangeFilter, refineK, sparse, minHash, reproducible, pageSize, newEffort);
   }
 
   public boolean isRange() {

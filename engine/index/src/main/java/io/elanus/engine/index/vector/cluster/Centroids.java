@@ -28,6 +28,9 @@ import java.util.Objects;
 /// | 3 | float32 | [RaBitQEncoder#dotCenter] of the centroid |
 /// | 4 | float32 | the *radius*: the root mean square distance of the rows from the centroid |
 ///
+/// The *parents* of an index have the same form, except that their extent is a range of lists
+/// instead of groups.
+///
 /// Immutable once the builder has filled it.
 final class Centroids {
   private static final int ENTRY_VALUES = 5;
@@ -100,6 +103,14 @@ final class Centroids {
     set(list, SCALE, scale);
     set(list, SQUARED_NORM, ArrayKernels.BEST.dot(point, point, point.length));
     set(list, DOT_CENTER, encoder.dotCenter(point));
+  }
+
+  /// Stores the rounded centroid in `point`.
+  void copyPoint(int list, float[] point) {
+    float scale = get(list, SCALE);
+    for (int i = 0; i < point.length; i++) {
+      point[i] = points.get(ValueLayout.JAVA_BYTE, (long) list * point.length + i) * scale;
+    }
   }
 
   void setEndGroup(int list, int endGroup) {

@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector.cluster;
 
+import java.lang.foreign.MemorySegment;
 import io.elanus.base.memory.IntArray;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.VectorIndex;
@@ -12,7 +13,8 @@ import io.elanus.engine.index.vector.spi.IndexFileReader;
 import io.elanus.engine.index.vector.spi.IndexFileWriter;
 
 /// Stores a [ClusteredIndex] as kind 13. The header parameters are the numbers of lists and of
-/// groups, and the index type: 0 for AUTOINDEX and 1 for IVF_RABITQ.
+/// groups, the index type (0 for AUTOINDEX and 1 for IVF_RABITQ), and the number of parents. Builds
+/// that predate parents ignore them, and score all centroids.
 ///
 /// | section | content |
 /// | --- | --- |
@@ -21,6 +23,7 @@ import io.elanus.engine.index.vector.spi.IndexFileWriter;
 /// | 64, 65 | the points and the table of the [Centroids] |
 /// | 66 | the row at each position, as int32 |
 /// | 67 | the position of each row, as int32 |
+/// | 68, 69 | the points and the table of the parents, if there are any |
 ///
 /// The norms and the outliers are stored by [DenseSections].
 final class ClusteredCodec implements IndexCodec {
@@ -29,6 +32,7 @@ final class ClusteredCodec implements IndexCodec {
   private static final int PARAM_LISTS = 0;
   private static final int PARAM_GROUPS = 1;
   private static final int PARAM_TYPE = 2;
+  private static final int PARAM_PARENTS = 3;
 
   private static final int SPACE = 60;
   private static final int CODES = 61;
@@ -36,6 +40,8 @@ final class ClusteredCodec implements IndexCodec {
   private static final int LISTS = 65;
   private static final int ROW_IDS = 66;
   private static final int POSITIONS = 67;
+  private static final int PARENT_CENTROIDS = 68;
+  private static final int PARENTS = 69;
 
   @Override
   public boolean reads(int kind) {
@@ -48,7 +54,7 @@ final class ClusteredCodec implements IndexCodec {
     Centroids centroids = index.centroids();
     int groups = index.rowIds().length() / RaBitQKernels.GROUP;
     int type = index.type() == IndexType.AUTOINDEX ? 0 : 1;
-    IndexFileWriter file = new IndexFileWriter(index, KIND, centroids.count(), groups, type);
+    IndexFileWriter file = new IndexFileWriter(index, KIND, centroids.count(), groups, type, index.parents().count());
     DenseSections.writeRows(index.vectorRows(), file);
     file.addSection(SPACE, index.space().toStored());
     file.addSection(CENTROIDS, centroids.points());
@@ -56,6 +62,10 @@ final class ClusteredCodec implements IndexCodec {
     file.addPagedSection(CODES, index.codes());
     file.addSection(ROW_IDS, index.rowIds().memory());
     file.addSection(POSITIONS, index.positions().memory());
+    if (index.parents().count() > 0) {
+      file.addSection(PARENT_CENTROIDS, index.parents().points());
+      file.addSection(PARENTS, index.parents().storedTable());
+    }
     return file;
   }
 
@@ -68,18 +78,25 @@ final class ClusteredCodec implements IndexCodec {
     int dim = rows.dim();
     RaBitQSpace space =
         RaBitQSpace.fromStored(file.section(SPACE, RaBitQSpace.storedBytes(dim)), dim);
-    long lists = file.param(PARAM_LISTS);
     long groups = file.param(PARAM_GROUPS);
     return new ClusteredIndex(
         file.param(PARAM_TYPE) == 0 ? IndexType.AUTOINDEX : IndexType.IVF_RABITQ,
         rows,
         space,
-        Centroids.open(
-            file.section(CENTROIDS, lists * space.dim()),
-            file.section(LISTS, lists * Centroids.ENTRY_BYTES),
-            space.dim()),
+        new ClusteredIndex.Levels(
+            readCentroids(file, PARAM_LISTS, CENTROIDS, LISTS, space.dim()),
+            readCentroids(file, PARAM_PARENTS, PARENT_CENTROIDS, PARENTS, space.dim())),
         file.pagedSection(CODES, groups * space.groupBytes()),
         new IntArray(file.section(ROW_IDS, groups * RaBitQKernels.GROUP * Integer.BYTES)),
         new IntArray(file.section(POSITIONS, (long) rows.count() * Integer.BYTES)));
+  }
+
+  private static Centroids readCentroids(
+      IndexFileReader file, int countParam, int points, int table, int dim) {
+    long count = file.param(countParam);
+    return count == 0
+        ? Centroids.open(MemorySegment.NULL, MemorySegment.NULL, dim)
+        : Centroids.open(
+            file.section(points, count * dim), file.section(table, count * Centroids.ENTRY_BYTES), dim);
   }
 }

@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector.cluster;
 
+import io.elanus.engine.index.vector.kernel.RaBitQKernels;
 import io.elanus.base.column.Column;
 import io.elanus.base.memory.IntArray;
 import io.elanus.base.memory.PagedMemory;
@@ -27,25 +28,42 @@ public final class ClusteredIndex implements DenseIndex {
   private final VectorRows rows;
   private final RaBitQSpace space;
   private final Centroids centroids;
+  private final Centroids parents;
   private final PagedMemory codes;
   private final IntArray rowIds;
   private final IntArray positions;
+
+  /// The number of rows in the lists before each one, and in all of them.
+  private final int[] rowsBefore;
+
+  /// The centroids of the lists, and those of their parents, of which small indexes have none.
+  record Levels(Centroids lists, Centroids parents) {}
 
   ClusteredIndex(
       IndexType type,
       VectorRows rows,
       RaBitQSpace space,
-      Centroids centroids,
+      Levels levels,
       PagedMemory codes,
       IntArray rowIds,
       IntArray positions) {
     this.type = type;
     this.rows = rows;
     this.space = space;
-    this.centroids = centroids;
+    this.centroids = levels.lists;
+    this.parents = levels.parents;
     this.codes = codes;
     this.rowIds = rowIds;
     this.positions = positions;
+    rowsBefore = new int[centroids.count() + 1];
+    for (int list = 0; list < centroids.count(); list++) {
+      int start = RaBitQKernels.GROUP * centroids.firstGroup(list);
+      int end = RaBitQKernels.GROUP * centroids.endGroup(list);
+      while (end > start && rowIds.get(end - 1) == NONE) {
+        end--;
+      }
+      rowsBefore[list + 1] = rowsBefore[list] + end - start;
+    }
   }
 
   @Override
@@ -66,6 +84,16 @@ public final class ClusteredIndex implements DenseIndex {
     return centroids;
   }
 
+  Centroids parents() {
+    return parents;
+  }
+
+  /// Returns the number of rows in the lists before each one, followed by their total. The caller
+  /// must not modify it.
+  int[] rowsBefore() {
+    return rowsBefore;
+  }
+
   PagedMemory codes() {
     return codes;
   }
@@ -83,6 +111,8 @@ public final class ClusteredIndex implements DenseIndex {
   @Override
   public long sizeBytes() {
     return centroids.sizeBytes()
+        + parents.sizeBytes()
+        + (long) Integer.BYTES * rowsBefore.length
         + codes.unverified().byteSize()
         + rowIds.memory().byteSize()
         + positions.memory().byteSize()

@@ -1,5 +1,7 @@
 package io.elanus.engine.index.vector.cluster;
 
+import java.util.function.Supplier;
+import io.elanus.base.schema.MetricType;
 import io.elanus.base.memory.IntArray;
 import io.elanus.base.memory.PagedMemory;
 import io.elanus.base.memory.Workspace;
@@ -21,6 +23,12 @@ final class ClusteredIndexBuilder {
 
   /// Keeps the padding of the last group of each list, and the centroids, small beside the codes.
   private static final int MIN_ROWS_PER_LIST = 128;
+
+  /// The size of the lists of a large segment. Halving it would spare a search a tenth of the codes,
+  /// and double the centroids.
+  private static final int ROWS_PER_LIST = Integer.getInteger("rpl", 256);
+
+  private static final int LISTS_PER_PARENT = Integer.getInteger("lpp", 40);
 
   private static final KMeans.Options TRAINING =
       new KMeans.Options(
@@ -51,41 +59,68 @@ final class ClusteredIndexBuilder {
   }
 
   private ClusteredIndex build(Workspace temporary) {
+    Clustering clustering = train(temporary);
+    Centroids centroids = Centroids.allocate(clustering.count(), space.dim(), context);
+    RaBitQEncoder encoder = new RaBitQEncoder(space, rows);
+    for (int list = 0; list < clustering.count(); list++) {
+      centroids.setPoint(list, clustering.centroids().apply(list), encoder);
+    }
+    Centroids parents = Centroids.allocate(clustering.parents().length, space.dim(), context);
+    ClusteredIndex index = layOut(new ClusteredIndex.Levels(centroids, parents), clustering.lists(), encoder);
+    encode(index, clustering.lists(), temporary);
+    describeParents(index, clustering, encoder);
+    return index;
+  }
+
+  /// Trains `nlist` lists, or else lists of [#ROWS_PER_LIST] rows. A small segment gets more, up to
+  /// the square root of its row count, which balances its centroids against the scanned codes.
+  private Clustering train(Workspace temporary) {
+    int ordinary = rows.count() - rows.outliers().count();
+    int count =
+        params.nlist() > 0
+            ? IvfIndex.effectiveNlist(params.nlist(), ordinary)
+            : Math.clamp(ordinary / MIN_ROWS_PER_LIST, 1, (int) Math.sqrt(ordinary));
+    int fineCount = ordinary / ROWS_PER_LIST;
+    boolean hasParents = params.nlist() == 0 && fineCount > count;
+    Supplier<KMeans.PointReader> readers = () -> new RaBitQEncoder(space, rows)::readPoint;
     KMeans means =
         new KMeans(
-            rows,
-            () -> new RaBitQEncoder(space, rows)::readPoint,
-            space.dim(),
-            listCount(),
-            context,
-            temporary);
+            rows, readers, space.dim(), hasParents ? fineCount / LISTS_PER_PARENT : count, context, temporary);
     float[][] points = means.train(TRAINING);
-    int count = points.length;
+    if (hasParents) {
+      return new ListTrainer(rows, readers, points, fineCount, context, temporary).train();
+    }
     IntArray lists = means.assign();
     for (int i = 0; i < rows.outliers().count(); i++) {
       lists.set(rows.outliers().rowAt(i), ClusteredIndex.NONE);
     }
-    Centroids centroids = Centroids.allocate(count, space.dim(), context);
-    RaBitQEncoder encoder = new RaBitQEncoder(space, rows);
-    for (int list = 0; list < count; list++) {
-      centroids.setPoint(list, points[list], encoder);
-    }
-    ClusteredIndex index = layOut(centroids, lists, encoder);
-    encode(index, points, lists, temporary);
-    return index;
+    return new Clustering(points.length, list -> points[list], lists, new float[0][], new int[0]);
   }
 
-  /// Returns `nlist`, or else the square root of the row count, which balances the centroids that a
-  /// search scores against the codes that it scans.
-  private int listCount() {
-    int ordinary = rows.count() - rows.outliers().count();
-    return params.nlist() > 0
-        ? IvfIndex.effectiveNlist(params.nlist(), ordinary)
-        : Math.clamp(ordinary / MIN_ROWS_PER_LIST, 1, (int) Math.sqrt(ordinary));
+  /// In the radius of a parent all children count equally, so that it covers small, distant ones.
+  private void describeParents(ClusteredIndex index, Clustering clustering, RaBitQEncoder encoder) {
+    Centroids parents = index.parents();
+    float[] child = new float[space.dim()];
+    for (int parent = 0; parent < parents.count(); parent++) {
+      float[] point = clustering.parents()[parent];
+      int count = clustering.childCounts()[parent];
+      parents.setPoint(parent, point, encoder);
+      parents.setEndGroup(parent, parents.firstGroup(parent) + count);
+      double sum = 0;
+      for (int list = parents.firstGroup(parent); list < parents.endGroup(parent); list++) {
+        index.centroids().copyPoint(list, child);
+        sum += Math.pow(index.centroids().radius(list), 2);
+        for (int i = 0; i < child.length; i++) {
+          sum += (double) (child[i] - point[i]) * (child[i] - point[i]);
+        }
+      }
+      parents.setRadius(parent, (float) Math.sqrt(sum / Math.max(1, count)));
+    }
   }
 
   /// Gives each row a position, with a counting sort by list. Each list starts with a new group.
-  private ClusteredIndex layOut(Centroids centroids, IntArray lists, RaBitQEncoder encoder) {
+  private ClusteredIndex layOut(ClusteredIndex.Levels levels, IntArray lists, RaBitQEncoder encoder) {
+    Centroids centroids = levels.lists();
     int[] next = sizesOf(lists, centroids.count());
     int groups = 0;
     for (int list = 0; list < next.length; list++) {
@@ -113,7 +148,7 @@ final class ClusteredIndexBuilder {
       }
     }
     return new ClusteredIndex(
-        params.type(), rows, space, centroids, PagedMemory.of(codes), rowIds, positions);
+        params.type(), rows, space, levels, PagedMemory.of(codes), rowIds, positions);
   }
 
   private static int[] sizesOf(IntArray lists, int count) {
@@ -127,7 +162,7 @@ final class ClusteredIndexBuilder {
   }
 
   /// Writes the codes and the radius of each list.
-  private void encode(ClusteredIndex index, float[][] points, IntArray lists, Workspace temporary) {
+  private void encode(ClusteredIndex index, IntArray lists, Workspace temporary) {
     MemorySegment codes = index.codes().unverified();
     // Float bits, kept per row so that the threads share no sums.
     IntArray squaredDistances = IntArray.allocate(temporary, rows.count());
@@ -137,23 +172,28 @@ final class ClusteredIndexBuilder {
         context,
         () -> {
           RaBitQEncoder encoder = new RaBitQEncoder(space, rows);
+          float[] centroid = new float[space.dim()];
           return row -> {
             int position = index.positions().get(row);
             if (position != ClusteredIndex.NONE) {
-              float squared = encoder.encode(row, points[lists.get(row)], codes, position);
+              index.centroids().copyPoint(lists.get(row), centroid);
+              float squared = encoder.encode(row, centroid, codes, position);
               squaredDistances.set(row, Float.floatToRawIntBits(squared));
             }
           };
         });
-    int[] sizes = sizesOf(lists, points.length);
-    double[] sums = new double[points.length];
+    // Under IP, the longest rows of a list are its hits, so they weigh more.
+    int power = rows.metric() == MetricType.IP ? Integer.getInteger("pw", 4) : 1;
+    int[] rowsBefore = index.rowsBefore();
+    double[] sums = new double[index.centroids().count()];
     for (int row = 0; row < rows.count(); row++) {
       if (lists.get(row) != ClusteredIndex.NONE) {
-        sums[lists.get(row)] += Float.intBitsToFloat(squaredDistances.get(row));
+        sums[lists.get(row)] += Math.pow(Float.intBitsToFloat(squaredDistances.get(row)), power);
       }
     }
-    for (int list = 0; list < points.length; list++) {
-      index.centroids().setRadius(list, (float) Math.sqrt(sums[list] / Math.max(1, sizes[list])));
+    for (int list = 0; list < sums.length; list++) {
+      double mean = sums[list] / Math.max(1, rowsBefore[list + 1] - rowsBefore[list]);
+      index.centroids().setRadius(list, (float) Math.pow(mean, 0.5 / power));
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector.cluster;
 
+import java.util.stream.IntStream;
 import io.elanus.base.column.Column;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.IndexType;
@@ -48,11 +49,36 @@ public final class ClusteredSearcher implements AutoCloseable {
   /// The narrowest margin if all rows are scanned. It loses fewer than one hit in a thousand.
   private static final float SMALL_MARGIN = 3;
 
-  /// The pages up to this one probe the lists of the second.
-  private static final int FIRST_PAGES = 8;
+  /// Offset pages up to this one probe the same lists, and so do those up to its square.
+  private static final int STABLE_PAGES = 20;
+
+  /// Bounds the sample that pages share.
+  private static final int MAX_TRACKED = 1 << 16;
+
+  /// The order of the first few lists says too little to extrapolate from.
+  private static final int MIN_LISTS = 16;
 
   /// The lists in the first batch of requests to a remote store.
   private static final int MIN_FETCHED_LISTS = 64;
+
+  /// A search scores at least this many children of parents, and this many per list that it may
+  /// probe next.
+  private static final int MIN_SCORED_LISTS = Integer.getInteger("ms", 1024);
+
+  private static final int SCORED_PER_PROBED = Integer.getInteger("sp", 4);
+
+  /// A query is like the rows if its cosine with some centroid exceeds this many times what the
+  /// best of as many random directions reaches, and this share of the cosine of a typical row with
+  /// its own centroid.
+  private static final float CHANCE_FACTOR = 1.1f;
+
+  private static final float MIN_OWN_SHARE = 0.65f;
+
+  /// The effort for other queries grows with this power of their shortfall.
+  private static final int SHORTFALL_EXPONENT = 6;
+
+  /// If a query needs this many times the effort, the lists say nothing about its hits.
+  private static final float MAX_EXTRA_EFFORT = 12;
 
   /// A request to a remote store costs about as much as the transfer of this many bytes.
   private static final int REQUEST_COST_BYTES = 512 << 10;
@@ -74,18 +100,24 @@ public final class ClusteredSearcher implements AutoCloseable {
   private final boolean isSmall;
   private boolean hasFetchedAll;
 
+  /// The parents in the order of their expansion, and the number of lists that they have added.
+  private int[] parentOrder = {};
+
+  private int scoredChildren;
+
   /// An index and its accepted rows, or null for all.
   public record Part(ClusteredIndex index, @Nullable RowSet filter) {}
 
   private static final class Scratch {
     final Candidates candidates = new Candidates();
     final ProbeCutoff cutoff = new ProbeCutoff();
-    final LongHeap lists = new LongHeap();
+    final ListQueue lists = new ListQueue();
+    final ListQueue parents = new ListQueue();
     final List<RaBitQQuery> queries = new ArrayList<>();
     MemorySegment point = MemorySegment.NULL;
 
     long sizeBytes() {
-      long bytes = candidates.sizeBytes() + cutoff.sizeBytes() + lists.sizeBytes();
+      long bytes = candidates.sizeBytes() + cutoff.sizeBytes() + lists.sizeBytes() + parents.sizeBytes();
       for (RaBitQQuery query : queries) {
         bytes += query.sizeBytes();
       }
@@ -99,6 +131,10 @@ public final class ClusteredSearcher implements AutoCloseable {
     scanners = new ListScanner[parts.size()];
     firstIds = new int[parts.size() + 1];
     firstLists = new int[parts.size() + 1];
+    long pointBytes = (long) Float.BYTES * parts.getFirst().index().space().dim();
+    if (scratch.point.byteSize() < pointBytes) {
+      scratch.point = NativeMemory.allocate(pointBytes);
+    }
     long accepted = 0;
     List<VectorRows> rows = new ArrayList<>(parts.size());
     for (int i = 0; i < scanners.length; i++) {
@@ -107,7 +143,7 @@ public final class ClusteredSearcher implements AutoCloseable {
       if (scratch.queries.size() == i) {
         scratch.queries.add(new RaBitQQuery());
       }
-      scanners[i] = new ListScanner(parts.get(i), firstIds[i], scratch.queries.get(i));
+      scanners[i] = new ListScanner(parts.get(i), firstIds[i], firstLists[i], scratch.queries.get(i), scratch.point);
       firstIds[i + 1] = Math.addExact(firstIds[i], index.rows());
       firstLists[i + 1] = firstLists[i] + index.centroids().count();
       rows.add(index.vectorRows());
@@ -118,10 +154,6 @@ public final class ClusteredSearcher implements AutoCloseable {
     isSelective = acceptsFew && accepted < firstIds[scanners.length];
     isSmall = acceptsFew || firstIds[scanners.length] <= MAX_SMALL_ROWS;
     scratch.candidates.setParts(rows, firstIds);
-    long pointBytes = (long) Float.BYTES * parts.getFirst().index().space().dim();
-    if (scratch.point.byteSize() < pointBytes) {
-      scratch.point = NativeMemory.allocate(pointBytes);
-    }
   }
 
   /// Opens a searcher, and reserves its memory in the current [WorkScope].
@@ -149,13 +181,13 @@ public final class ClusteredSearcher implements AutoCloseable {
 
   /// Like [ClusteredIndex#search], over all parts.
   ///
-  /// For AUTOINDEX, `ef` scales the effort by its ratio to the larger of 64 and `k`. More effort
-  /// probes more lists, and rescores with a wider margin. IVF_RABITQ probes `nprobe` lists per
-  /// part.
+  /// For AUTOINDEX, `ef` scales the [effort][SearchParams#effort] by its ratio to the larger of 64
+  /// and `k`. More effort probes more lists, and rescores with a wider margin. IVF_RABITQ probes
+  /// `nprobe` lists per part.
   public void search(Column queries, int query, int k, SearchParams params, TopK out) {
     out.reset(k, parts.getFirst().index().metric());
     try {
-      rankLists(scratch.candidates.start(queries, query, params, out));
+      start(scratch.candidates.start(queries, query, params, out));
       if (parts.getFirst().index().type() == IndexType.IVF_RABITQ) {
         probeFixed(k, params);
       } else {
@@ -169,140 +201,163 @@ public final class ClusteredSearcher implements AutoCloseable {
     out.finish();
   }
 
-  private void rankLists(QueryBatch query) {
+  private void start(QueryBatch query) {
     scratch.lists.clear();
-    for (int i = 0; i < scanners.length; i++) {
+    scratch.parents.clear();
+    for (ListScanner scanner : scanners) {
       WorkScope.checkCancelled();
-      scanners[i].start(query, scratch.point, scratch.candidates);
-      for (int slot = 0; slot < scanners[i].slots(); slot++) {
-        scratch.lists.push(ScoredId.pack(scanners[i].priority(slot), firstLists[i] + slot));
-      }
+      scanner.start(query, scratch.candidates, scratch.parents, scratch.lists);
+    }
+    parentOrder = scratch.parents.peek(scratch.parents.size());
+    scoredChildren = 0;
+  }
+
+  private ListScanner scannerOf(int listId) {
+    return scanners[Candidates.partOf(firstLists, listId)];
+  }
+
+  /// Returns the entries of the next `count` lists, or of all that remain.
+  private int[] nextLists(int count) {
+    expandFor(count);
+    return scratch.lists.peek(count);
+  }
+
+  /// Scores enough lists that the next `count` are probably among them.
+  private void expandFor(int count) {
+    ListQueue lists = scratch.lists;
+    ListQueue parents = scratch.parents;
+    long wanted = Math.max(MIN_SCORED_LISTS, SCORED_PER_PROBED * ((long) lists.taken() + count));
+    while (scoredChildren < wanted && parents.taken() < parents.size()) {
+      WorkScope.checkCancelled();
+      int parent = parentOrder[parents.taken()];
+      parents.take(parent);
+      scoredChildren -= lists.size();
+      scannerOf(parents.id(parent)).expand(parents.id(parent), lists);
+      scoredChildren += lists.size();
     }
   }
 
-  /// If the list that has just left the queue is remote, fetches it together with the next ones, at
-  /// least as many as have been probed. Once the probed lists have cost as much as all codes would
-  /// in large requests, fetches the rest.
-  private void prefetchFrom(int part, int slot) {
-    if (!scanners[part].needsFetch(slot)) {
-      return;
+  /// Scans the list `entries[next]`. If it is remote, fetches it together with the following ones.
+  private void scan(int[] entries, int next, float margin) {
+    WorkScope.checkCancelled();
+    ListQueue lists = scratch.lists;
+    int entry = entries[next];
+    ListScanner scanner = scannerOf(lists.id(entry));
+    if (scanner.needsFetch(lists.id(entry))) {
+      prefetch(Arrays.stream(entries, next, entries.length));
     }
-    LongHeap queue = scratch.lists;
-    int probed = firstLists[scanners.length] - queue.size();
+    lists.take(entry);
+    scratch.cutoff.startList(lists, entry);
+    scanner.scan(lists.id(entry), lists.dot(entry), margin, scratch.candidates, scratch.cutoff);
+  }
+
+  /// Once the probed lists have cost as much as all codes would in large requests, fetches all.
+  private void prefetch(IntStream entries) {
+    ListQueue lists = scratch.lists;
     long codeBytes = parts.stream().mapToLong(p -> p.index().codes().unverified().byteSize()).sum();
     // Only once, because a small cache may evict the lists before they are scanned.
-    if (!hasFetchedAll
-        && probed > MIN_FETCHED_LISTS
-        && (long) probed * REQUEST_COST_BYTES >= codeBytes) {
-      hasFetchedAll = true;
-      prefetchWith(scanners[part], slot, (_, _) -> true);
-      return;
-    }
-    long[] next = new long[Math.min(queue.size(), Math.max(MIN_FETCHED_LISTS, probed))];
-    BitSet wanted = new BitSet();
-    wanted.set(firstLists[part] + slot);
-    Arrays.setAll(next, _ -> queue.pop());
-    for (long list : next) {
-      wanted.set(ScoredId.id(list));
-      queue.push(list);
-    }
-    for (int i = 0; i < scanners.length; i++) {
-      int first = firstLists[i];
-      scanners[i].prefetch(other -> wanted.get(first + other));
+    boolean fetchesAll =
+        !hasFetchedAll
+            && lists.taken() >= MIN_FETCHED_LISTS
+            && (long) lists.taken() * REQUEST_COST_BYTES >= codeBytes;
+    hasFetchedAll |= fetchesAll;
+    int[] ids = (fetchesAll ? waitingLists() : entries).map(lists::id).sorted().toArray();
+    for (ListScanner scanner : scanners) {
+      scanner.prefetch(ids);
     }
   }
 
-  /// If a list is remote, fetches all lists that satisfy `isWanted`.
-  private void prefetchWith(
-      ListScanner scanner, int slot, BiPredicate<ListScanner, Integer> isWanted) {
-    if (scanner.needsFetch(slot)) {
-      for (ListScanner other : scanners) {
-        other.prefetch(otherSlot -> isWanted.test(other, otherSlot));
-      }
-    }
+  private IntStream waitingLists() {
+    return IntStream.range(0, scratch.lists.size()).filter(entry -> !scratch.lists.isTaken(entry));
   }
 
   /// Probes lists by the rules of [IvfIndex]. They hardly depend on `k`, and the margin is safe, so
   /// that a result is a prefix of a longer one.
   private void probeFixed(int k, SearchParams params) {
-    long lists =
+    ListQueue lists = scratch.lists;
+    long wanted =
         (long) parts.size() * (params.nprobe() > 0 ? params.nprobe() : IvfIndex.DEFAULT_NPROBE);
     int missingRows = IvfIndex.minProbedRows(k);
-    boolean isRangeCovered = !params.isRange();
-    scratch.cutoff.reset(k, scratch.lists.size(), scratch.candidates.floor(), /* newEffort= */ 1);
-    while (!scratch.lists.isEmpty()
-        && (lists-- > 0 || missingRows > 0 || !isRangeCovered || isSelective)) {
-      WorkScope.checkCancelled();
-      int list = ScoredId.id(scratch.lists.pop());
-      int part = Candidates.partOf(firstLists, list);
-      int slot = list - firstLists[part];
-      prefetchFrom(part, slot);
-      scanners[part].scan(slot, RaBitQQuery.SAFE_MARGIN, scratch.candidates, scratch.cutoff);
-      missingRows -= missingRows > 0 ? scanners[part].acceptedRows(slot) : 0;
-      isRangeCovered |= scratch.cutoff.endList();
+    scratch.cutoff.reset(k, scratch.candidates.floor());
+    if (!params.isRange()) {
+      scratch.cutoff.disable();
+    }
+    while (wanted > 0 || missingRows > 0 || isSelective) {
+      int[] next = nextLists(Math.clamp(wanted, Math.max(MIN_LISTS, lists.taken()), Integer.MAX_VALUE));
+      if (next.length == 0) {
+        return;
+      }
+      for (int i = 0; i < next.length && (wanted-- > 0 || missingRows > 0 || isSelective); i++) {
+        scan(next, i, RaBitQQuery.SAFE_MARGIN);
+        int id = lists.id(next[i]);
+        missingRows -= missingRows > 0 ? scannerOf(id).acceptedRows(id) : 0;
+      }
+    }
+    if (params.isRange()) {
+      probeUntilCutoff(RaBitQQuery.SAFE_MARGIN);
     }
   }
 
   /// Returns the number of hits whose recall decides when a search ends. Neighboring offset pages
   /// get the same number, so that they probe the same lists and do not repeat each other's hits.
   private static int trackedHits(int k, int pageSize) {
-    if (pageSize == 0) {
-      return k;
+    long tracked = pageSize == 0 ? k : (long) pageSize * STABLE_PAGES;
+    while (tracked < k) {
+      tracked *= STABLE_PAGES;
     }
-    int pages = Math.ceilDiv(k, pageSize);
-    return pageSize * (pages <= FIRST_PAGES ? 2 : Integer.highestOneBit(pages - 1));
+    return (int) Math.min(tracked, Math.max(k, MAX_TRACKED));
   }
 
   private void probe(int k, SearchParams params) {
     int tracked = trackedHits(k, params.pageSize());
-    float ratio = params.ef() == 0 ? 1 : (float) params.ef() / Math.max(DEFAULT_EF, tracked);
+    float ratio = params.ef() == 0 ? 1 : (float) params.ef() / Math.max(DEFAULT_EF, params.pageSize() == 0 ? k : params.pageSize());
     // Applications that were written for HNSW often pass an `ef` as small as `k`.
-    float effort = Math.max(ratio, (float) Math.sqrt(ratio));
+    float effort = params.effort() * Math.max(ratio, (float) Math.sqrt(ratio));
     // A hit that one page loses and the next one finds shifts a row across their boundary.
-    float wanted = MARGIN + (float) Math.log(effort) / 2 + (params.pageSize() == 0 ? 0 : 0.5f);
+    float wanted = MARGIN + (float) Math.log(effort) / 2 + (params.pageSize() == 0 ? 0 : 1);
     float widest = RaBitQQuery.SAFE_MARGIN;
     float margin = acceptsFew ? widest : Math.clamp(wanted, isSmall ? SMALL_MARGIN : 1, widest);
-    scratch.cutoff.reset(tracked, scratch.lists.size(), scratch.candidates.floor(), effort);
-    if (isSmall) {
+    scratch.cutoff.reset(tracked, scratch.candidates.floor());
+    int[] first = nextLists(MIN_FETCHED_LISTS);
+    float extraEffort = isSmall ? 1 : extraEffort();
+    if (isSmall || effort == Float.POSITIVE_INFINITY || extraEffort > MAX_EXTRA_EFFORT) {
       scratch.cutoff.disable();
     }
-    while (!scratch.lists.isEmpty()) {
-      WorkScope.checkCancelled();
-      int list = ScoredId.id(scratch.lists.pop());
-      int part = Candidates.partOf(firstLists, list);
-      int slot = list - firstLists[part];
-      prefetchFrom(part, slot);
-      scanners[part].scan(slot, margin, scratch.candidates, scratch.cutoff);
-      if (scratch.cutoff.endList() && scratch.candidates.canFillResult()) {
-        probeWideLists(margin);
-        return;
-      }
+    scratch.cutoff.setEffort(effort * extraEffort);
+    for (int i = 0; i < Math.min(MIN_LISTS, first.length); i++) {
+      scan(first, i, margin);
     }
+    probeUntilCutoff(margin);
   }
 
-  /// Probes the remaining lists that are as likely to hold a hit as the average probed one. The
-  /// order of the lists assumes similar radii, so a list that is much wider than the probed ones
-  /// can reach the query although its centroid ranks last.
-  private void probeWideLists(float margin) {
-    ProbeCutoff cutoff = scratch.cutoff;
-    float sum = 0;
-    int count = 0;
+  /// Returns the factor by which a query that is unlike the rows raises the effort. If the rows
+  /// cluster by something that the query lacks, its hits can be in any list, and the rows that the
+  /// search has seen give no sign of them.
+  private float extraEffort() {
+    int dim = parts.getFirst().index().space().dim();
+    float chance = CHANCE_FACTOR * (float) Math.sqrt(2 * Math.log(firstLists[scanners.length]) / dim);
+    float resemblance = 0;
     for (ListScanner scanner : scanners) {
-      for (int slot = 0; slot < scanner.slots(); slot++) {
-        if (scanner.isScanned(slot)) {
-          sum += scanner.requiredCosine(slot, cutoff.floor());
-          count++;
-        }
-      }
+      resemblance = Math.max(resemblance, scanner.resemblance(chance, MIN_OWN_SHARE));
     }
-    float average = sum / count;
-    for (ListScanner scanner : scanners) {
-      WorkScope.checkCancelled();
-      for (int slot = 0; slot < scanner.slots(); slot++) {
-        if (!scanner.isScanned(slot) && scanner.requiredCosine(slot, cutoff.floor()) < average) {
-          prefetchWith(scanner, slot, (s, i) -> s.requiredCosine(i, cutoff.floor()) < average);
-          scanner.scan(slot, margin, scratch.candidates, cutoff);
-        }
+    return resemblance < 1 ? (float) Math.pow(resemblance, -SHORTFALL_EXPONENT) : 1;
+  }
+
+  /// Probes in rounds, each of which at most doubles the lists, and ends early if it is expected to
+  /// have found enough.
+  private void probeUntilCutoff(float margin) {
+    ListQueue lists = scratch.lists;
+    while (lists.taken() < lists.size() || scratch.parents.taken() < scratch.parents.size()) {
+      int probed = Math.max(MIN_LISTS, lists.taken());
+      expandFor(probed);
+      float excess = scratch.cutoff.reassess(lists, scratch.parents);
+      if (excess <= 0 && scratch.candidates.canFillResult()) {
+        return;
+      }
+      int[] next = lists.peek(probed);
+      for (int i = 0; i < next.length && (excess > 0 || i < probed / 8); i++) {
+        excess -= lists.weight(next[i]);
+        scan(next, i, margin);
       }
     }
   }
@@ -310,16 +365,17 @@ public final class ClusteredSearcher implements AutoCloseable {
   /// Probes the remaining [blurred][Centroids#isBlurred] lists that could hold a hit, because their
   /// rank says too little about their rows.
   private void probeBlurredLists() {
-    Candidates candidates = scratch.candidates;
-    for (ListScanner scanner : scanners) {
-      WorkScope.checkCancelled();
-      for (int slot = 0; slot < scanner.slots(); slot++) {
-        if (scanner.isBlurredAndInReach(slot, candidates.floor()) && !scanner.isScanned(slot)) {
-          prefetchWith(scanner, slot, (s, i) -> s.isBlurredAndInReach(i, candidates.floor()));
-          scanner.scan(slot, RaBitQQuery.SAFE_MARGIN, candidates, scratch.cutoff);
-        }
+    int[] blurred = waitingLists().filter(this::isBlurredAndInReach).toArray();
+    for (int i = 0; i < blurred.length; i++) {
+      if (isBlurredAndInReach(blurred[i])) {
+        scan(blurred, i, RaBitQQuery.SAFE_MARGIN);
       }
     }
+  }
+
+  private boolean isBlurredAndInReach(int entry) {
+    int id = scratch.lists.id(entry);
+    return scannerOf(id).isBlurredAndInReach(id, scratch.lists.dot(entry), scratch.candidates.floor());
   }
 
   @Override

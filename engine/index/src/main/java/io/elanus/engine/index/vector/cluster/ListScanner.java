@@ -33,7 +33,13 @@ final class ListScanner {
   /// Under L2 and COSINE, this share of the squared radius counts toward a list's distance. The
   /// centroid of a wide list lies near the middle of the data, and so closer to most queries than
   /// its rows do.
-  private static final float RADIUS_PENALTY = 0.25f;
+  private static final float RADIUS_PENALTY = 0.5f;
+
+  /// The centroid of a smaller list resembles its rows by chance.
+  private static final int MIN_TYPICAL_ROWS = 16;
+
+  /// The number of centroids that are scored together.
+  private static final int BATCH = 64;
 
   private final ClusteredIndex index;
   private final Centroids centroids;
@@ -41,26 +47,30 @@ final class ListScanner {
   private final long rowIds;
   private final @Nullable RowSet filter;
 
-  /// The id of the index's first row among the rows of all scanners.
+  /// The ids of the index's first row and first list among those of all scanners.
   private final int firstId;
+
+  private final int firstList;
 
   /// The accepted lanes of each group if the filter is selective.
   private final int @Nullable [] acceptedLanes;
 
-  /// The lists that may have an accepted row. A *slot* is an index into this array.
-  private final int[] lists;
+  /// Like [ClusteredIndex#rowsBefore], but without the rows that a selective filter rejects.
+  private final int[] rowsBefore;
 
-  private final int listCount;
-
-  /// The dot product of the query's point with the centroid of each slot.
-  private final float[] dots;
-
-  private final boolean[] isScanned;
+  private final MemorySegment point;
+  private final int[] batch = new int[BATCH];
+  private final float[] dots = new float[BATCH];
   private final float[] bounds = new float[GROUP];
   private final RaBitQQuery query;
-  private boolean canEstimate;
 
-  ListScanner(ClusteredSearcher.Part part, int firstId, RaBitQQuery query) {
+  // Over the scored lists: the largest cosine between the query's point and a centroid, and the sum
+  // of the typical cosines between the rows and their own centroid.
+  private float bestCosine;
+  private float ownCosines;
+  private int typicalRows;
+
+  ListScanner(ClusteredSearcher.Part part, int firstId, int firstList, RaBitQQuery query, MemorySegment point) {
     index = part.index();
     centroids = index.centroids();
     codes = NativeMemory.addressOf(index.codes().unverified());
@@ -69,25 +79,18 @@ final class ListScanner {
     index.vectorRows().checkFilter(rows);
     filter = rows == null || rows.isFull() ? null : rows;
     this.firstId = firstId;
+    this.firstList = firstList;
     this.query = query;
+    this.point = point;
     acceptedLanes = isSelective(index, filter) ? lanesOf(index, filter) : null;
-    lists = new int[centroids.count()];
-    dots = new float[lists.length + 3];
-    isScanned = new boolean[lists.length];
-    int count = 0;
-    for (int list = 0; list < lists.length; list++) {
-      lists[count] = list;
-      count += hasAcceptedRows(list) ? 1 : 0;
-    }
-    listCount = count;
+    rowsBefore = acceptedLanes == null ? index.rowsBefore() : countAccepted(acceptedLanes);
   }
 
   /// Returns the heap that a scanner and its query need.
   static long sizeBytes(ClusteredSearcher.Part part) {
     ClusteredIndex index = part.index();
-    long lanes = isSelective(index, part.filter()) ? index.rowIds().length() / GROUP : 0;
-    // Per list, the arrays of this class and the searcher's queue.
-    return 512 + 24L * index.centroids().count() + 4 * lanes + 8L * index.space().dim();
+    long lanes = index.rowIds().length() / GROUP + index.centroids().count();
+    return 1024 + (isSelective(index, part.filter()) ? 4 * lanes : 0) + 8L * index.space().dim();
   }
 
   private static boolean isSelective(ClusteredIndex index, @Nullable RowSet filter) {
@@ -110,42 +113,115 @@ final class ListScanner {
     return lanes;
   }
 
-  private boolean hasAcceptedRows(int list) {
-    int end = centroids.endGroup(list);
-    for (int group = centroids.firstGroup(list); group < end; group++) {
-      if (acceptedLanes == null || acceptedLanes[group] != 0) {
-        return true;
+  private int[] countAccepted(int[] lanes) {
+    int[] before = new int[centroids.count() + 1];
+    int accepted = 0;
+    for (int list = 0; list < centroids.count(); list++) {
+      for (int group = centroids.firstGroup(list); group < centroids.endGroup(list); group++) {
+        accepted += Integer.bitCount(lanes[group]);
       }
+      before[list + 1] = accepted;
     }
-    return false;
+    return before;
   }
 
   VectorRows rows() {
     return index.vectorRows();
   }
 
-  /// Returns the number of slots, which is 0 if the current query cannot be estimated.
-  int slots() {
-    return canEstimate ? listCount : 0;
-  }
-
-  /// Prepares a query, and adds the rows that no list covers to `candidates`.
-  ///
-  /// @param buffer room for the query's point
-  void start(QueryBatch queries, MemorySegment buffer, Candidates candidates) {
-    canEstimate = query.prepare(index.space(), rows(), queries.address(0), queries.factor(0));
-    if (!canEstimate) {
+  /// Prepares a query, and adds the rows that no list covers to `candidates`. Adds the parents to
+  /// their queue, or else all lists to theirs. Both are numbered from the index's first list.
+  void start(QueryBatch queries, Candidates candidates, ListQueue parents, ListQueue lists) {
+    bestCosine = 0;
+    ownCosines = 0;
+    typicalRows = 0;
+    if (!query.prepare(index.space(), rows(), queries.address(0), queries.factor(0))) {
       for (int row = 0; row < index.rows(); row++) {
         addUnbounded(row, candidates);
       }
       return;
     }
-    Arrays.fill(isScanned, false);
     for (int i = 0; i < rows().outliers().count(); i++) {
       addUnbounded(rows().outliers().rowAt(i), candidates);
     }
-    query.copyPoint(buffer);
-    centroids.dots(buffer, lists, listCount, dots);
+    if (index.parents().count() > 0) {
+      enqueue(/* areParents= */ true, 0, index.parents().count(), parents);
+    } else {
+      enqueue(/* areParents= */ false, 0, centroids.count(), lists);
+    }
+  }
+
+  /// Adds the children of a parent to `lists`.
+  void expand(int parentId, ListQueue lists) {
+    int parent = parentId - firstList;
+    Centroids parents = index.parents();
+    enqueue(/* areParents= */ false, parents.firstGroup(parent), parents.endGroup(parent), lists);
+  }
+
+  private void enqueue(boolean areParents, int from, int to, ListQueue queue) {
+    Centroids level = areParents ? index.parents() : centroids;
+    query.copyPoint(point);
+    int next = from;
+    while (next < to) {
+      int count = 0;
+      for (; next < to && count < BATCH; next++) {
+        batch[count] = next;
+        count += rowsOf(areParents, next) > 0 ? 1 : 0;
+      }
+      level.dots(point, batch, count, dots);
+      for (int i = 0; i < count; i++) {
+        int rowCount = rowsOf(areParents, batch[i]);
+        add(level, batch[i], rowCount, dots[i], queue);
+        if (!areParents && rowCount >= (acceptedLanes == null ? MIN_TYPICAL_ROWS : 1)) {
+          compareDirections(batch[i], rowCount, dots[i]);
+        }
+      }
+    }
+  }
+
+  private int rowsOf(boolean isParent, int number) {
+    return isParent
+        ? rowsBefore[index.parents().endGroup(number)] - rowsBefore[index.parents().firstGroup(number)]
+        : rowsBefore[number + 1] - rowsBefore[number];
+  }
+
+  /// Adds an entry, whose values are comparable with those of other scanners.
+  private void add(Centroids level, int number, int rowCount, float dot, ListQueue queue) {
+    float squaredNorm = level.squaredNorm(number);
+    float radius = level.radius(number);
+    float mean = query.similarityTo(dot, squaredNorm, level.dotCenter(number));
+    float spread;
+    float priority;
+    if (rows().metric() == MetricType.IP) {
+      spread = query.toSimilarity(query.length() * radius);
+      mean = query.toSimilarity(mean);
+      priority = mean + IP_OPTIMISM * spread;
+    } else {
+      float squaredDistance = query.squaredDistanceTo(dot, squaredNorm);
+      spread = Math.max(radius, (float) Math.sqrt(squaredDistance)) * radius;
+      priority = -squaredDistance - RADIUS_PENALTY * radius * radius;
+      if (rows().isL2()) {
+        spread *= 2;
+        mean = priority;
+      }
+    }
+    queue.add(firstList + number, rowCount, dot, mean, spread + Float.MIN_NORMAL, priority);
+  }
+
+  private void compareDirections(int list, int rowCount, float dot) {
+    float squaredNorm = centroids.squaredNorm(list) + Float.MIN_NORMAL;
+    float radius = centroids.radius(list);
+    float cosine = dot / (float) Math.sqrt(squaredNorm);
+    bestCosine = cosine > bestCosine ? cosine : bestCosine;
+    ownCosines += rowCount * (float) Math.sqrt(squaredNorm / (squaredNorm + radius * radius));
+    typicalRows += rowCount;
+  }
+
+  /// Returns how much the query resembles the nearest of the scored centroids, relative to what
+  /// shows that it is like the rows: `chance`, and `share` of their cosine with their own centroid.
+  float resemblance(float chance, float share) {
+    float cosine = bestCosine / (float) Math.sqrt(query.squaredDistanceTo(0, 0));
+    return typicalRows == 0 ? 0 : cosine / Math.max(chance, share * ownCosines / typicalRows);
   }
 
   private void addUnbounded(int row, Candidates candidates) {
@@ -154,91 +230,62 @@ final class ListScanner {
     }
   }
 
-  /// Returns how promising a list is. The values of different scanners are comparable.
-  float priority(int slot) {
-    int list = lists[slot];
-    float squaredNorm = centroids.squaredNorm(list);
-    float radius = centroids.radius(list);
-    if (rows().metric() != MetricType.IP) {
-      return -query.squaredDistanceTo(dots[slot], squaredNorm) - RADIUS_PENALTY * radius * radius;
-    }
-    float similarity = query.similarityTo(dots[slot], squaredNorm, centroids.dotCenter(list));
-    return query.toSimilarity(similarity + IP_OPTIMISM * query.length() * radius);
-  }
-
-  /// Returns how far a typical row of a list must lean toward the query to reach `similarity`: the
-  /// cosine between its residual and the direction of the query, limited to `[0, 1]`.
-  float requiredCosine(int slot, float similarity) {
-    int list = lists[slot];
-    float squaredNorm = centroids.squaredNorm(list);
-    float radius = centroids.radius(list);
-    float mean = query.similarityTo(dots[slot], squaredNorm, centroids.dotCenter(list));
-    float lever =
-        rows().metric() == MetricType.IP
-            ? query.length()
-            : Math.max(radius, (float) Math.sqrt(query.squaredDistanceTo(dots[slot], squaredNorm)));
-    float gap = query.toEstimate(similarity) - mean;
-    float cosine = (rows().isL2() ? (gap + radius * radius) / 2 : gap) / (lever * radius);
-    return cosine > 0 ? Math.min(cosine, 1) : 0;
-  }
-
   /// Returns whether a list is [blurred][Centroids#isBlurred], and a row within twice its radius
   /// could reach `similarity`.
-  boolean isBlurredAndInReach(int slot, float similarity) {
-    int list = lists[slot];
+  boolean isBlurredAndInReach(int listId, float dot, float similarity) {
+    int list = listId - firstList;
     if (!centroids.isBlurred(list)) {
       return false;
     }
     float mean =
-        query.similarityTo(dots[slot], centroids.squaredNorm(list), centroids.dotCenter(list));
+        query.similarityTo(dot, centroids.squaredNorm(list), centroids.dotCenter(list));
     float lever = rows().isL2() ? 2 * (float) Math.sqrt(-mean) : query.length();
     return mean + 2 * centroids.radius(list) * lever >= query.toEstimate(similarity);
   }
 
   /// Counts the accepted rows of a list.
-  int acceptedRows(int slot) {
+  int acceptedRows(int listId) {
     int count = 0;
-    int end = GROUP * centroids.endGroup(lists[slot]);
-    for (int position = GROUP * centroids.firstGroup(lists[slot]); position < end; position++) {
+    int list = listId - firstList;
+    int end = GROUP * centroids.endGroup(list);
+    for (int position = GROUP * centroids.firstGroup(list); position < end; position++) {
       int row = index.rowIds().get(position);
       count += row != ClusteredIndex.NONE && (filter == null || filter.contains(row)) ? 1 : 0;
     }
     return count;
   }
 
-  boolean isScanned(int slot) {
-    return isScanned[slot];
-  }
-
   /// Returns whether a scan of the list would start a request to the object store.
-  boolean needsFetch(int slot) {
-    return index.codes().needsFetch(startOf(slot), endOf(slot) - startOf(slot));
+  boolean needsFetch(int listId) {
+    return index.codes().needsFetch(startOf(listId), endOf(listId) - startOf(listId));
   }
 
-  /// Starts reading the codes of the lists that have not been scanned and satisfy `isWanted`.
-  void prefetch(IntPredicate isWanted) {
-    int[] wanted =
-        IntStream.range(0, slots()).filter(s -> !isScanned[s] && isWanted.test(s)).toArray();
-    index.codes().prefetch(wanted.length, i -> startOf(wanted[i]), i -> endOf(wanted[i]));
+  /// Starts reading the codes of those lists that belong to this index.
+  ///
+  /// @param listIds in ascending order
+  void prefetch(int[] listIds) {
+    int[] own =
+        IntStream.of(listIds).filter(id -> id >= firstList && id < firstList + centroids.count()).toArray();
+    index.codes().prefetch(own.length, i -> startOf(own[i]), i -> endOf(own[i]));
   }
 
-  private long startOf(int slot) {
-    return (long) centroids.firstGroup(lists[slot]) * index.space().groupBytes();
+  private long startOf(int listId) {
+    return (long) centroids.firstGroup(listId - firstList) * index.space().groupBytes();
   }
 
-  private long endOf(int slot) {
-    return (long) centroids.endGroup(lists[slot]) * index.space().groupBytes();
+  private long endOf(int listId) {
+    return (long) centroids.endGroup(listId - firstList) * index.space().groupBytes();
   }
 
   /// Offers the competitive rows of a list to `candidates` and to `cutoff`.
   ///
+  /// @param dot the dot product of the points of the query and the centroid
   /// @param margin see [RaBitQQuery#setAnchor]
-  void scan(int slot, float margin, Candidates candidates, ProbeCutoff cutoff) {
-    int list = lists[slot];
+  void scan(int listId, float dot, float margin, Candidates candidates, ProbeCutoff cutoff) {
+    int list = listId - firstList;
     // The rows of a blurred list have similar codes, so a narrow margin would fail for all at once.
     float used = centroids.isBlurred(list) ? RaBitQQuery.SAFE_MARGIN : margin;
-    query.setAnchor(dots[slot], centroids.squaredNorm(list), centroids.dotCenter(list), used);
-    isScanned[slot] = true;
+    query.setAnchor(dot, centroids.squaredNorm(list), centroids.dotCenter(list), used);
     int groupBytes = index.space().groupBytes();
     int first = centroids.firstGroup(list);
     int end = centroids.endGroup(list);
@@ -265,7 +312,7 @@ final class ListScanner {
       int lane = Integer.numberOfTrailingZeros(lanes);
       float bound = query.toSimilarity(bounds[lane]);
       float estimate = query.estimateOf(address, lane, bounds[lane]);
-      boolean isTracked = estimate < ceiling && query.toSimilarity(estimate) > cutoff.floor();
+      boolean isTracked = query.toSimilarity(estimate) > cutoff.floor();
       if (!isTracked && bound < candidates.floor()) {
         continue;
       }
@@ -276,8 +323,9 @@ final class ListScanner {
         continue;
       }
       if (isTracked) {
-        cutoff.offer(query.toSimilarity(estimate), RaBitQQuery.signatureOf(address, lane));
-      } else if (estimate >= ceiling && query.lowerBoundOf(address, lane, bounds[lane]) > ceiling) {
+        cutoff.offer(query.toSimilarity(estimate), estimate >= ceiling, RaBitQQuery.signatureOf(address, lane));
+      }
+      if (estimate >= ceiling && query.lowerBoundOf(address, lane, bounds[lane]) > ceiling) {
         continue;
       }
       candidates.add(firstId + row, bound);

@@ -2,35 +2,49 @@ package io.elanus.engine.index.vector.cluster;
 
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.util.LongHeap;
+import io.elanus.engine.index.vector.util.ScoredId;
 import java.util.Arrays;
 
-/// Decides when a search has probed enough lists, from the rate at which it still finds good rows.
+/// Decides when a search has probed enough lists, by estimating how many hits the others hold.
 ///
-/// Lists are probed from the most to the least promising, so each doubling of their number finds
-/// fewer of the best rows than the one before. The search may end once the second half of its lists
-/// has contributed only a small share of the best estimates; about as many remain unfound. The rule
-/// observes the search itself, so it needs no calibration for the data, the query, the filter, the
-/// limit or the number of segments. If the lists say nothing about their rows, as for random
-/// vectors, it never ends a search.
+/// A row's similarity is that of its list, plus its [lean][ListQueue#lean] toward the query. The
+/// largest leans among the scanned rows show how heavy their tail is for this query. An exponential
+/// tail that is fitted to them gives every list an expected number of hits, however far away it is.
+/// The estimate is then corrected by how well it explains the yield of the latest lists, because
+/// near lists often have a heavier tail than far ones. The rule observes the search itself, so it
+/// needs no calibration for the data, the filter or the number of segments.
 ///
 /// Copies and near-duplicates are found together, so they count as one row. Otherwise a few of them
-/// would fill the sample, and the search would end on too little evidence.
+/// would fill the samples, and the search would end on too little evidence.
 ///
 /// Not thread-safe. Instances are reusable.
 final class ProbeCutoff {
-  /// A share of fewer estimates than this would be too noisy.
+  /// The yield of lists is measured on at least this many of the best estimates.
   private static final int MIN_TRACKED = 64;
 
-  /// The share of the best estimates that the second half of the lists may have. On word vectors
-  /// and on mixtures of them, the recall is then between 0.97 and 0.99.
-  private static final float MAX_RECENT_SHARE = 0.05f;
+  /// A shorter result is treated as one of this length, because its last hit varies too much.
+  private static final int MIN_HITS = 10;
 
-  /// The same if the result is more than half of the sample. The very best rows are found earlier
-  /// than the others, so a longer result needs more lists for the same recall.
-  private static final float MAX_RECENT_SHARE_OF_LONG_RESULT = 0.035f;
+  /// The number of the largest leans to which the tail is fitted.
+  private static final int TAIL_ROWS = 48;
 
-  /// The order of the first few lists says too little to extrapolate from.
-  private static final int MIN_LISTS = 24;
+  /// The expected share of missing hits at which a search of the default effort ends.
+  static float ALLOWED_SHARE = Float.parseFloat(System.getProperty("share", "0.02"));
+
+  /// Real tails are heavier than exponential ones, so half the misses need less than half the
+  /// expected share.
+  static float EFFORT_EXPONENT = Float.parseFloat(System.getProperty("ee", "1.4"));
+
+  /// The weight of the observed yield against the expected one.
+  static float YIELD_EXPONENT = Float.parseFloat(System.getProperty("ye", "1.5"));
+
+  static float CAP = Float.parseFloat(System.getProperty("cap", "0"));
+
+  /// Added to both yields, so that a few rows more or less do not decide.
+  private static final float PRIOR_YIELD = 2;
+
+  /// Keeps the fit finite if all leans are equal.
+  private static final float MIN_DECAY = 1e-3f;
 
   /// Signatures that differ in at most this many bits belong to near-duplicates. Other rows of a
   /// list differ in about half of their bits.
@@ -41,73 +55,97 @@ final class ProbeCutoff {
 
   private int signatureCount;
 
-  /// The best estimates, worst first, each with the rank of its list in its low half.
+  /// The best estimates within the range, and the largest leans; each with the rank of its list.
   private final LongHeap best = new LongHeap();
 
-  /// The number of entries of `best` from the list of each rank.
-  private int[] found = new int[0];
+  private final LongHeap leans = new LongHeap();
 
-  /// The number of lists that have been scanned, and so the rank of the current one.
-  private int probed;
+  /// The number of estimates that are too good for the range.
+  private long aboveRange;
 
-  /// The number of entries of `best` from the ranks that are at least `probed / 2`.
-  private int recent;
-
-  private int maxTracked;
+  private int k;
   private float radius;
-  private boolean isLimitLarge;
-  private float effort;
-  private float floor;
+  private float allowedShare;
+  private float bestFloor;
+  private float leanFloor;
 
-  /// Starts a search for `k` hits in up to `lists` lists.
+  // The current list.
+  private int rank;
+  private float mean;
+  private float spread;
+
+  /// Starts a search for `newK` hits.
   ///
   /// @param newRadius the lowest similarity of a hit, or negative infinity
-  /// @param newEffort 1 by default; a search with twice the effort continues until it finds good
-  ///   rows half as often
-  void reset(int k, int lists, float newRadius, float newEffort) {
+  void reset(int newK, float newRadius) {
     best.clear();
-    if (found.length < lists) {
-      found = new int[lists];
-    }
-    Arrays.fill(found, 0, lists, 0);
-    maxTracked = Math.max(MIN_TRACKED, k);
+    leans.clear();
+    aboveRange = 0;
+    k = Math.max(MIN_HITS, newK);
     radius = newRadius;
-    isLimitLarge = k > MIN_TRACKED / 2;
-    effort = newEffort;
-    signatureCount = 0;
-    probed = 0;
-    recent = 0;
-    floor = Float.NEGATIVE_INFINITY;
+    allowedShare = ALLOWED_SHARE;
+    bestFloor = Float.NEGATIVE_INFINITY;
+    leanFloor = Float.NEGATIVE_INFINITY;
   }
 
-  /// Stops tracking estimates until the next [#reset], so that the search never ends early.
+  /// Lets the search miss `1 / effort` times as many hits as by default.
+  void setEffort(float effort) {
+    allowedShare = ALLOWED_SHARE / (float) Math.pow(effort, EFFORT_EXPONENT);
+  }
+
+  /// Stops taking samples until the next [#reset], so that the search never ends early.
   void disable() {
-    floor = Float.POSITIVE_INFINITY;
+    best.clear();
+    bestFloor = Float.POSITIVE_INFINITY;
+    leanFloor = Float.POSITIVE_INFINITY;
   }
 
-  /// Returns the similarity that an estimate must exceed to matter.
+  /// Attributes the following estimates to an entry that has just been taken.
+  void startList(ListQueue lists, int entry) {
+    rank = lists.rank(entry);
+    mean = lists.mean(entry);
+    spread = lists.spread(entry);
+    signatureCount = 0;
+  }
+
+  /// Returns the similarity that an estimate from the current list must exceed to matter.
   float floor() {
-    return floor;
+    return Math.min(bestFloor, mean + spread * leanFloor);
   }
 
   /// Records the estimated similarity of an accepted row.
   ///
+  /// @param isAboveRange whether the row is probably too similar for a range search
   /// @param signature 32 bits of the row's code
-  void offer(float estimate, int signature) {
-    if (!(estimate > floor) || isDuplicate(signature)) {
+  void offer(float estimate, boolean isAboveRange, int signature) {
+    if (!Float.isFinite(estimate) || isDuplicate(signature)) {
       return;
     }
     signatures[signatureCount++ % signatures.length] = signature;
-    best.push((long) TopK.orderedBits(estimate) << 32 | probed);
-    found[probed]++;
-    recent++;
+    float lean = (estimate - mean) / spread;
+    if (lean > leanFloor) {
+      // Larger values stem from the rounding errors in a tiny list.
+      leans.push(pack(Math.clamp(lean, -2, 2)));
+      if (leans.size() > TAIL_ROWS) {
+        leans.pop();
+        leanFloor = valueOf(leans.peek());
+      }
+    }
+    if (isAboveRange) {
+      aboveRange++;
+    } else if (estimate > bestFloor) {
+      offerBest(estimate);
+    }
+  }
+
+  private void offerBest(float estimate) {
+    int maxTracked = Math.max(MIN_TRACKED, k);
+    best.push(pack(estimate));
     while (best.size() > maxTracked || (best.size() > MIN_TRACKED && worst() < radius)) {
-      int rank = (int) best.pop();
-      found[rank]--;
-      recent -= rank >= probed / 2 ? 1 : 0;
+      best.pop();
     }
     if (best.size() >= MIN_TRACKED) {
-      floor = best.size() == maxTracked ? worst() : Math.min(worst(), radius);
+      bestFloor = best.size() == maxTracked ? worst() : Math.min(worst(), radius);
     }
   }
 
@@ -120,25 +158,105 @@ final class ProbeCutoff {
     return false;
   }
 
-  private float worst() {
-    return TopK.ofOrderedBits((int) (best.peek() >> 32));
+  private long pack(float value) {
+    return (long) TopK.orderedBits(value) << 32 | rank;
   }
 
-  /// Ends the current list, and returns whether the search may end.
-  boolean endList() {
-    signatureCount = 0;
-    if (++probed % 2 == 0) {
-      recent -= found[probed / 2 - 1];
+  private static float valueOf(long packed) {
+    return TopK.ofOrderedBits((int) (packed >> 32));
+  }
+
+  private float worst() {
+    return valueOf(best.peek());
+  }
+
+  /// Gives the waiting lists the priorities and weights that the samples suggest. Returns the
+  /// weight that the search has yet to probe, which is not positive if it may end.
+  float reassess(ListQueue lists, ListQueue parents) {
+    if (best.size() < MIN_TRACKED || (best.size() < k && radius == Float.NEGATIVE_INFINITY)) {
+      return Float.POSITIVE_INFINITY;
     }
-    if (probed < MIN_LISTS * effort || best.size() < MIN_TRACKED) {
-      return false;
+    long[] samples = best.toArray();
+    if (k < samples.length || worst() < radius) {
+      Arrays.sort(samples);
     }
-    boolean isLong = isLimitLarge && worst() >= radius;
-    float maxShare = (isLong ? MAX_RECENT_SHARE_OF_LONG_RESULT : MAX_RECENT_SHARE) / effort;
-    return recent <= maxShare * best.size();
+    int last = Math.max(0, samples.length - k);
+    while (last < samples.length - MIN_HITS && valueOf(samples[last]) < radius) {
+      last++;
+    }
+    int hits = samples.length - last;
+    float lastHit = valueOf(samples[last]);
+    float threshold = hits < k ? Math.min(lastHit, Math.max(radius, worst())) : lastHit;
+
+    long scannedRows = 0;
+    for (int entry = 0; entry < lists.size(); entry++) {
+      scannedRows += lists.isTaken(entry) ? lists.rows(entry) : 0;
+    }
+    Tail tail = fitTail(scannedRows);
+    float remaining = weigh(lists, tail, threshold) + weigh(parents, tail, threshold);
+    double correction = Math.pow(yieldRatio(lists, tail, samples), YIELD_EXPONENT);
+    double hitsPerWeight = correction * TAIL_ROWS / scannedRows;
+    float excess = remaining - (float) (allowedShare * (hits + aboveRange) / hitsPerWeight);
+    return Float.isNaN(excess) ? Float.POSITIVE_INFINITY : excess;
+  }
+
+  /// An exponential tail of the leans, which starts at `start`.
+  ///
+  /// @param maxExponent that of a lean which every row has
+  private record Tail(float start, float rate, float maxExponent) {
+    /// Returns how much more often than `start` a row reaches `lean`.
+    float odds(float lean) {
+      float exponent = (start - lean) * rate;
+      exponent = exponent < maxExponent ? exponent : maxExponent;
+      // Schraudolph's approximation of exp, which is within 4%.
+      return exponent < -80 ? 0 : Float.intBitsToFloat((int) (12_102_203 * exponent) + 0x3F7A68C7);
+    }
+  }
+
+  private Tail fitTail(long scannedRows) {
+    float sum = 0;
+    for (long lean : leans.toArray()) {
+      sum += valueOf(lean) - leanFloor;
+    }
+    float maxExponent = (float) Math.log((double) scannedRows / TAIL_ROWS);
+    return new Tail(leanFloor, 1 / Math.max(MIN_DECAY, sum / leans.size()), maxExponent);
+  }
+
+  private static float weigh(ListQueue queue, Tail tail, float threshold) {
+    float sum = 0;
+    for (int entry = 0; entry < queue.size(); entry++) {
+      if (!queue.isTaken(entry)) {
+        float lean = queue.lean(entry, threshold);
+        float weight = queue.rows(entry) * tail.odds(lean);
+        queue.reassess(entry, -lean, weight);
+        sum += weight;
+      }
+    }
+    return sum;
+  }
+
+  /// Returns how many of the best estimates came from the second half of the probed lists, relative
+  /// to what the tail predicts.
+  private float yieldRatio(ListQueue lists, Tail fitted, long[] samples) {
+    Tail tail = new Tail(fitted.start, fitted.rate, Math.min(CAP, fitted.maxExponent));
+    int half = lists.taken() / 2;
+    float all = Float.MIN_NORMAL;
+    float recent = 0;
+    for (int entry = 0; entry < lists.size(); entry++) {
+      if (lists.isTaken(entry)) {
+        float weight = lists.rows(entry) * tail.odds(lists.lean(entry, worst()));
+        all += weight;
+        recent += lists.rank(entry) >= half ? weight : 0;
+      }
+    }
+    int observed = 0;
+    for (long sample : samples) {
+      observed += ScoredId.id(sample) >= half ? 1 : 0;
+    }
+    return (observed + PRIOR_YIELD) / (samples.length * (recent / all) + PRIOR_YIELD);
   }
 
   long sizeBytes() {
-    return best.sizeBytes() + 4L * found.length;
+    return best.sizeBytes() + leans.sizeBytes();
   }
 }

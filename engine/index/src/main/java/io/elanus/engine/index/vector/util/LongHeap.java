@@ -68,6 +68,11 @@ public final class LongHeap {
     return top;
   }
 
+  /// Returns the values in no particular order.
+  public long[] toArray() {
+    return Arrays.copyOf(values, size);
+  }
+
   public long sizeBytes() {
     return 8L * values.length;
   }
