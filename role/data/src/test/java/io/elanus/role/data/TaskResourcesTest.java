@@ -5,12 +5,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
+import io.elanus.base.column.SegmentStats;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.IndexId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.MemoryUse;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.time.HybridTs;
@@ -21,8 +25,12 @@ import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.segment.sealed.SealedSegment;
+import io.elanus.engine.storage.cache.BlockCache;
+import io.elanus.engine.storage.cache.BlockCacheConfig;
+import io.elanus.engine.storage.cache.CachedObjectStore;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.role.data.compaction.Compactor;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.IndexMeta;
@@ -36,10 +44,12 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -162,6 +172,49 @@ class TaskResourcesTest {
         assertThat(countSelfMatches()).as(task).isGreaterThan(280);
       }
       assertThat(directory.resolve(task)).isEmptyDirectory();
+    }
+  }
+
+  @Test
+  void mergeDoesNotCopyTheRowsThatItKeeps(@TempDir Path directory) {
+    MemoryBudget budget = new MemoryBudget(/* heapBytes= */ 8 << 20, /* offHeapBytes= */ 8 << 20);
+    budget.spillTo(directory);
+    AtomicLong bufferBytes = new AtomicLong();
+    beforePut =
+        () ->
+            bufferBytes.accumulateAndGet(
+                budget.pool(MemoryUse.TASK_BUFFERS).reservedBytes(), Math::max);
+
+    run("merge", budget);
+
+    assertThat(bufferBytes.get()).isLessThan(299L * SegmentFixture.DIM * Float.BYTES);
+  }
+
+  @Test
+  void largeMergeOfRemoteObjectsNeedsRoomOnTheLocalDisk(@TempDir Path directory) {
+    SegmentStats stats = segment.stats();
+    SegmentMeta petabyte =
+        segment.withStats(
+            new SegmentStats(stats.rows(), 1L << 50, stats.minTs(), stats.maxTs(), 1, List.of()));
+    Compact request =
+        new Compact(
+            SegmentFixture.collection(),
+            List.of(petabyte),
+            List.of(),
+            new Compact.Output(new SegmentId(99), OUTPUT, new HybridTs(300)));
+    var config = new BlockCacheConfig("", 0, Duration.ofMinutes(1), true, Duration.ZERO);
+    SystemThreads system = new SystemThreads("test", (_, _) -> {});
+    try (BlockCache cache = BlockCache.open(store, "bucket", directory, config, system)) {
+      Compactor compactor =
+          new Compactor(
+              new CachedObjectStore(store, cache), Workspace.UNTRACKED, (rows, _) -> rows);
+
+      assertThatThrownBy(() -> compactor.run(request))
+          .isInstanceOfSatisfying(
+              DbException.class,
+              e -> assertThat(e.code()).isEqualTo(ErrorCode.DISK_LIMIT_EXCEEDED));
+    } finally {
+      system.close();
     }
   }
 

@@ -6,23 +6,33 @@ import io.elanus.base.memory.LongArray;
 import io.elanus.base.memory.Workspace;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.function.IntBinaryOperator;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /// The order in which a segment stores the rows that were added to its writer. The rows are
-/// reordered while they are written, so no sorted copy is made.
+/// reordered and omitted while they are written, so no copy is made.
 ///
 /// Immutable, and valid while the workspace that sorted it is open.
 final class RowOrder {
-  static final RowOrder AS_ADDED = new RowOrder(null);
+  static final RowOrder AS_ADDED = new RowOrder(null, new BitSet());
 
-  /// For each stored row, its position among the added rows; null if they are the same.
+  /// For each row in order, its position among the added rows; null if they are the same.
   private final @Nullable IntArray sources;
 
-  private RowOrder(@Nullable IntArray sources) {
+  /// The positions of the added rows that are not stored.
+  private final BitSet omitted;
+
+  private RowOrder(@Nullable IntArray sources, BitSet omitted) {
     this.sources = sources;
+    this.omitted = omitted;
+  }
+
+  /// Returns this order without the added rows at `positions`, which must not change.
+  RowOrder without(BitSet positions) {
+    return new RowOrder(sources, positions);
   }
 
   /// Returns the ascending order of `values`, in which equal ones stay in the order of addition.
@@ -59,7 +69,7 @@ final class RowOrder {
         }
       }
     }
-    return new RowOrder(byValue.sort());
+    return new RowOrder(byValue.sort(), AS_ADDED.omitted);
   }
 
   private static RowSorter sorterOf(List<Column> columns, int rows, Workspace workspace) {
@@ -88,8 +98,10 @@ final class RowOrder {
   <T> void forEachRun(List<T> parts, ToIntFunction<T> rowCount, RunConsumer<T> consumer)
       throws IOException {
     if (sources == null) {
+      int start = 0;
       for (T part : parts) {
-        consumer.accept(part, 0, rowCount.applyAsInt(part));
+        acceptKept(part, start, 0, rowCount.applyAsInt(part), consumer);
+        start += rowCount.applyAsInt(part);
       }
       return;
     }
@@ -108,7 +120,21 @@ final class RowOrder {
         row++;
         end++;
       }
-      consumer.accept(parts.get(part), first - starts[part], end - starts[part]);
+      acceptKept(parts.get(part), starts[part], first - starts[part], end - starts[part], consumer);
+    }
+  }
+
+  /// Passes on the runs that are left of the rows `[from, to)` of a part at position `start`.
+  private <T> void acceptKept(T part, int start, int from, int to, RunConsumer<T> consumer)
+      throws IOException {
+    for (int first = from, end; first < to; first = end + 1) {
+      end = omitted.isEmpty() ? to : first;
+      while (end < to && !omitted.get(start + end)) {
+        end++;
+      }
+      if (end > first) {
+        consumer.accept(part, first, end);
+      }
     }
   }
 }

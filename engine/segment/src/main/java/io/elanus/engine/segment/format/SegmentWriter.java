@@ -21,6 +21,7 @@ import io.elanus.engine.storage.object.ObjectStore;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -44,10 +45,18 @@ public final class SegmentWriter {
   private final List<ColumnBatch> batches = new ArrayList<>();
   private final List<long[]> timestamps = new ArrayList<>();
   private final List<FileEntry> files = new ArrayList<>();
+
+  /// The positions, among all added rows, of those that are not written.
+  private final BitSet omitted = new BitSet();
+
   private final @Nullable FieldSchema sortKey;
   private Workspace workspace = Workspace.UNTRACKED;
   private RowOrder order = RowOrder.AS_ADDED;
+  private int addedRows;
+
+  /// The number of added rows that are not omitted.
   private int rows;
+
   private long pendingBytes;
   private int backfilledVersion;
 
@@ -80,14 +89,21 @@ public final class SegmentWriter {
 
   /// Adds rows with one [HybridTs] value per row.
   public void add(ColumnBatch batch, long[] rowTs) {
+    add(batch, rowTs, new BitSet());
+  }
+
+  /// Adds rows with one [HybridTs] value per row, except those at the offsets `skipped`.
+  public void add(ColumnBatch batch, long[] rowTs, BitSet skipped) {
     Invariant.check(
         rowTs.length == batch.rows(), "%d timestamps, %d rows", rowTs.length, batch.rows());
-    if (batch.rows() == 0) {
+    if (batch.rows() == skipped.cardinality()) {
       return;
     }
     batches.add(batch);
     timestamps.add(rowTs);
-    rows = Math.addExact(rows, batch.rows());
+    skipped.stream().forEach(row -> omitted.set(addedRows + row));
+    addedRows = Math.addExact(addedRows, batch.rows());
+    rows += batch.rows() - skipped.cardinality();
     pendingBytes += batch.sizeBytes();
   }
 
@@ -122,8 +138,13 @@ public final class SegmentWriter {
       if (sortKey != null) {
         order =
             RowOrder.sortedBy(
-                columnsOf(sortKey), columnsOf(schema.primaryKey()), timestamps, rows, workspace);
+                columnsOf(sortKey),
+                columnsOf(schema.primaryKey()),
+                timestamps,
+                addedRows,
+                workspace);
       }
+      order = order.without(omitted);
       return writeSegment();
     }
   }
@@ -131,11 +152,13 @@ public final class SegmentWriter {
   private SegmentStats writeSegment() {
     HybridTs min = HybridTs.MAX;
     HybridTs max = HybridTs.ZERO;
+    int position = 0;
     for (long[] batchTimestamps : timestamps) {
       for (long ts : batchTimestamps) {
-        HybridTs t = new HybridTs(ts);
-        min = HybridTs.min(min, t);
-        max = HybridTs.max(max, t);
+        if (!omitted.get(position++)) {
+          min = HybridTs.min(min, new HybridTs(ts));
+          max = HybridTs.max(max, new HybridTs(ts));
+        }
       }
     }
     if (rows == 0) {
@@ -149,12 +172,7 @@ public final class SegmentWriter {
     long unembedded = 0;
     long pending = 0;
     for (FunctionSchema function : schema.functions()) {
-      long count =
-          function.needsBackfillOf(0)
-              ? batches.stream()
-                  .flatMapToInt(batch -> FunctionBackfill.unembeddedRows(batch, schema, function))
-                  .count()
-              : 0;
+      long count = function.needsBackfillOf(0) ? unembeddedRows(function) : 0;
       unembedded += count;
       if (count > 0 && function.needsBackfillOf(backfilledVersion)) {
         version = Math.min(version, function.since() - 1);
@@ -193,10 +211,31 @@ public final class SegmentWriter {
     sink.flush();
   }
 
-  private static LongStream values(Column column) {
-    return IntStream.range(0, column.rows())
-        .filter(row -> !column.isNull(row))
-        .mapToLong(column::longAt);
+  private long unembeddedRows(FunctionSchema function) {
+    long count = 0;
+    int start = 0;
+    for (ColumnBatch batch : batches) {
+      count += kept(FunctionBackfill.unembeddedRows(batch, schema, function), start).count();
+      start += batch.rows();
+    }
+    return count;
+  }
+
+  /// Removes the omitted rows from `offsets` into a part at the position `start`.
+  private IntStream kept(IntStream offsets, int start) {
+    return offsets.filter(row -> !omitted.get(start + row));
+  }
+
+  private long[] nonNullValues(FieldSchema field) {
+    LongStream.Builder values = LongStream.builder();
+    int start = 0;
+    for (Column column : columnsOf(field)) {
+      kept(IntStream.range(0, column.rows()), start)
+          .filter(row -> !column.isNull(row))
+          .forEach(row -> values.add(column.longAt(row)));
+      start += column.rows();
+    }
+    return values.build().toArray();
   }
 
   private static int write(ObjectStore store, String path, SegmentManifest manifest) {
@@ -209,11 +248,7 @@ public final class SegmentWriter {
   private List<SegmentStats.Quintiles> timestampQuantiles() {
     return schema.fields().stream()
         .filter(field -> field.type().canHoldExpiry())
-        .map(field ->
-            SegmentStats.Quintiles.of(
-                field.id(),
-                columnsOf(field).stream().flatMapToLong(SegmentWriter::values).toArray(),
-                rows))
+        .map(field -> SegmentStats.Quintiles.of(field.id(), nonNullValues(field), rows))
         .toList();
   }
 

@@ -22,10 +22,12 @@ import io.elanus.engine.storage.object.MemoryObjectStore;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -67,7 +69,7 @@ class PartitionKeyOrderTest {
     for (int from = 0; from < ROWS; from += BATCH_ROWS) {
       List<Row> part = added.subList(from, Math.min(ROWS, from + BATCH_ROWS));
       ColumnBatch batch = SegmentFixtures.batch(part, stringKeys);
-      writer.add(batch, part.stream().mapToLong(row -> row.key() + 1).toArray());
+      writer.add(batch, timestampsOf(part));
     }
     writer.finish();
     return SealedSegment.open(store, path);
@@ -103,6 +105,33 @@ class PartitionKeyOrderTest {
         .release();
 
     assertThat(compound("actual")).isEqualTo(compound("expected"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void writesTheSameSegmentAsWithoutTheSkippedRows(boolean isSorted) {
+    CollectionSchema schema =
+        schema(isSorted, isSorted ? Map.of(NUMBER, FieldSchema.Flags.PARTITION_KEY) : Map.of());
+    SegmentWriter expected = new SegmentWriter(store, "expected", schema);
+    SegmentWriter actual = new SegmentWriter(store, "actual", schema);
+    // The first and the last row, a whole batch, and short runs.
+    Predicate<Row> isSkipped =
+        row -> row.key() % 7 < 2 || row.key() / BATCH_ROWS == 2 || row.key() == ROWS - 1;
+    for (int from = 0; from < ROWS; from += BATCH_ROWS) {
+      List<Row> part = rows.subList(from, Math.min(ROWS, from + BATCH_ROWS));
+      BitSet skipped = new BitSet();
+      part.stream().filter(isSkipped).forEach(row -> skipped.set((int) row.key() % BATCH_ROWS));
+      actual.add(SegmentFixtures.batch(part, isSorted), timestampsOf(part), skipped);
+      List<Row> kept = part.stream().filter(isSkipped.negate()).toList();
+      expected.add(SegmentFixtures.batch(kept, isSorted), timestampsOf(kept));
+    }
+
+    assertThat(actual.finish()).isEqualTo(expected.finish());
+    assertThat(compound("actual")).isEqualTo(compound("expected"));
+  }
+
+  private static long[] timestampsOf(List<Row> part) {
+    return part.stream().mapToLong(row -> row.key() + 1).toArray();
   }
 
   @Test

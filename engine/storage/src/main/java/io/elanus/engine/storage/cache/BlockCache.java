@@ -176,6 +176,11 @@ public final class BlockCache implements AutoCloseable {
     return config.maxBytes() == 0 ? diskLimitBytes : Math.min(config.maxBytes(), diskLimitBytes);
   }
 
+  /// Returns the usable space of the disk beside the cached pages, as of the last maintenance.
+  long freeDiskBytes() {
+    return diskLimitBytes - sizeBytes.get();
+  }
+
   long maxReadAheadBytes() {
     return Math.clamp(limitBytes() / 16, CacheFile.PAGE_BYTES, MAX_READ_AHEAD_BYTES);
   }

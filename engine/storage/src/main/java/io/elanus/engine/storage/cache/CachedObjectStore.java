@@ -30,6 +30,11 @@ public record CachedObjectStore(ObjectStore store, BlockCache cache) implements 
   }
 
   @Override
+  public long scratchBytes() {
+    return cache.freeDiskBytes();
+  }
+
+  @Override
   public void put(String key, ByteBuffer content) {
     store.put(key, content);
   }

@@ -47,6 +47,9 @@ import org.jspecify.annotations.Nullable;
 public final class LocalObjectStore implements ObjectStore {
   private static final int CHUNK_BYTES = 256 << 10;
 
+  /// A large object is synced in parts, so that a sync of the WAL does not wait for gigabytes.
+  private static final long SYNC_BYTES = 512 << 20;
+
   /// The maximum number of attempts to publish an object whose directory other processes keep
   /// removing.
   private static final int MAX_ATTEMPTS = 10;
@@ -170,8 +173,18 @@ public final class LocalObjectStore implements ObjectStore {
       // Space cannot be freed without these objects.
       boolean isExempt = key.equals(ObjectKeys.IDENTITY) || key.startsWith("deltas/");
       DiskBudget budget = isExempt ? DiskBudget.UNLIMITED : disk;
+      DiskBudget.FileClaim claim = isForFlushes ? budget.forFlush() : budget.forTask();
+      AtomicLong unsyncedBytes = new AtomicLong();
       writer.writeTo(
-          new CloseShieldChannel(out, isForFlushes ? budget.forFlush() : budget.forTask()));
+          new CloseShieldChannel(
+              out,
+              bytes -> {
+                claim.grow(bytes);
+                if (unsyncedBytes.addAndGet(bytes) > SYNC_BYTES) {
+                  unsyncedBytes.set(0);
+                  out.force(false);
+                }
+              }));
       out.force(true);
       return file;
     } catch (IOException e) {

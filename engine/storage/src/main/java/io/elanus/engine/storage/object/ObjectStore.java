@@ -32,6 +32,12 @@ public interface ObjectStore extends ObjectReader, AutoCloseable {
     return DiskBudget.UNLIMITED;
   }
 
+  /// Returns the free local space for a task's copies of remote objects, or `Long.MAX_VALUE` if it
+  /// makes none.
+  default long scratchBytes() {
+    return Long.MAX_VALUE;
+  }
+
   /// Creates or replaces an object.
   ///
   /// @param content a buffer whose remaining bytes are stored; its position is left unchanged

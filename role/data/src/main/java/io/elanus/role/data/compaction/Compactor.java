@@ -2,6 +2,7 @@ package io.elanus.role.data.compaction;
 
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FunctionSchema;
@@ -20,6 +21,9 @@ import java.util.function.IntPredicate;
 ///
 /// Not thread-safe. Methods block the calling thread.
 public final class Compactor {
+  /// A smaller merge starts in any case, because the coordinator has none to fall back to.
+  private static final long MIN_CHECKED_BYTES = 3L << 29;
+
   private final ObjectStore store;
   private final Workspace workspace;
 
@@ -42,7 +46,8 @@ public final class Compactor {
   ///
   /// @return the new segments; outputs without rows are neither stored nor returned
   /// @throws DbException PARAMETER_INVALID unless the inputs share one shard and partition;
-  ///   SEGMENT_LOAD_FAILED or DATA_INTEGRITY for a missing or corrupt input
+  ///   SEGMENT_LOAD_FAILED or DATA_INTEGRITY for a missing or corrupt input; DISK_LIMIT_EXCEEDED if
+  ///   the local disk has no room for a large merge of remote objects
   public List<SegmentMeta> run(Compact request) {
     checkInputs(request);
     try {
@@ -70,6 +75,13 @@ public final class Compactor {
 
   /// Concatenates the live rows of all inputs into the first output, without sorting them.
   private List<SegmentMeta> merge(Compact request) {
+    long inputBytes = request.inputs().stream().mapToLong(input -> input.stats().sizeBytes()).sum();
+    if (inputBytes > MIN_CHECKED_BYTES && 2 * inputBytes > store.scratchBytes()) {
+      throw DbException.withMessageSuffix(
+          ErrorCode.DISK_LIMIT_EXCEEDED,
+          "the compaction needs %d MB of local disk space for its inputs and its output, but %d MB are free"
+              .formatted((2 * inputBytes) >> 20, store.scratchBytes() >> 20));
+    }
     Compact.Output output = request.outputs().getFirst();
     CollectionSchema schema = request.collection().schema();
     SegmentWriter writer = new SegmentWriter(store, output.path(), schema);
@@ -100,10 +112,12 @@ public final class Compactor {
     boolean dropsField = kept.stream().anyMatch(input -> input.storesFieldOutside(schema));
     int version = schema.version();
     for (LiveRows input : kept) {
-      IntPredicate isLive = current.liveOffsets(input);
-      ColumnBatch stored = new RowGatherer(workspace).take(schema, input);
+      // The writer skips the dead rows, so that no input is copied to a temporary file first.
+      LiveRows all = input.withOmitted();
+      IntPredicate isLive = current.liveRows(input.segment());
+      ColumnBatch stored = new RowGatherer(workspace).take(schema, all);
       ColumnBatch rows = dropsField ? stored : backfill.apply(stored, isLive);
-      writer.add(rows, input.timestamps());
+      writer.add(rows, all.timestamps(), input.omitted());
       for (FunctionSchema function : schema.functions()) {
         if (function.needsBackfillOf(0)
             && FunctionBackfill.unembeddedRows(rows, schema, function).anyMatch(isLive)) {

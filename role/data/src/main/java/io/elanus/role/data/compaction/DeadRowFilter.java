@@ -59,9 +59,9 @@ record DeadRowFilter(
     return segment.deleteTickAt(row) == 0 && !hasExpired(segment, row);
   }
 
-  /// Like [#isLive], for offsets into `selection`.
-  IntPredicate liveOffsets(LiveRows selection) {
-    return offset -> isLive(selection.segment(), selection.rows()[offset]);
+  /// Like [#isLive], as a predicate.
+  IntPredicate liveRows(SealedSegment segment) {
+    return row -> isLive(segment, row);
   }
 
   boolean hasExpired(SealedSegment segment, int row) {

@@ -65,7 +65,10 @@ final class InputSegments implements AutoCloseable {
   }
 
   private LiveRows select(SealedSegment segment, IntPredicate isLive) {
-    workspace.reserveHeap(ROW_HEAP_BYTES * segment.rows());
+    // The writer also collects a checksum per 4 KiB, which outweighs this for very wide rows.
+    long sizeBytes = segment.files().stream().mapToLong(StoredFile::sizeBytes).sum();
+    long rowBytes = ROW_HEAP_BYTES * segment.rows();
+    workspace.reserveHeap(Math.max(rowBytes, rowBytes / 2 + sizeBytes / 256));
     return new LiveRows(segment, IntStream.range(0, segment.rows()).filter(isLive).toArray());
   }
 

@@ -3,6 +3,7 @@ package io.elanus.role.data.compaction;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.segment.sealed.SealedSegment;
+import java.util.BitSet;
 import java.util.stream.IntStream;
 
 /// The ascending ordinals of a segment's rows that are neither deleted nor expired. Valid while its
@@ -21,6 +22,19 @@ record LiveRows(SealedSegment segment, int[] rows) {
   /// Returns another selection of rows from the same segment.
   LiveRows withRows(int[] subset) {
     return new LiveRows(segment, subset);
+  }
+
+  /// Returns all rows of the segment.
+  LiveRows withOmitted() {
+    return withRows(IntStream.range(0, segment.rows()).toArray());
+  }
+
+  /// Returns the rows of the segment that are not among these.
+  BitSet omitted() {
+    BitSet omitted = new BitSet(segment.rows());
+    omitted.set(0, segment.rows());
+    IntStream.of(rows).forEach(omitted::clear);
+    return omitted;
   }
 
   boolean storesFieldOutside(CollectionSchema schema) {

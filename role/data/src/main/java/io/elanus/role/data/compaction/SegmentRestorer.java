@@ -59,11 +59,13 @@ public final class SegmentRestorer {
       boolean isBounded = !request.ts().equals(HybridTs.ZERO);
       HybridTs readTs = isBounded ? HybridTs.min(from.readTs(), request.ts()) : from.readTs();
       long shift = from.readTs().value() - readTs.value();
+      LiveRows all = rows.withOmitted();
       writer.add(
-          new RowGatherer(workspace).take(request.collection().schema(), rows),
-          LongStream.of(rows.timestamps())
+          new RowGatherer(workspace).take(request.collection().schema(), all),
+          LongStream.of(all.timestamps())
               .map(ts -> Long.compareUnsigned(ts, shift) > 0 ? ts - shift : 1)
-              .toArray());
+              .toArray(),
+          rows.omitted());
       SegmentMeta copy =
           SegmentMeta.flushed(request.id(), request.location(), path, writer.finish(workspace));
       // A read of an earlier time must be rejected, because it would miss the deleted rows.
