@@ -107,6 +107,12 @@ public final class DiskBudget {
     return freeBytes.get() - wantedBytes < margin * watermarkBytes || lowUpdates.get() > 0;
   }
 
+  /// Returns the space that optional work can take before the disk is [low][#isLow], which may be
+  /// negative.
+  public long spareBytes() {
+    return freeBytes.get() - 2 * watermarkBytes;
+  }
+
   private boolean isExhausted() {
     return freeBytes.get() - wantedBytes < watermarkBytes;
   }

@@ -31,6 +31,7 @@ import java.nio.channels.WritableByteChannel;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 
 /// Copies a running server or cluster to a [BackupRepository]. Files of which it has an intact copy
@@ -39,6 +40,9 @@ import java.util.function.LongConsumer;
 /// Not thread-safe. Methods block, and throw [CommandException] or [DbException].
 public final class OnlineBackup implements FileCopy.Transport {
   private static final Duration TIMEOUT = Duration.ofMinutes(12);
+
+  /// The bytes that are verified between two requests, without which the backup would expire.
+  private static final long KEEP_ALIVE_BYTES = 256 << 20;
 
   private final ApiClient client;
   private final BackupRepository repository;
@@ -123,8 +127,17 @@ public final class OnlineBackup implements FileCopy.Transport {
 
   @Override
   public CompletableFuture<Boolean> isIntact(FileCopy file) {
+    AtomicLong readBytes = new AtomicLong();
+    LongConsumer keepAlive =
+        bytes -> {
+          if (readBytes.addAndGet(bytes) > KEEP_ALIVE_BYTES) {
+            readBytes.set(0);
+            listOriginal(file);
+          }
+        };
     try {
-      new ChecksumVerifier(repository.store()).verify(file.format(), file.to(), file.summary());
+      new ChecksumVerifier(repository.store())
+          .verify(file.format(), file.to(), file.summary(), keepAlive);
       return CompletableFuture.completedFuture(true);
     } catch (DbException e) {
       if (!ObjectVerifier.isDamage(e)) {

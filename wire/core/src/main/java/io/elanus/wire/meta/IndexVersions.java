@@ -17,14 +17,19 @@ public final class IndexVersions {
 
   /// Returns the version of the files that are built for `index` on `field`.
   public static int current(IndexMeta index, FieldSchema field) {
+    return isClustered(index, field) ? 1 : 0;
+  }
+
+  /// Returns whether the files of `index` on `field` hold clustered codes.
+  public static boolean isClustered(IndexMeta index, FieldSchema field) {
     DataType type = field.type() == DataType.ARRAY_OF_VECTOR ? field.arrayElement() : field.type();
     if (!type.isVector() || type.isVariableWidth() || type == DataType.BINARY_VECTOR) {
-      return 0;
+      return false;
     }
     return switch (IndexParamKeys.indexType(index.buildParams()).toUpperCase(Locale.ROOT)) {
-      case "AUTOINDEX" -> field.dim() >= MIN_CLUSTERED_DIM ? 1 : 0;
-      case "IVF_RABITQ" -> 1;
-      default -> 0;
+      case "AUTOINDEX" -> field.dim() >= MIN_CLUSTERED_DIM;
+      case "IVF_RABITQ" -> true;
+      default -> false;
     };
   }
 }

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// Small segments with the same partition and shard are merged by size tier, so a row is rewritten
 /// only a few times before it is in a full segment. A single segment is rewritten if many of its
 /// rows are deleted or expired, if it stores a dropped field, or if it lacks the output of a
-/// function.
+/// function. [LargeSegments] plans the merges beyond that size.
 ///
 /// The *horizon* is the oldest timestamp that reads may still use. Rows deleted or expired after it
 /// must be kept.
@@ -107,7 +107,7 @@ final class CompactionPlanner {
     return plans;
   }
 
-  private Collection<List<SegmentMeta>> mergeableGroups(Set<SegmentId> busy) {
+  Collection<List<SegmentMeta>> mergeableGroups(Set<SegmentId> busy) {
     Map<Group, List<SegmentMeta>> groups = new TreeMap<>();
     for (SegmentMeta meta : candidates(busy)) {
       boolean needsBackfill =
@@ -122,7 +122,7 @@ final class CompactionPlanner {
   /// A shard can flush rows of a new schema before the catalog has it, as on a secondary whose
   /// other channels lag. Rewriting them with the catalog's schema would lose the values of new
   /// fields.
-  private List<SegmentMeta> candidates(Set<SegmentId> busy) {
+  List<SegmentMeta> candidates(Set<SegmentId> busy) {
     return state.live().stream()
         .map(SegmentRecord::meta)
         .filter(meta -> !busy.contains(meta.id()))
@@ -294,7 +294,7 @@ final class CompactionPlanner {
     return bins;
   }
 
-  private boolean lacksFunctionOutput(SegmentMeta segment) {
+  boolean lacksFunctionOutput(SegmentMeta segment) {
     return collection != null
         && collection.schema().functions().stream()
             .anyMatch(function -> function.since() > segment.stats().schemaVersion());

@@ -11,7 +11,7 @@ import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.role.coord.context.CatalogView;
-import io.elanus.role.coord.context.Timeline;
+import io.elanus.role.coord.context.CoordinatorContext;
 import io.elanus.role.coord.gc.GarbageCollector;
 import io.elanus.role.coord.runner.AttemptLog;
 import io.elanus.role.coord.runner.AttemptTracker;
@@ -89,6 +89,7 @@ public final class Compactions {
   private final DataCoordConfig.Compaction config;
   private final Supplier<Set<SegmentId>> excluded;
   private final ReadHorizon horizon;
+  private final LargeSegments large;
   private final Set<SegmentId> loggedAsFailed = new TreeSet<>();
 
   /// The queued and running plans. Has no empty lists.
@@ -113,18 +114,24 @@ public final class Compactions {
       SchedulerDeps deps,
       TaskRunner runner,
       GarbageCollector gc,
-      DataCoordConfig.Compaction config,
+      DataCoordConfig settings,
       Observer observer,
       Supplier<Set<SegmentId>> excluded,
-      Supplier<Timeline> timeline) {
+      CoordinatorContext context) {
+    this.config = settings.compaction();
     this.loop = deps.loop();
     this.catalog = deps.catalog();
     this.segments = deps.segments();
     this.deps = new CompactionDeps(deps, runner, gc, config, observer, this::reservedSegments);
     this.attempts = runner.attempts();
-    this.config = config;
     this.excluded = excluded;
-    this.horizon = new ReadHorizon(deps, config, timeline);
+    this.horizon = new ReadHorizon(deps, config, context.timeline());
+    this.large =
+        new LargeSegments(
+            this.deps,
+            context.deps(),
+            settings.indexing().minRows(),
+            () -> unfinished.values().stream().flatMap(List::stream));
   }
 
   /// Stops the checks for automatic compactions.
@@ -138,6 +145,18 @@ public final class Compactions {
   /// See [ReadHorizon#pin].
   public void pinReads(CollectionMeta collection, HybridTs readTs, boolean fromClient) {
     horizon.pin(collection, readTs, fromClient);
+  }
+
+  /// See [LargeSegments#onFlushRequested].
+  public void onFlushRequested(CollectionMeta collection, HybridTs tick) {
+    large.onFlushRequested(collection, tick);
+  }
+
+  /// Checks a collection with enough data for the size of its segments to depend on its indexes.
+  public void onIndexCreated(CollectionId id) {
+    if (large.isLarge(segments.of(id).live().stream().map(SegmentRecord::meta).toList())) {
+      requestCheck(id);
+    }
   }
 
   /// Checks a collection whose schema or properties have changed. The failed compactions of older
@@ -237,8 +256,13 @@ public final class Compactions {
             config, segments.of(id), CompactionPlanner.Mode.AUTO, oldest, collection);
     logAbandoned(id);
     boolean awaitsRetry = awaitsRetry(id) || !unmatched.isEmpty();
-    for (CompactionPlan plan : planner.plan(ineligibleSegments(id))) {
-      if (horizon.isPremature(plan, horizon.trustedMs())) {
+    mergeLarge(collection, planner);
+    Set<SegmentId> busy = ineligibleSegments(id);
+    List<CompactionPlan> plans = new ArrayList<>(large.planSplits(collection, planner, busy));
+    plans.forEach(split -> busy.addAll(split.inputs()));
+    plans.addAll(planner.plan(busy));
+    for (CompactionPlan plan : plans) {
+      if (horizon.isPremature(plan, horizon.trustedMs()) || !large.admits(plan)) {
         awaitsRetry = true;
       } else if (plansOf(id).size() < MAX_PLANNED) {
         submit(plan, SwapHook.NONE);
@@ -249,6 +273,18 @@ public final class Compactions {
     }
     if (awaitsRetry || planner.hasDeferredWork() || deletes.hasDeferredWork()) {
       toCheck.add(id);
+    }
+  }
+
+  /// Submits a merge beyond the target size, or checks again while one is waiting.
+  private void mergeLarge(CollectionMeta collection, CompactionPlanner planner) {
+    if (large.isMergeDue(collection, planner)) {
+      requestCheck(collection.id());
+      CompactionPlan plan =
+          large.planMerge(collection, planner, ineligibleSegments(collection.id()));
+      if (plan != null) {
+        loop.finish(submit(plan, SwapHook.NONE), (_, error) -> large.onMergeEnded(plan, error));
+      }
     }
   }
 

@@ -97,7 +97,7 @@ final class ReadHorizon {
         && plan.readTs().physicalMs() - nowMs > HybridTs.MAX_LEAD_MS;
   }
 
-  private static boolean hasExpiry(CollectionMeta collection) {
+  static boolean hasExpiry(CollectionMeta collection) {
     return collection.ttlMs() > 0 || collection.expiryField() != null;
   }
 }

@@ -119,10 +119,10 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
             deps,
             runner,
             gc,
-            config.compaction(),
+            config,
             new CompactionObserver(),
             () -> holds.unreadySegments(),
-            timeline);
+            context);
     this.jobs = new CompactionJobs(context.store(), loop, segments, compaction, ids);
     this.queries =
         new SegmentQueries(catalog, segments, indexing, compaction, config.indexing().minRows());
@@ -259,6 +259,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
     postIfStarted(() -> {
       indexing.scheduleMissing(index.collectionId());
       listener.notifyAllShards(catalog.collection(index.collectionId()));
+      compaction.onIndexCreated(index.collectionId());
     });
   }
 
@@ -446,11 +447,13 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
       return sealer
           .seal(context, collection)
           .thenCompose(sealed ->
-              serveValue(() ->
-                  new FlushResponse(
-                      sealed.segments(),
-                      queries.liveIdsExcept(collection.id(), sealed.segments()),
-                      sealed.tick())));
+              serveValue(() -> {
+                compaction.onFlushRequested(collection, sealed.tick());
+                return new FlushResponse(
+                    sealed.segments(),
+                    queries.liveIdsExcept(collection.id(), sealed.segments()),
+                    sealed.tick());
+              }));
     });
   }
 

@@ -11,7 +11,9 @@ public record LoadConfig(
             value = "queryCoord.segmentTaskTimeout",
             unit = "ms",
             defaultValue = "2m",
-            doc = "Timeout for loading one segment, after which the load is retried.")
+            doc =
+                "Timeout for loading one segment, or each GB of a larger one, after which the load"
+                    + " is retried.")
         Duration segmentTimeout,
     @Key(
             value = "queryCoord.channelTaskTimeout",

@@ -200,10 +200,11 @@ final class SegmentLoadScheduler {
         loadContext.dataCoord.segmentCatalog().of(collection).deltasFor(record.meta());
     LoadSegment request = new LoadSegment(target, deltas, modes(record, copy));
     distribution.onLoadStarted(id, node);
+    long gigabytes = Math.max(1, record.meta().stats().sizeBytes() >> 30);
     loadContext.loop.finish(
         loadContext.loop.rpc(
             "load segment " + id,
-            loadContext.config.segmentTimeout(),
+            loadContext.config.segmentTimeout().multipliedBy(gigabytes),
             context -> loadContext.queryNodes.node(node).load(context, request)),
         (response, error) -> {
           if (error == null) {

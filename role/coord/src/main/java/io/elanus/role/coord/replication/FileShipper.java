@@ -35,7 +35,8 @@ import org.jspecify.annotations.Nullable;
 /// Confined to the replication loop.
 final class FileShipper implements Upload.Sender {
 
-  private static final Duration IO_TIMEOUT = Duration.ofMinutes(10);
+  /// Allows for the verification of the largest segment.
+  private static final Duration IO_TIMEOUT = Duration.ofHours(1);
 
   private final ReplicationDeps deps;
   private final CallContext caller;

@@ -55,13 +55,17 @@ public record DataCoordConfig(
       @Key(
               value = "dataCoord.segment.maxRows",
               defaultValue = "1000000",
-              doc = "Target maximum number of rows in a compacted segment.",
+              doc =
+                  "Target maximum number of rows in a compacted segment. Segments with clustered"
+                      + " codes grow beyond it, unless it is below the default.",
               unit = "rows")
           long targetRows,
       @Key(
               value = "dataCoord.segment.maxSize",
               defaultValue = "1024",
-              doc = "Target maximum size of a compacted or imported segment.",
+              doc =
+                  "Target maximum size of a compacted or imported segment. Segments with clustered"
+                      + " codes are merged up to 16 GB, unless it is below the default.",
               unit = "MB")
           long targetMb,
       @Key(
