@@ -24,6 +24,9 @@ public final class PropertyKeys {
   /// How far back a collection can be read, in seconds; 0 rejects reads of the past.
   public static final String HISTORY_SECONDS = "elanus.history.seconds";
 
+  /// The recall that searches of an AUTOINDEX aim at, from 0.5 to 1. Also a search parameter.
+  public static final String SEARCH_RECALL = "elanus.search.recall";
+
   /// Whether loaded data is memory-mapped. Also valid on fields and indexes.
   public static final String MMAP = "mmap.enabled";
 

@@ -221,6 +221,28 @@ class RequestOptionsIT {
   }
 
   @Test
+  void appliesOrRejectsARecallTarget() {
+    createWithRows();
+    String key = "elanus.search.recall";
+    String search = "'data':[[0,0]],";
+    ok("entities/search", search + "'searchParams':{'elanus.search.recall':0.99}");
+    ok(
+        "entities/search",
+        search + "'groupingField':'id','searchParams':{'params':{'elanus.search.recall':1}}");
+    assertRejected(
+        "entities/search", search + "'searchParams':{'elanus.search.recall':95}", "0.5 to 1");
+    assertRejected(
+        "entities/search", "'ids':[1],'searchParams':{'elanus.search.recall':95}", "0.5 to 1");
+    assertRejected("entities/search", search + "'elanus.search.recall':0.9", key);
+    assertRejected("entities/search", search + "'params':{'elanus.search.recall':0.9}", key);
+    ok("collections/alter_properties", "'properties':{'elanus.search.recall':0.9}");
+    assertRejected(
+        "collections/alter_properties", "'properties':{'elanus.search.recall':0.4}", "0.5 to 1");
+    assertRejected("collections/alter_properties", "'properties':{'elanus.search.effort':2}", key);
+    ok("collections/drop_properties", "'propertyKeys':['elanus.search.recall']");
+  }
+
+  @Test
   void rejectsRowSelectorsThatARouteDoesNotHave() {
     createWithRows();
     for (String member : List.of("'partitionNames':['p']", "'id':[1]", "'limit':1")) {

@@ -37,10 +37,13 @@ public final class CallerInterceptor implements ServerInterceptor {
       gate.admit("");
       return next.startCall(call, headers);
     }
-    Operation operation = CallContextInterceptor.current().caller().operation();
+    Caller anonymous = CallContextInterceptor.current().caller();
     Caller caller =
         new Caller(
-            AuthenticationInterceptor.user(), operation, CallContextInterceptor.database(""));
+            AuthenticationInterceptor.user(),
+            anonymous.operation(),
+            CallContextInterceptor.database(""),
+            anonymous.origin());
     CallContext context = CallContextInterceptor.current().withCaller(caller);
     Context scope = CallContextInterceptor.with(context);
     return GuardedListener.of(

@@ -40,6 +40,7 @@ final class CreateCollectionHandler implements RouteHandler {
           PropertyKeys.WARMUP_VECTOR_FIELD,
           PropertyKeys.WARMUP_VECTOR_INDEX,
           PropertyKeys.HISTORY_SECONDS,
+          PropertyKeys.SEARCH_RECALL,
           WritePolicy.ON_CONFLICT,
           WritePolicy.VERSION_FIELD,
           WritePolicy.VERSION_RULE,

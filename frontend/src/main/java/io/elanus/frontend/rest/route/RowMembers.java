@@ -26,7 +26,7 @@ final class RowMembers {
                       + " timezone groupingField groupByField groupByFields groupSize orderBy"
                       + " orderByFields searchAggregation search searchParams rerank functionScore"
                       + " radius rangeFilter roundDecimal analyzerName highlighter partialUpdate"
-                      + " fieldOps")
+                      + " fieldOps elanus.search.recall")
                   .split(" "))
           .map(RowMembers::canonical)
           .collect(Collectors.toUnmodifiableSet());

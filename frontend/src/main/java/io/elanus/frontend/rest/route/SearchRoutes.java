@@ -149,7 +149,7 @@ final class SearchRoutes {
                 : RestSearchAggregations.toResponse(response, call.int64AsNumber()));
   }
 
-  /// Checks search parameters in a place where Milvus ignores them. Those that only tune recall
+  /// Checks search parameters in a place where Milvus ignores them. Those that only tune an index
   /// remain accepted.
   private static void rejectMisplaced(JsonNode params, String rightPlace) {
     for (JsonNode object : List.of(params, params.path("params"))) {

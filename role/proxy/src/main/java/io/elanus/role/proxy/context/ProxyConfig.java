@@ -145,7 +145,9 @@ public record ProxyConfig(
               defaultValue = "0.005",
               doc =
                   "Fraction of the time in which each proxy may run exact searches to sample the"
-                      + " recall of live searches. 0 disables sampling.")
+                      + " recall of live searches. For up to ten minutes, it is 20 times as large"
+                      + " while a recall is unknown or far from its target. 0 disables sampling, and with"
+                      + " it the correction of the search effort.")
           double recallShare,
       @Key(
               value = "elanus.recall.maxReadRate",
@@ -153,7 +155,14 @@ public record ProxyConfig(
               defaultValue = "2",
               unit = "MB",
               doc = "Average disk reads per second that each proxy may cause by sampling recall.")
-          double recallReadMb) {}
+          double recallReadMb,
+      @Key(
+              value = "elanus.recall.initialEffort",
+              min = "0.015625",
+              max = "64",
+              defaultValue = "1",
+              doc = Key.INTERNAL)
+          double initialEffort) {}
 
   /// Returns the read limits of a collection, which are higher if its `query_mode` is `large_topk`.
   public ReadLimits limits(CachedCollection collection) {

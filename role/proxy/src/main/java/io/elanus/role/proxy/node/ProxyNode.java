@@ -157,7 +157,7 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
             new UpsertTask(deps, writer, shardReader),
             new DeleteTask(deps, shardReader, writer),
             new SearchTask(deps, shardReader, planner, recall),
-            new HybridSearchTask(deps, shardReader, planner),
+            new HybridSearchTask(deps, shardReader, planner, recall),
             new QueryTask(deps, shardReader),
             new AnalyzerTask(deps, readSteps));
     this.dispatcher =

@@ -4,14 +4,20 @@ import io.elanus.base.schema.MetricType;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.proxy.api.SearchResponse;
 import io.elanus.role.proxy.reduce.RankedRows;
+import io.elanus.wire.meta.IndexMeta;
 import java.util.stream.IntStream;
 
 /// The hits of one search, merged over all shards.
 ///
+/// @param index the index of the searched field
 /// @param metric the metric of the searched index, which defines the order of the scores
 /// @param readTs the latest read timestamp of any shard
 public record ReducedHits(
-    RankedRows hits, MetricType metric, SearchResponse.Stats stats, HybridTs readTs)
+    RankedRows hits,
+    IndexMeta index,
+    MetricType metric,
+    SearchResponse.Stats stats,
+    HybridTs readTs)
     implements Requery.Result<ReducedHits> {
   @Override
   public RankedRows rows() {
@@ -20,7 +26,7 @@ public record ReducedHits(
 
   @Override
   public ReducedHits withRows(RankedRows rows) {
-    return new ReducedHits(rows, metric, stats, readTs);
+    return new ReducedHits(rows, index, metric, stats, readTs);
   }
 
   /// Returns the best `count` hits of a search with a single query.

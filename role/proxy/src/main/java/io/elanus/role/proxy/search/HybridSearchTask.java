@@ -54,8 +54,11 @@ public final class HybridSearchTask {
   private final SearchExecutor executor;
   private final ModelReranker modelReranker;
   private final SearchPlanner planner;
+  private final RecallSampler sampler;
 
-  public HybridSearchTask(ProxyDeps deps, ShardReader shardReader, SearchPlanner planner) {
+  public HybridSearchTask(
+      ProxyDeps deps, ShardReader shardReader, SearchPlanner planner, RecallSampler sampler) {
+    this.sampler = sampler;
     this.deps = deps;
     this.shardReader = shardReader;
     this.steps = shardReader.steps();
@@ -187,9 +190,22 @@ public final class HybridSearchTask {
     private CompletableFuture<List<ReducedHits>> searchAll(
         List<FieldId> fields, ReadRequest.Guarantee guarantee) {
       return Futures.allAsList(
-          searches.stream()
-              .map(plan -> executor.search(context, collection, plan, fields, guarantee))
-              .toList());
+          searches.stream().map(plan -> searchOne(plan, fields, guarantee)).toList());
+    }
+
+    private CompletableFuture<ReducedHits> searchOne(
+        SearchPlan plan, List<FieldId> fields, ReadRequest.Guarantee guarantee) {
+      if (rerank.offset() > 0) {
+        // Like those of a plain search, pages must not depend on the proxy's current effort.
+        return executor.search(context, collection, plan, fields, guarantee);
+      }
+      SearchPlan tuned = sampler.withEffort(context, collection, plan);
+      return executor
+          .search(context, collection, tuned, fields, guarantee)
+          .thenApply(result -> {
+            sampler.onSearch(context, collection, tuned, result);
+            return result;
+          });
     }
 
     private CompletableFuture<Fused> rank(List<ReducedHits> all) {
@@ -342,6 +358,9 @@ public final class HybridSearchTask {
     }
     Map<String, String> params = request.rankParams();
     UnsupportedOptionValidator.checkRead(params);
+    if (params.containsKey(PropertyKeys.SEARCH_RECALL)) {
+      throw DbException.invalid(PropertyKeys.SEARCH_RECALL + " must be set on a sub-search");
+    }
     String limitText = params.get("limit");
     if (limitText == null) {
       throw DbException.missing("limit not found in rank_params");

@@ -1,5 +1,7 @@
 package io.elanus.role.proxy.search;
 
+import static io.elanus.wire.service.ReadRequest.Search.Target.EFFORT;
+
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
@@ -25,30 +27,35 @@ import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyConfig;
 import io.elanus.role.proxy.read.ReducedHits;
 import io.elanus.role.proxy.read.ShardReader;
+import io.elanus.role.proxy.search.EffortController.Client;
+import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.service.CallContext;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.Tags;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.OptionalDouble;
 import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Measures the recall of live searches, and exports its moving average for each collection.
+/// Measures the recall of live searches, exports its moving average for each collection, and gives
+/// searches the effort that an [EffortController] derives from the measurements.
 ///
 /// A collection is tracked from its first approximate search on. Its queries are taken as they
 /// arrive whenever its queue has room, so every query is equally likely to be measured. One step of
 /// one [RecallSample] runs at a time, and the collections take turns. The pause after a step is in
 /// proportion to its duration and its disk reads. Only a live search starts a step, so an idle
-/// server does no work.
+/// server does no work. A client whose recall is in doubt may start *urgent* steps in between.
 ///
 /// Thread-safe.
 public final class RecallSampler {
@@ -64,6 +71,14 @@ public final class RecallSampler {
   private static final int MIN_QUEUED_QUERIES = 16;
 
   private static final int MAX_QUEUED_QUERIES = 64;
+
+  /// The factor by which urgent steps exceed the time share. A sample of 16 queries over a million
+  /// rows of 256 dimensions takes about 2 s, which the default share alone spreads over 400 s.
+  private static final int URGENT_FACTOR = 20;
+
+  /// The time for which a collection can run urgent steps without a break. It regains that time at
+  /// the normal share, so in the long run they cost no more than the other steps.
+  private static final Duration URGENT_BURST = Duration.ofMinutes(10);
 
   /// The heap for a partition id in a list.
   private static final int PARTITION_BYTES = 32;
@@ -85,6 +100,8 @@ public final class RecallSampler {
   private final SharedCache cache;
   private final long maxQueuedBytes;
   private final MeterRegistry registry;
+  private final EffortController efforts;
+  private final double urgentShare;
 
   /// In the order of their turns.
   @GuardedBy("this")
@@ -101,13 +118,22 @@ public final class RecallSampler {
   @GuardedBy("this")
   private long nextStepNanos;
 
+  @GuardedBy("this")
+  private long nextUrgentNanos;
+
   /// A sample in a collection's queue, and the heap that it may come to hold.
   private static final class Queued {
     final RecallSample sample;
+
+    /// The client of each query; empty if the queries have no recall target.
+    final List<Client> clients = new ArrayList<>();
+
+    final OptionalDouble effort;
     long bytes;
 
-    Queued(RecallSample sample) {
+    Queued(RecallSample sample, OptionalDouble effort) {
       this.sample = sample;
+      this.effort = effort;
     }
   }
 
@@ -117,7 +143,13 @@ public final class RecallSampler {
     volatile CachedCollection collection;
     final ArrayDeque<Queued> queue = new ArrayDeque<>();
     final List<Meter> gauges = new ArrayList<>();
+    final Shares queuedByClient = new Shares();
     int queuedQueries;
+
+    /// The duration of the urgent steps that the collection has not made up for yet.
+    double urgentNanos;
+
+    int averagedQueries;
     long searchedNanos;
     HybridTs readTs = HybridTs.ZERO;
     volatile double recall;
@@ -130,7 +162,11 @@ public final class RecallSampler {
   }
 
   private record Step(
-      Tracked tracked, RecallSample sample, HybridTs minTs, Cancellation cancellation) {}
+      Tracked tracked,
+      RecallSample sample,
+      HybridTs minTs,
+      boolean isUrgent,
+      Cancellation cancellation) {}
 
   /// Creates a sampler whose queues are charged to the request cache of `budget`.
   public RecallSampler(
@@ -146,14 +182,29 @@ public final class RecallSampler {
     this.cache = budget.requestCache();
     this.maxQueuedBytes = cache.capacityBytes() / 2;
     this.registry = registry;
+    this.efforts = new EffortController(config.initialEffort(), clock);
+    this.urgentShare = Math.min(1, URGENT_FACTOR * config.recallShare());
     this.nextStepNanos = clock.nanoTime();
+    this.nextUrgentNanos = nextStepNanos;
+  }
+
+  /// Returns `plan` with the current effort of its client.
+  SearchPlan withEffort(CallContext context, CachedCollection collection, SearchPlan plan) {
+    Client client = Client.of(context.caller(), collection, plan);
+    double effort = client == null ? 1 : efforts.effortOf(client);
+    return effort == 1 ? plan : plan.withParam(EFFORT, Double.toString(effort));
   }
 
   /// Notes a successful search, and starts a step if one is due. Does not wait for the step.
-  void onSearch(CachedCollection collection, SearchPlan plan, ReducedHits result) {
+  void onSearch(
+      CallContext context, CachedCollection collection, SearchPlan plan, ReducedHits result) {
     if (config.recallShare() == 0 || !isMeasurable(plan, result.metric())) {
       return;
     }
+    Client client =
+        RecallTarget.isWatched(collection, result.index())
+            ? Client.of(context.caller(), collection, plan)
+            : null;
     Step step;
     synchronized (this) {
       long now = clock.nanoTime();
@@ -165,14 +216,27 @@ public final class RecallSampler {
         return;
       }
       tracked.collection = collection;
+      double regained = (now - tracked.searchedNanos) * config.recallShare();
+      tracked.urgentNanos = Math.clamp(tracked.urgentNanos - regained, 0, tracked.urgentNanos);
       tracked.searchedNanos = now;
       tracked.readTs = result.readTs();
-      enqueue(tracked, plan);
+      enqueue(tracked, plan, client, result.index());
       step = running == null && now - nextStepNanos >= 0 ? nextStep() : null;
+      if (running == null && client != null && mayHurry(tracked, client, now)) {
+        step = start(tracked, /* isUrgent= */ true);
+      }
     }
     if (step != null) {
       run(step);
     }
+  }
+
+  @GuardedBy("this")
+  private boolean mayHurry(Tracked tracked, Client client, long now) {
+    return now - nextUrgentNanos >= 0
+        && tracked.queuedQueries >= MIN_QUEUED_QUERIES
+        && tracked.urgentNanos < URGENT_BURST.toNanos() * urgentShare
+        && efforts.isInDoubt(client);
   }
 
   private static boolean isMeasurable(SearchPlan plan, MetricType metric) {
@@ -199,9 +263,14 @@ public final class RecallSampler {
   }
 
   @GuardedBy("this")
-  private void enqueue(Tracked tracked, SearchPlan plan) {
+  private void enqueue(Tracked tracked, SearchPlan plan, @Nullable Client client, IndexMeta index) {
     int count = Math.min(plan.nq(), MAX_QUEUED_QUERIES - tracked.queuedQueries);
-    if (count == 0) {
+    if (client != null && count > 0) {
+      // A flood leaves room for other clients, and a small first sample yields an early result.
+      int limit = tracked.measuredQueries == 0 ? MIN_QUEUED_QUERIES : MAX_QUEUED_QUERIES / 2;
+      count = Math.min(count, limit - (int) tracked.queuedByClient.of(client));
+    }
+    if (count <= 0) {
       return;
     }
     long bytes =
@@ -217,7 +286,15 @@ public final class RecallSampler {
     int added = 0;
     // The copies outlive the request, so they are not charged to it.
     try (var _ = WorkScope.detached()) {
-      queued = queued == null ? new Queued(new RecallSample(plan)) : queued;
+      if (queued == null) {
+        double effort = Double.parseDouble(plan.options().params().getOrDefault(EFFORT, "1"));
+        queued =
+            new Queued(
+                new RecallSample(plan),
+                RecallTarget.isClustered(index, plan.field())
+                    ? OptionalDouble.of(effort)
+                    : OptionalDouble.empty());
+      }
       for (; added < count; added++) {
         queued.sample.add(plan.queries(), added);
       }
@@ -231,6 +308,10 @@ public final class RecallSampler {
       queued.bytes += bytes;
       tracked.queuedQueries += added;
       charge(bytes);
+      if (client != null) {
+        queued.clients.addAll(Collections.nCopies(added, client));
+        tracked.queuedByClient.add(client, added);
+      }
     }
   }
 
@@ -254,9 +335,14 @@ public final class RecallSampler {
       return null;
     }
     collections.putLast(tracked.collection.id(), tracked);
+    return start(tracked, /* isUrgent= */ false);
+  }
+
+  @GuardedBy("this")
+  private Step start(Tracked tracked, boolean isUrgent) {
     RecallSample sample = tracked.queue.getFirst().sample;
     sample.seal();
-    running = new Step(tracked, sample, tracked.readTs, new Cancellation());
+    running = new Step(tracked, sample, tracked.readTs, isUrgent, new Cancellation());
     return running;
   }
 
@@ -290,12 +376,16 @@ public final class RecallSampler {
   private synchronized void finish(
       Step step, long nanos, WorkCounts work, @Nullable Throwable failure) {
     running = null;
-    double cpuPause = nanos * (1 / config.recallShare() - 1);
     double diskPause = 1e9 * work.diskReadBytes() / (config.recallReadMb() * (1 << 20));
-    // The cap keeps the sum below from overflowing.
-    long pause = (long) Math.min(Math.max(cpuPause, diskPause), 1e15);
-    nextStepNanos = clock.nanoTime() + Math.max(pause, MIN_PAUSE.toNanos());
+    nextUrgentNanos = endOfPause(nanos * (1 / urgentShare - 1), diskPause);
     Tracked tracked = step.tracked;
+    if (step.isUrgent) {
+      tracked.urgentNanos += nanos;
+      // Other collections keep their turns, but the limit on disk reads covers all steps.
+      nextStepNanos = endOfPause((double) (nextStepNanos - clock.nanoTime()), diskPause);
+    } else {
+      nextStepNanos = endOfPause(nanos * (1 / config.recallShare() - 1), diskPause);
+    }
     if (collections.get(tracked.collection.id()) != tracked) {
       return;
     }
@@ -307,31 +397,59 @@ public final class RecallSampler {
     }
     List<Float> recalls = failure == null ? step.sample.recalls() : List.of();
     if (recalls != null) {
-      charge(-tracked.queue.removeFirst().bytes);
+      Queued queued = tracked.queue.removeFirst();
+      charge(-queued.bytes);
+      queued.clients.forEach(client -> tracked.queuedByClient.add(client, -1));
       tracked.queuedQueries -= step.sample.queryCount();
       recalls.forEach(recall -> record(tracked, recall));
+      if (failure == null && efforts.record(queued.clients, recalls, queued.effort)) {
+        tracked.averagedQueries = 0; // Earlier queries would hide the effect of the change.
+      }
     }
+  }
+
+  private long endOfPause(double cpuNanos, double diskNanos) {
+    // The cap keeps the sum from overflowing.
+    long pause = (long) Math.min(Math.max(cpuNanos, diskNanos), 1e15);
+    return clock.nanoTime() + Math.max(pause, MIN_PAUSE.toNanos());
   }
 
   private void record(Tracked tracked, float recall) {
     long count = tracked.measuredQueries + 1;
+    tracked.averagedQueries = Math.min(tracked.averagedQueries + 1, AVERAGED_QUERIES);
     double average = tracked.recall;
-    tracked.recall = average + (recall - average) / Math.min(count, AVERAGED_QUERIES);
+    tracked.recall = average + (recall - average) / tracked.averagedQueries;
     tracked.measuredQueries = count;
     if (tracked.gauges.isEmpty()) {
-      // Metrics need no authentication, so they must not contain names.
-      Tags tags = Tags.of("collection_id", Long.toString(tracked.collection.id().value()));
-      tracked.gauges.add(
-          Gauge.builder("elanus_proxy_sampled_recall", () -> tracked.recall)
-              .description("Moving average of the recall of sampled searches")
-              .tags(tags)
-              .register(registry));
-      tracked.gauges.add(
-          Gauge.builder("elanus_proxy_sampled_queries", () -> tracked.measuredQueries)
-              .description("Number of query vectors whose recall was measured")
-              .tags(tags)
-              .register(registry));
+      CollectionId id = tracked.collection.id();
+      export(
+          tracked,
+          "sampled_recall",
+          "Moving average of the recall of sampled searches",
+          () -> tracked.recall);
+      export(
+          tracked,
+          "sampled_queries",
+          "Number of query vectors whose recall was measured",
+          () -> tracked.measuredQueries);
+      export(
+          tracked,
+          "recall_target",
+          "Recall target of the collection",
+          () -> RecallTarget.of(tracked.collection));
+      export(tracked, "search_effort", "Highest effort of a client", () -> efforts.maxEffort(id));
+      export(
+          tracked, "recall_shortfall", "Largest gap to a target", () -> efforts.maxShortfall(id));
     }
+  }
+
+  private void export(Tracked tracked, String name, String description, Supplier<Number> value) {
+    // Metrics need no authentication, so they must not contain names.
+    tracked.gauges.add(
+        Gauge.builder("elanus_proxy_" + name, value)
+            .description(description)
+            .tag("collection_id", Long.toString(tracked.collection.id().value()))
+            .register(registry));
   }
 
   @GuardedBy("this")
@@ -352,12 +470,16 @@ public final class RecallSampler {
                 tracked.collection.meta().name(),
                 tracked.collection.id().value(),
                 tracked.recall,
-                tracked.measuredQueries))
+                tracked.measuredQueries,
+                RecallTarget.of(tracked.collection),
+                efforts.maxEffort(tracked.collection.id()),
+                efforts.maxShortfall(tracked.collection.id())))
         .sorted(Comparator.comparingLong(SampledRecall::collectionId))
         .toList();
   }
 
-  /// Discards the samples and the average of a collection that was changed or dropped.
+  /// Discards the samples and the average of a collection that was changed or dropped. Its efforts
+  /// remain, so that creating a partition, for example, does not lower the recall.
   public void forget(CollectionId id) {
     Step step;
     synchronized (this) {

@@ -12,6 +12,7 @@ import io.elanus.role.proxy.validation.UnsupportedOptionValidator;
 import io.elanus.wire.service.ReadRequest;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -97,9 +98,7 @@ record SearchPlan(
 
   /// Returns a copy with IDF-weighted queries and the global average document length.
   SearchPlan withBm25Weights(Column weights, double averageLength) {
-    Map<String, String> params = new TreeMap<>(options.params);
-    params.put("bm25_avgdl", Double.toString(averageLength));
-    return withQueries(weights).withParams(params);
+    return withQueries(weights).withParam("bm25_avgdl", Double.toString(averageLength));
   }
 
   SearchPlan withQueries(Column newQueries) {
@@ -140,6 +139,16 @@ record SearchPlan(
       throw UnsupportedOptionValidator.recallRejection();
     }
     return this;
+  }
+
+  /// Returns a copy in which a parameter of the index is set, or removed if `value` is null.
+  SearchPlan withParam(String key, @Nullable String value) {
+    if (Objects.equals(options.params.get(key), value)) {
+      return this;
+    }
+    Map<String, String> params = new TreeMap<>(options.params);
+    params.compute(key, (_, _) -> value);
+    return withParams(params);
   }
 
   private SearchPlan withParams(Map<String, String> params) {

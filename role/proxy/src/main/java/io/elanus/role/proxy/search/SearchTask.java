@@ -123,6 +123,7 @@ public final class SearchTask {
     return steps
         .plan(
             context, collection, filters, () -> planner.plan(collection, request).rejectingRecall())
+        .thenApply(plan -> sampler.withEffort(context, collection, plan))
         .thenCompose(plan -> readBuckets(context, collection, request, plan, buckets));
   }
 
@@ -174,7 +175,7 @@ public final class SearchTask {
       this.request = request;
       this.outputs = outputs;
       this.highlights = HighlightPlan.parse(collection, request);
-      this.plan = planner.plan(collection, request);
+      this.plan = sampler.withEffort(context, collection, planner.plan(collection, request));
       this.scorer =
           RerankerParser.parseFunctions(
               request.functionScore(), collection.schema(), /* searches= */ 1);
@@ -252,7 +253,7 @@ public final class SearchTask {
     /// Recall is that of the vector search, before any reordering and including skipped hits.
     private CompletableFuture<ReducedHits> measureRecall(ReducedHits result) {
       if (!plan.calculatesRecall()) {
-        sampler.onSearch(collection, plan, result);
+        sampler.onSearch(context, collection, plan, result);
         return CompletableFuture.completedFuture(result);
       }
       if (!plan.hasRecall(result.metric())) {
@@ -269,6 +270,7 @@ public final class SearchTask {
           .thenApply(recalls ->
               new ReducedHits(
                   result.hits(),
+                  result.index(),
                   result.metric(),
                   result.stats().withRecalls(recalls),
                   result.readTs()));

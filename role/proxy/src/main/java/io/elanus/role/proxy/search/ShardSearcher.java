@@ -47,7 +47,7 @@ final class ShardSearcher {
   }
 
   /// The responses of all shards.
-  record Responses(List<ReadResponse.Hits> hits, MetricType metric) {
+  record Responses(List<ReadResponse.Hits> hits, IndexMeta index, MetricType metric) {
     ReducedHits toReducedHits(RankedRows ranked) {
       long searched = 0;
       WorkCounts work = WorkCounts.NONE;
@@ -57,6 +57,7 @@ final class ShardSearcher {
       }
       return new ReducedHits(
           ranked,
+          index,
           metric,
           new SearchResponse.Stats(searched, ShardReader.longestWait(hits), work, List.of()),
           ShardReader.latestReadTs(hits));
@@ -71,8 +72,9 @@ final class ShardSearcher {
       List<FieldId> outputs,
       Function<VChannel, ReadRequest.Guarantee> guarantee,
       ReadRequest.@Nullable Grouping grouping) {
-    // Carries the metric out of the callback, which alone sees the route. It is the same for all
+    // Carries the index out of the callback, which alone sees the route. It is the same for all
     // shards.
+    IndexMeta[] index = new IndexMeta[1];
     MetricType[] metric = new MetricType[1];
     return shardReader
         .readAll(
@@ -80,11 +82,12 @@ final class ShardSearcher {
             collection,
             plan.options().partitions(),
             (route, shard) -> {
-              Map<String, String> index = indexParams(plan, route);
-              metric[0] = metric(plan, index);
+              index[0] = index(plan, route);
+              metric[0] = metric(plan, index[0].buildParams());
               if (grouping != null) {
-                checkGroupingSupported(index);
+                checkGroupingSupported(index[0].buildParams());
               }
+              SearchPlan tuned = RecallTarget.apply(collection, plan, index[0], context.span());
               return new ReadRequest.Search(
                   new ReadRequest.Scope(
                       shard.vchannel(),
@@ -93,14 +96,15 @@ final class ShardSearcher {
                       plan.options().ignoreGrowing()),
                   guarantee.apply(shard.vchannel()),
                   plan.filter().text(),
-                  target(plan, metric[0], index),
+                  target(tuned, metric[0], index[0].buildParams()),
                   outputs,
                   grouping,
                   plan.options().boosting(),
                   new OutputLimit("search", shardReader.maxOutputBytes()));
             })
         .thenApply(responses ->
-            new Responses(ShardReader.expect(ReadResponse.Hits.class, responses), metric[0]));
+            new Responses(
+                ShardReader.expect(ReadResponse.Hits.class, responses), index[0], metric[0]));
   }
 
   private static ReadRequest.Search.Target target(
@@ -132,7 +136,7 @@ final class ShardSearcher {
         iterator == null ? params : iterator.pageParams(params, metric, plan.window().depth()));
   }
 
-  private static Map<String, String> indexParams(SearchPlan plan, CollectionRoute route) {
+  private static IndexMeta index(SearchPlan plan, CollectionRoute route) {
     IndexMeta index = route.index(plan.field().id());
     if (index == null) {
       throw DbException.withExactMessage(
@@ -142,7 +146,7 @@ final class ShardSearcher {
                   + " is not loaded, please reload the collection")
           .asInput();
     }
-    return index.buildParams();
+    return index;
   }
 
   /// Returns the metric of the index. Throws PARAMETER_INVALID if it differs from the requested one

@@ -52,6 +52,12 @@ public final class RequestParams {
     }
   }
 
+  /// Parses a recall target, or returns null unless it is a number from 0.5 to 1.
+  public static @Nullable Double tryParseRecall(String text) {
+    Double value = tryParseDouble(text);
+    return value != null && value >= 0.5 && value <= 1 ? value : null;
+  }
+
   /// Returns the flag `ignore_growing`, whose value may be quoted as in JSON. Throws
   /// PARAMETER_INVALID if the value is malformed.
   public static boolean ignoresGrowing(Map<String, String> params) {

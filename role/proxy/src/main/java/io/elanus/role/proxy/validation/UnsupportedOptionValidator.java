@@ -92,6 +92,7 @@ public final class UnsupportedOptionValidator {
           PropertyKeys.TTL_SECONDS,
           PropertyKeys.TTL_FIELD,
           PropertyKeys.HISTORY_SECONDS,
+          PropertyKeys.SEARCH_RECALL,
           WritePolicy.VERSION_FIELD,
           WritePolicy.VERSION_RULE,
           PropertyKeys.PARTITION_KEY_ISOLATION,
@@ -202,6 +203,11 @@ public final class UnsupportedOptionValidator {
     }
     if (key.equals(PropertyKeys.HISTORY_SECONDS) && !value.matches("[0-9]{1,9}")) {
       return "expected a whole number of seconds below one billion";
+    }
+    if (key.toLowerCase(Locale.ROOT).startsWith("elanus.search.")
+        && (!key.equals(PropertyKeys.SEARCH_RECALL)
+            || RequestParams.tryParseRecall(value) == null)) {
+      return "expected " + PropertyKeys.SEARCH_RECALL + " with a number from 0.5 to 1";
     }
     if (BOOLEAN_KEYS.contains(key) && Booleans.parse(value) == null) {
       return "expected true or false";

@@ -243,7 +243,7 @@ public final class FakeCluster {
         config);
   }
 
-  ProxyServices services() {
+  public ProxyServices services() {
     return new ProxyServices(
         tso(),
         new Catalog(),

@@ -119,6 +119,9 @@ function Readings({series, slow, recalls, points}) {
       <${PagedTable} rows=${recalls} empty="No approximate search has been measured yet." columns=${[
         ['Collection', sample => `${sample.database}.${sample.collection}`, 'key'],
         ['Recall', sample => sample.recall.toFixed(3), 'number'],
+        ['Target', sample => sample.target.toFixed(3), 'number'],
+        ['Effort', sample => sample.effort.toFixed(2), 'number'],
+        ['Shortfall', sample => sample.shortfall.toFixed(3), 'number'],
         ['Queries measured', sample => number(sample.queries), 'number'],
       ]} />
     <//>

@@ -1,0 +1,386 @@
+package io.elanus.role.proxy.search;
+
+import static io.elanus.base.schema.PropertyKeys.SEARCH_RECALL;
+import static io.elanus.wire.service.ReadRequest.Search.Target.EFFORT;
+import static io.elanus.wire.service.ReadRequest.Search.Target.EXHAUSTIVE;
+import static io.elanus.wire.service.ReadRequest.Search.Target.SLICE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.config.ConfigBinder;
+import io.elanus.base.config.Settings;
+import io.elanus.base.schema.ConsistencyLevel;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.work.WorkCounts;
+import io.elanus.role.proxy.api.Consistency;
+import io.elanus.role.proxy.api.FunctionScore;
+import io.elanus.role.proxy.api.HybridSearchRequest;
+import io.elanus.role.proxy.api.ReadTarget;
+import io.elanus.role.proxy.api.SampledRecall;
+import io.elanus.role.proxy.api.SearchRequest;
+import io.elanus.role.proxy.context.ProxyConfig;
+import io.elanus.role.proxy.node.FakeCluster;
+import io.elanus.role.proxy.node.ProxyNode;
+import io.elanus.wire.access.Caller;
+import io.elanus.wire.access.Operation;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.ProxyCacheService;
+import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.function.DoubleUnaryOperator;
+import java.util.function.IntConsumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// Searches a modeled index, which misses each true hit at the rate that the target and the effort
+/// allow, times the *hardness* in the query's first component. A third of the queries has all the
+/// misses.
+class SearchEffortTest {
+  private static final int K = 10;
+  private static final double EASY = 0.5;
+  private static final double HARD = 3;
+  private static final double HOPELESS = 1000;
+  private static final Duration STEP = Duration.ofMillis(10);
+  private static final Consistency STRONG =
+      new Consistency(/* useDefault= */ false, ConsistencyLevel.STRONG, 0);
+
+  private final Random random = new Random(1);
+  private final FakeCluster cluster = new FakeCluster(collection(256, Map.of()));
+  private ProxyNode node = cluster.node();
+  private long rows = 4000;
+  private Duration interval = Duration.ofSeconds(2);
+  private DoubleUnaryOperator gain = effort -> effort;
+  private int steps;
+
+  SearchEffortTest() {
+    cluster.indexType = "AUTOINDEX";
+    cluster.reader = request -> respond((ReadRequest.Search) request);
+  }
+
+  private static CollectionMeta collection(int dim, Map<String, String> properties) {
+    CollectionMeta meta =
+        FakeCluster.collection(
+            /* shards= */ 1,
+            List.of(
+                FakeCluster.primaryKeyField(DataType.INT64, /* autoId= */ false),
+                FakeCluster.vectorField().withTypeParams(Map.of("dim", Integer.toString(dim)))));
+    return meta.withOptions(new CollectionMeta.Options(ConsistencyLevel.BOUNDED, properties));
+  }
+
+  private ReadResponse respond(ReadRequest.Search search) {
+    Map<String, String> params = search.target().params();
+    String slice = params.get(SLICE);
+    if (slice != null) {
+      steps++;
+      cluster.threads.clock().advance(STEP);
+    }
+    int[] counts = new int[search.target().queries().rows()];
+    Arrays.fill(counts, slice == null || slice.startsWith("0/") ? K : 0);
+    long[] keys = new long[counts.length * counts[0]];
+    float[] scores = new float[keys.length];
+    double allowed = 1 - Double.parseDouble(params.getOrDefault(SEARCH_RECALL, "0.97"));
+    for (int hit = 0; hit < keys.length; ) {
+      double hardness = search.target().queries().floatVectorAt(hit / K)[0];
+      double rate = 3 * hardness * allowed / gain.applyAsDouble(effort(params));
+      boolean misses = slice == null && random.nextInt(3) == 0;
+      for (int rank = 0, end = hit + K; hit < end; rank++) {
+        if (!misses || rank >= K || random.nextDouble() >= rate) {
+          keys[hit] = rank;
+          scores[hit++] = rank;
+        }
+      }
+    }
+    ReadResponse.Cost cost = FakeCluster.cost(search);
+    return new ReadResponse.Hits(
+        counts,
+        PrimaryKeys.of(keys),
+        scores,
+        new ColumnBatch(keys.length, Map.of()),
+        rows,
+        new ReadResponse.Cost(cost.readTs(), 0, cost.waited(), 0, new WorkCounts(1, 0, 0)));
+  }
+
+  private static double effort(Map<String, String> params) {
+    return Double.parseDouble(params.getOrDefault(EFFORT, "1"));
+  }
+
+  private SearchRequest request(double hardness, String filter, String... params) {
+    int bytes = Float.BYTES * cluster.meta.schema().vectorFields().getFirst().dim();
+    ByteBuffer vector = ByteBuffer.allocate(bytes).order(ByteOrder.LITTLE_ENDIAN);
+    Map<String, String> all = new TreeMap<>(Map.of("topk", Integer.toString(K)));
+    for (int i = 0; i < params.length; i += 2) {
+      all.put(params[i], params[i + 1].replace('\'', '"'));
+    }
+    return new SearchRequest(
+        new ReadTarget("default", "c", List.of(), filter, Map.of(), List.of()),
+        new SearchRequest.Queries(
+            DataType.FLOAT_VECTOR, List.of(vector.putFloat((float) hardness).array()), 1),
+        all,
+        STRONG);
+  }
+
+  private static CallContext from(Object origin) {
+    return CallContext.background("test").withCaller(new Caller("", Operation.SEARCH, "", origin));
+  }
+
+  /// Returns the parameters that the shard has received.
+  private Map<String, String> send(Object origin, SearchRequest request) {
+    cluster.threads.await(node.clientApi().search(from(origin), request));
+    return received();
+  }
+
+  private Map<String, String> received() {
+    cluster.threads.pump();
+    Map<String, String> params = ((ReadRequest.Search) cluster.reads.getFirst()).target().params();
+    cluster.reads.clear();
+    return params;
+  }
+
+  private Map<String, String> send(String... params) {
+    return send("a", request(EASY, "", params));
+  }
+
+  /// Returns the effort of the search.
+  private double search(Object origin, double hardness, String... params) {
+    return effort(send(origin, request(hardness, "", params)));
+  }
+
+  private double hybridSearch(double hardness, String key, String value) {
+    SearchRequest sub = request(hardness, "");
+    Map<String, String> rank = Map.of("limit", "5", "strategy", "rrf", "params", "{}", key, value);
+    var hybrid =
+        new HybridSearchRequest(sub.target(), List.of(sub), rank, STRONG, FunctionScore.NONE);
+    cluster.threads.await(node.clientApi().hybridSearch(from("a"), hybrid));
+    return effort(received());
+  }
+
+  private void run(int minutes, IntConsumer searches) {
+    long end = cluster.threads.clock().nanoTime() + Duration.ofMinutes(minutes).toNanos();
+    for (int i = 0; cluster.threads.clock().nanoTime() < end; i++) {
+      cluster.threads.advance(interval);
+      searches.accept(i);
+    }
+  }
+
+  private SampledRecall status() {
+    return node.sampledRecalls().getFirst();
+  }
+
+  private void alter(int dim, Map<String, String> properties) {
+    cluster.meta = collection(dim, properties);
+    var change =
+        new ProxyCacheService.InvalidateCache("default", List.of("c"), FakeCluster.COLLECTION);
+    node.invalidate(from(""), change).join();
+  }
+
+  @Test
+  void prefersTheParameterThenEfThenTheProperty() {
+    assertThat(send("params", "{'elanus.search.effort':64}")).isEmpty();
+    alter(256, Map.of(SEARCH_RECALL, "0.9"));
+
+    assertThat(send()).isEqualTo(Map.of(SEARCH_RECALL, "0.9"));
+    assertThat(send("params", "{'ef':64}")).isEqualTo(Map.of("ef", "64"));
+    assertThat(send(SEARCH_RECALL, "1")).isEqualTo(Map.of(SEARCH_RECALL, "1.0"));
+    assertThat(send("params", "{'elanus.search.recall':'0.97'}"))
+        .isEqualTo(Map.of(SEARCH_RECALL, "0.97"));
+  }
+
+  @Test
+  void rejectsInvalidAndConflictingTargets() {
+    for (String value : List.of("0.49", "1.01", "NaN", "high", "[1]")) {
+      assertThatThrownBy(() -> send(SEARCH_RECALL, value)).hasMessageContaining("0.5 to 1");
+    }
+    assertThatThrownBy(() -> send(SEARCH_RECALL, "0.9", "params", "{'ef':64}"))
+        .hasMessageContaining("cannot be combined");
+    assertThatThrownBy(() -> send(SEARCH_RECALL, "0.9", "params", "{'elanus.search.recall':1}"))
+        .hasMessageContaining("differs");
+    assertThatThrownBy(() -> hybridSearch(EASY, SEARCH_RECALL, "0.9"))
+        .hasMessageContaining("sub-search");
+  }
+
+  @Test
+  void searchesTheGraphOfAnAutoindexExactlyForAHighTarget() {
+    alter(8, Map.of());
+
+    assertThat(send(SEARCH_RECALL, "0.97")).isEmpty();
+    assertThat(send(SEARCH_RECALL, "0.99")).containsOnlyKeys(EXHAUSTIVE);
+  }
+
+  @Test
+  void rejectsTheParameterAndOnlyWatchesThePropertyForOtherIndexes() {
+    cluster.indexType = "HNSW";
+    run(5, _ -> search("a", HARD));
+    assertThat(status().shortfall()).isZero();
+    alter(256, Map.of(SEARCH_RECALL, "0.98"));
+
+    run(5, _ -> assertThat(send("a", request(HARD, ""))).isEmpty());
+
+    assertThat(status().shortfall()).isPositive();
+    assertThat(status().effort()).isEqualTo(1);
+    assertThatThrownBy(() -> send(SEARCH_RECALL, "0.9")).hasMessageContaining("HNSW index");
+  }
+
+  /// 0 stands for a new connection for each search.
+  @ParameterizedTest
+  @ValueSource(ints = {1, 16, 0})
+  void reachesTheTargetOfALargeCollectionWithinTenMinutes(int connections) {
+    rows = 1_700_000;
+    interval = Duration.ofMillis(100);
+
+    run(10, i -> search(connections == 0 ? i : i % connections, HARD));
+
+    // A recall of 0.91 has become at least 0.965, at no more than thrice the necessary effort.
+    assertThat(search(connections == 0 ? -1 : 0, HARD)).isBetween(HARD * 0.03 / 0.035, 3 * HARD);
+    assertThat(STEP.multipliedBy(steps)).isLessThanOrEqualTo(Duration.ofSeconds(63));
+  }
+
+  @Test
+  void recoversFromAnEffortThatIsForcedTooLow() {
+    Settings settings = Settings.of(Map.of("elanus.recall.initialEffort", "0.015625"));
+    node = cluster.node(cluster.services(), ConfigBinder.bind(ProxyConfig.class, settings));
+    assertThat(search("a", EASY)).isEqualTo(1 / 64.0);
+
+    run(10, _ -> search("a", EASY));
+
+    assertThat(search("a", EASY)).isEqualTo(1);
+    assertThat(search("new", EASY)).isEqualTo(1);
+    assertThat(status().recall()).isGreaterThan(0.97);
+    assertThat(status().shortfall()).isZero();
+  }
+
+  @Test
+  void reportsAShortfallAtTheHighestEffortUntilItsClientLeaves() {
+    run(10, _ -> search("odd", HOPELESS));
+    assertThat(status().effort()).isEqualTo(64);
+    assertThat(status().shortfall()).isGreaterThan(0.1);
+
+    run(11, _ -> search("a", EASY));
+
+    assertThat(status().effort()).isEqualTo(1);
+    assertThat(status().shortfall()).isZero();
+  }
+
+  @Test
+  void lowersTheEffortToOneWhenItIsNoLongerNeeded() {
+    run(5, _ -> search("a", 30));
+    assertThat(status().effort()).isGreaterThan(16);
+
+    run(60, _ -> assertThat(search("a", 0.1)).isGreaterThanOrEqualTo(1));
+
+    assertThat(status().effort()).isEqualTo(1);
+  }
+
+  @Test
+  void settlesEvenIfTheRecallDropsAbruptlyBelowSomeEffort() {
+    gain = effort -> effort >= 3 ? 1000 : 1;
+    List<Double> efforts = new ArrayList<>(List.of(1.0));
+
+    run(
+        120,
+        _ -> {
+          double effort = search("a", HARD);
+          if (effort != efforts.getLast()) {
+            efforts.add(effort);
+          }
+        });
+
+    assertThat(efforts.stream().skip(1).filter(effort -> effort < 3)).hasSizeBetween(1, 5);
+  }
+
+  @Test
+  void keepsTheEffortAndTheTimeShareWhileTheTargetIsMet() {
+    rows = 1_700_000;
+    interval = Duration.ofMillis(100);
+    run(2, _ -> search("a", 0.3));
+    steps = 0;
+
+    run(5, _ -> assertThat(search("a", 0.3)).isEqualTo(1));
+
+    assertThat(STEP.multipliedBy(steps)).isLessThanOrEqualTo(Duration.ofMillis(1510));
+  }
+
+  @Test
+  void limitsUrgentSamplingInTheLongRun() {
+    rows = 1_700_000;
+    interval = Duration.ofMillis(100);
+    // Each target starts without measurements.
+    IntConsumer alwaysNew = i -> search("a", EASY, SEARCH_RECALL, Double.toString(0.9 + i * 1e-6));
+    run(13, alwaysNew);
+    steps = 0;
+
+    run(2, alwaysNew);
+
+    assertThat(STEP.multipliedBy(steps)).isLessThanOrEqualTo(Duration.ofMillis(1250));
+  }
+
+  @Test
+  void doesNotChargeOtherClientsForAFloodOfOddQueries() {
+    run(5, _ -> search("odd", HOPELESS));
+
+    run(
+        10,
+        i -> {
+          for (int flood = 0; flood < 5; flood++) {
+            assertThat(search("odd", HOPELESS)).isEqualTo(64);
+          }
+          assertThat(search("a", EASY)).isEqualTo(1);
+          assertThat(search(i, EASY)).isEqualTo(1);
+        });
+  }
+
+  @Test
+  void doesNotChargeAMeasuredClientForAFloodOnManyConnections() {
+    run(3, _ -> search("a", EASY));
+
+    run(
+        10,
+        i -> {
+          search(i % 8, HOPELESS);
+          assertThat(search("a", EASY)).isEqualTo(1);
+        });
+
+    assertThat(status().effort()).isEqualTo(64);
+  }
+
+  @Test
+  void separatesFiltersTargetsAndEfOnOneConnection() {
+    run(
+        10,
+        _ -> {
+          send("a", request(HOPELESS, "id > 0"));
+          search("a", HOPELESS, SEARCH_RECALL, "0.99");
+          assertThat(search("a", HOPELESS, "params", "{'ef':10}")).isEqualTo(1);
+          assertThat(search("a", EASY)).isEqualTo(1);
+        });
+
+    assertThat(effort(send("a", request(HOPELESS, "id > 1")))).isEqualTo(64);
+    assertThat(search("a", HOPELESS, SEARCH_RECALL, "0.99")).isEqualTo(64);
+  }
+
+  @Test
+  void raisesHybridSearchesButNoPagesAndSurvivesDdl() {
+    run(
+        10,
+        _ -> {
+          hybridSearch(HOPELESS, "offset", "0");
+          assertThat(hybridSearch(HOPELESS, "offset", "5")).isEqualTo(1);
+          assertThat(search("a", HOPELESS, "topk", "5", "offset", "5")).isEqualTo(1);
+        });
+    alter(256, Map.of("comment", "changed"));
+
+    assertThat(hybridSearch(HOPELESS, "offset", "0")).isEqualTo(64);
+  }
+}
