@@ -11,6 +11,7 @@ import io.elanus.engine.expr.eval.ElementFilter;
 import io.elanus.engine.index.IndexParams;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.SearchParams;
+import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndex;
 import java.util.Map;
 import java.util.TreeMap;
@@ -37,7 +38,13 @@ public final class SearchSpec {
   /// @param minEf the smallest valid `ef`
   /// @param exhaustive whether approximate indexes are bypassed
   /// @param pageSize see [SearchParams#pageSize]
-  private record Limits(int k, int requestedK, int minEf, boolean exhaustive, int pageSize) {}
+  /// @param minK see [#minK]
+  private record Limits(
+      int k, int requestedK, int minEf, boolean exhaustive, int pageSize, int minK) {
+    Limits(int k, int requestedK, int minEf, boolean exhaustive, int pageSize) {
+      this(k, requestedK, minEf, exhaustive, pageSize, /* minK= */ 0);
+    }
+  }
 
   /// A node in the linked list of parameters parsed per index type.
   private record Parsed(IndexType type, SearchParams params, @Nullable Parsed next) {}
@@ -87,6 +94,22 @@ public final class SearchSpec {
         params,
         elementType,
         elementFilter);
+  }
+
+  /// Returns a copy of an exhaustive search for one query that retrieves `maxK` hits, or only
+  /// `minK` if the codes of an index make that much cheaper. [TopK#k] of the result tells which.
+  ///
+  /// @param minK 0 to leave the codes unused
+  public SearchSpec withKBetween(int minK, int maxK) {
+    Limits window =
+        new Limits(
+            maxK, limits.requestedK, limits.minEf, limits.exhaustive, /* pageSize= */ 0, minK);
+    return new SearchSpec(field, metric, queries, window, params, elementType, elementFilter);
+  }
+
+  /// Returns the lower limit of [#withKBetween], or 0 if there is none.
+  public int minK() {
+    return limits.minK;
   }
 
   /// Returns a copy for an offset page that consists of the last `pageSize` of the `k` hits.

@@ -201,6 +201,7 @@ class EmbeddingListIndexTest {
     // Retrieving only 2k neighbors per query vector must lower recall, which shows that the ratio
     // is applied.
     assertThat(recall(search(indexed, few, null), search(exact, few, null))).isBetween(0.2, 0.9);
+    assertThat(search(indexed, few.exhaustive(), null)).isEqualTo(search(exact, few, null));
     assertThat(recall(search(indexed, many, null), search(exact, many, null)))
         .isGreaterThanOrEqualTo(0.95);
   }

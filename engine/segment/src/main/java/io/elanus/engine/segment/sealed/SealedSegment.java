@@ -25,6 +25,7 @@ import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.index.vector.dense.ListOffsets;
 import io.elanus.engine.index.vector.dense.MaxSimSearcher;
+import io.elanus.engine.index.vector.dense.ReproducibleScan;
 import io.elanus.engine.index.vector.sparse.TermStatistics;
 import io.elanus.engine.segment.ElementSearcher;
 import io.elanus.engine.segment.GroupOrdinals;
@@ -558,7 +559,11 @@ public final class SealedSegment implements Segment {
     }
     RowSet set = selection.asOrdinalsOf(column);
     VectorOrdinals ordinals = column.ordinals();
-    spec.searcher(index).searchAll(spec.queries(), fromQuery, toQuery, spec.k(), params, set, outs);
+    Column queries = spec.queries();
+    if (spec.minK() == 0
+        || !ReproducibleScan.searchPruned(index, queries, spec.minK(), params, set, outs[0])) {
+      spec.searcher(index).searchAll(queries, fromQuery, toQuery, spec.k(), params, set, outs);
+    }
     for (int q = fromQuery; q < toQuery; q++) {
       if (ordinals != null) {
         outs[q].renumber(ordinals::rowAt);
@@ -597,7 +602,8 @@ public final class SealedSegment implements Segment {
       elements(spec, column).search(spec, set, from, to, _ -> index, outs);
     } else {
       SearchParams params = spec.paramsFor(index.type());
-      MaxSimSearcher.of(column, index).search(spec.queries(), from, to, params, 0, set, outs);
+      MaxSimSearcher.of(column, spec.searcher(index))
+          .search(spec.queries(), from, to, params, 0, set, outs);
     }
     HitIdMapping mapping = hitMapping(spec);
     for (int q = from; q < to; q++) {

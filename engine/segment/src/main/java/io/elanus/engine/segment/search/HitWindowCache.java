@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Spares search iterators a scan for every page. A page that has to scan a segment collects the
 /// hits of many pages in a [HitWindow], from which the following pages are served (decision 0014).
-/// Results are the same with and without the cache.
+/// Results are the same with and without the cache, unless a bound of the codes fails.
 ///
 /// Thread-safe.
 public final class HitWindowCache {
@@ -41,6 +41,10 @@ public final class HitWindowCache {
   private static final int LARGE_DEPTH = 4096;
 
   private static final int LARGE_ROWS = 16 * LARGE_DEPTH;
+
+  /// The depth of the first window of a large selection if codes can rule out most of its rows.
+  /// Only this window and the next one use codes, which rule out few rows for deeper ones.
+  private static final int PRUNED_DEPTH = 128;
 
   /// Bounds the memory that a page needs while it collects a window.
   private static final int MAX_DEPTH = 1 << 17;
@@ -115,17 +119,18 @@ public final class HitWindowCache {
       }
       exhausted = window;
     }
-    long wanted =
-        exhausted != null
-            ? (long) GROWTH_FACTOR * exhausted.depth()
-            : selection.cardinality() >= LARGE_ROWS ? LARGE_DEPTH : 0;
+    boolean isLarge = selection.cardinality() >= LARGE_ROWS;
+    long grown = exhausted == null ? PRUNED_DEPTH : (long) GROWTH_FACTOR * exhausted.depth();
+    long wanted = Math.max(exhausted == null ? 0 : grown, isLarge ? LARGE_DEPTH : 0);
     int depth = (int) Math.min(maxDepth, Math.max(wanted, (long) FIRST_PAGES * spec.k()));
     if (depth / 2 < spec.k()) {
       segment.search(spec, selection, from, to, outs);
       return;
     }
-    TopK hits =
-        scan(segment, (range.isRange() ? spec.withoutRadius() : spec).withK(depth), selection);
+    boolean mayPrune = isLarge && grown <= GROWTH_FACTOR * PRUNED_DEPTH;
+    int minDepth = mayPrune ? Math.clamp(grown, spec.k(), depth) : 0;
+    SearchSpec unbounded = range.isRange() ? spec.withoutRadius() : spec;
+    TopK hits = scan(segment, unbounded.withKBetween(minDepth, depth), selection);
     WorkScope.reserve(TopK.sizeBytes(hits.size()));
     put(key, new HitWindow(segment, spec, selection, range.rangeFilter(), hits), exhausted);
     out.reset(spec.k(), spec.metric());

@@ -7,13 +7,21 @@ import io.elanus.base.random.Rng;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.time.HybridTs;
+import io.elanus.base.work.WorkScope;
+import io.elanus.engine.index.IndexParams;
+import io.elanus.engine.index.VectorIndexBuilder;
+import io.elanus.engine.index.vector.BuildContext;
+import io.elanus.engine.index.vector.BuildParams;
+import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.TopK;
+import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.segment.SearchSpec;
 import io.elanus.engine.segment.Segment;
 import io.elanus.engine.segment.SegmentFixtures;
 import io.elanus.engine.segment.Selection;
 import io.elanus.engine.segment.format.SegmentWriter;
+import io.elanus.engine.segment.sealed.LazyIndex;
 import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import java.lang.reflect.Proxy;
@@ -40,6 +48,7 @@ class HitWindowCacheTest {
   private SharedCache windows = new SharedCache(1 << 20);
   private HitWindowCache cache = new HitWindowCache(windows, 1 << 20);
   private long scannedRows;
+  private long scoredRows;
 
   /// A segment, and a view of it that counts the rows searched.
   private record Counted(Segment plain, Segment counting) {}
@@ -105,7 +114,10 @@ class HitWindowCacheTest {
     TopK[] expected = {new TopK()};
     TopK[] actual = {new TopK()};
     segment.plain.search(spec, selection, 0, 1, expected);
-    cache.search(segment.counting, spec, selection, 0, 1, actual);
+    try (var _ = WorkScope.detached()) {
+      cache.search(segment.counting, spec, selection, 0, 1, actual);
+      scoredRows += WorkScope.counts().rescoredRows();
+    }
     assertThat(describe(actual[0])).as("%s", params).isEqualTo(describe(expected[0]));
     return actual[0];
   }
@@ -146,6 +158,33 @@ class HitWindowCacheTest {
     page(segment, MetricType.L2, all, 100, first.scoreAt(99), Float.POSITIVE_INFINITY);
 
     assertThat(scannedRows).isEqualTo(all.cardinality());
+  }
+
+  @Test
+  void firstPagesOfAnIndexWithCodesScoreFewRows() {
+    Selection all = Selection.all(1 << 16);
+    Counted segment = segment(1000, all.cardinality());
+    SealedSegment sealed = opened.getLast();
+    BuildParams params = IndexParams.parseBuild(IndexType.IVF_RABITQ, Map.of("nlist", "64"));
+    VectorIndex index =
+        sealed.openIndex(
+            SegmentFixtures.VECTOR,
+            vectors ->
+                VectorIndexBuilder.build(
+                    params, MetricType.L2, vectors, BuildContext.singleThreaded(/* seed= */ 1)));
+    sealed.attachIndex(SegmentFixtures.VECTOR, LazyIndex.of(index, _ -> {}));
+
+    page(segment, MetricType.L2, all, 1, Float.NaN, Float.NaN);
+    float last = page(segment, MetricType.L2, all, 100, Float.NaN, Float.NaN).scoreAt(99);
+    assertThat(scannedRows).isEqualTo(all.cardinality());
+    assertThat(scoredRows).isLessThan(all.cardinality() / 10);
+
+    for (int i = 1; i < 30; i++) {
+      last =
+          page(segment, MetricType.L2, all, 100, Math.nextUp(last), Float.POSITIVE_INFINITY)
+              .scoreAt(99);
+    }
+    assertThat(scoredRows).isLessThan(all.cardinality() * 5L / 4);
   }
 
   @Test

@@ -57,11 +57,13 @@ public final class SearchStrategy {
       ReadRequest.Search search,
       Function<String, @Nullable SegmentFilter> filters,
       HitWindowCache windows) {
+    // Windows rely on the codes of an index, and a measurement of its recall must not.
+    boolean measuresRecall = search.target().params().containsKey(ReadRequest.Search.Target.SLICE);
     return new SearchStrategy(
         groups(search.grouping()),
         boosting(search.boosting(), filters),
         search.outputLimit(),
-        windows);
+        measuresRecall ? HitWindowCache.NONE : windows);
   }
 
   /// Converts a request to the specification that segments and indexes search with.

@@ -9,6 +9,7 @@ import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndex;
+import io.elanus.engine.index.vector.dense.CodeBounds;
 import io.elanus.engine.index.vector.dense.DenseIndex;
 import io.elanus.engine.index.vector.dense.VectorRows;
 import io.elanus.engine.index.vector.flat.FlatIndex;
@@ -122,6 +123,11 @@ public final class ClusteredIndex implements DenseIndex {
   @Override
   public VectorIndex exhaustive() {
     return new FlatIndex(rows);
+  }
+
+  @Override
+  public CodeBounds openCodeBounds() {
+    return new ListBounds(this);
   }
 
   @Override

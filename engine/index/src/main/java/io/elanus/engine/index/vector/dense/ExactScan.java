@@ -64,8 +64,7 @@ public final class ExactScan {
     if (params.reproducible() && rows.column().type() != DataType.BINARY_VECTOR) {
       QueryBatch queries = scratch.queries;
       for (int q = 0; q < queries.count(); q++) {
-        new ReproducibleScan(rows, params, queries.address(q))
-            .scan(firstRow, filter, queries.out(q));
+        new ReproducibleScan(rows, params, queries, q).scan(firstRow, filter);
       }
       return;
     }

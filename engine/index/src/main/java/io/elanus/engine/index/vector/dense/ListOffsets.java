@@ -5,6 +5,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.engine.index.vector.RowSet;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.function.IntUnaryOperator;
 
 /// Maps between the rows of an ARRAY_OF_VECTOR column and the ordinals of their vectors, which are
 /// consecutive across rows.
@@ -40,6 +41,19 @@ public record ListOffsets(Column lists, int widthBytes) {
       }
     }
     return low;
+  }
+
+  /// Returns a function from a vector to the rank of its row among the non-empty rows. It is much
+  /// faster than [#rowOf], and takes 1.5 bits of heap per vector.
+  IntUnaryOperator ranks() {
+    long[] starts = new long[count() / Long.SIZE + 1];
+    for (int row = 0; row < lists.rows(); row++) {
+      int start = start(row);
+      starts[start >> 6] |= 1L << start;
+    }
+    int[] before = new int[starts.length];
+    Arrays.setAll(before, w -> w == 0 ? -1 : before[w - 1] + Long.bitCount(starts[w - 1]));
+    return vector -> before[vector >> 6] + Long.bitCount(starts[vector >> 6] << ~vector);
   }
 
   /// Converts a set of segment rows to the set of their vector ordinals.

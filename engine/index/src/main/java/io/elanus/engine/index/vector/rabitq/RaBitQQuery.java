@@ -130,6 +130,34 @@ public final class RaBitQQuery {
     table.setMargin(marginPerScale);
   }
 
+  /// Widens the upper bounds of the current anchor to allow for the errors that are not random.
+  ///
+  /// @param anchor the anchor's point, which this method overwrites
+  /// @param margin as in [#setAnchor]
+  public void widenBounds(float[] anchor, float margin) {
+    int dim = vector.length;
+    for (int i = 0; i < dim; i++) {
+      anchor[i] -= vector[i];
+    }
+    // Unless the dimension is a power of two, the rotation can leave peaks of a sparse vector in
+    // the same places for the query and a row. Their share of the error gets its worst case.
+    float ordinary =
+        SAFE_MARGIN * (float) Math.sqrt(ArrayKernels.BEST.dot(anchor, anchor, dim) / dim);
+    double peaks = 0;
+    for (float value : anchor) {
+      float excess = Math.abs(value) - ordinary;
+      if (excess > 0) {
+        peaks += excess * excess;
+      }
+    }
+    // The table also truncates the query, which shifts estimates by up to 2.5 of its deviations.
+    double tableVariance = 3 * margin * margin * table.roundingVariance();
+    float floatError = (dim + 16) * 0x1p-24f;
+    double random = Math.sqrt((double) marginPerScale * marginPerScale + tableVariance);
+    table.setMargin((float) (random + Math.sqrt(dim) * (Math.sqrt(peaks) + floatError * length())));
+    anchorEstimate += slack / ROUNDING_SLACK * floatError;
+  }
+
   /// Stores upper bounds of the similarities of a group; see [RaBitQKernels#estimate].
   public int upperBounds(long group, float floor, float[] out, int pos) {
     return KERNELS.estimate(group, table, anchorEstimate, floor, out, pos);

@@ -6,22 +6,35 @@ import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.VectorIndexBuilder;
+import io.elanus.engine.index.vector.BuildContext;
+import io.elanus.engine.index.vector.BuildParams;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TestVectors;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndex;
-import java.lang.foreign.ValueLayout;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.FloatBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Tests how a [MaxSimSearcher] calls its index.
+/// Tests how a [MaxSimSearcher] uses its index, and how much work that takes.
 class MaxSimSearcherTest {
+  private static final int K = 10;
+
+  private final SplittableRandom random = new SplittableRandom(1);
+
   /// Poses as an approximate index, and records the `ef` of each search.
   private record RecordingIndex(DenseIndex exhaustive, List<Integer> efs) implements DenseIndex {
     @Override
@@ -47,33 +60,120 @@ class MaxSimSearcherTest {
     }
   }
 
+  /// The hits of a search, and the share of a scan's pairs of vectors that it scored.
+  private record Result(List<Integer> rows, double scoredShare) {}
+
+  private static Column lists(float[][]... rows) {
+    int dim = rows[rows.length - 1][0].length;
+    ColumnBuilder builder = new ColumnBuilder(DataType.ARRAY_OF_VECTOR, dim, rows.length);
+    for (float[][] row : rows) {
+      ByteBuffer bytes = ByteBuffer.allocate(Float.BYTES * dim * row.length);
+      FloatBuffer values = bytes.order(ByteOrder.LITTLE_ENDIAN).asFloatBuffer();
+      Arrays.stream(row).forEach(values::put);
+      builder.addBytes(bytes.array());
+    }
+    return builder.build();
+  }
+
+  private static Result search(
+      Column lists, VectorIndex index, float[][] query, int ef, @Nullable RowSet filter) {
+    TopK[] outs = {new TopK()};
+    outs[0].reset(K, index.metric());
+    SearchParams params = SearchParams.DEFAULT.withEf(ef).withRefineK(0);
+    try (var _ = WorkScope.detached()) {
+      MaxSimSearcher.of(lists, index)
+          .search(lists(query), 0, 1, params, /* firstRow= */ 0, filter, outs);
+      outs[0].finish();
+      double pairs = (double) index.rows() * query.length;
+      return new Result(TestVectors.rowsOf(outs[0]), WorkScope.counts().rescoredRows() / pairs);
+    }
+  }
+
+  private static VectorIndex build(BuildParams params, MetricType metric, Column lists) {
+    return VectorIndexBuilder.build(
+        params,
+        metric,
+        lists.elements(DataType.FLOAT_VECTOR),
+        BuildContext.singleThreaded(/* seed= */ 1));
+  }
+
+  /// Returns noisy copies of words with Zipf's distribution.
+  private float[][] passage(float[][] words, int length) {
+    float[][] tokens = new float[length][];
+    for (int i = 0; i < length; i++) {
+      double rank = Math.pow(random.nextDouble(), -5);
+      tokens[i] = words[rank < words.length ? (int) rank : random.nextInt(words.length)].clone();
+      for (int d = 0; d < tokens[i].length; d++) {
+        tokens[i][d] += 0.3f * (float) random.nextGaussian();
+      }
+    }
+    return tokens;
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"L2", "COSINE", "IP"})
+  void codesRuleOutMostPassagesDespiteCommonWords(MetricType metric) {
+    float[][] words =
+        TestVectors.clustered(/* seed= */ 1, 2000, /* dim= */ 192, /* clusters= */ 2000).rows;
+    float[][][] passages = new float[2500][][];
+    Arrays.setAll(passages, row -> passage(words, row % 40));
+    Column lists = lists(passages);
+    VectorIndex index = build(BuildParams.auto(), metric, lists);
+    RowSet most = TestVectors.randomSet(/* seed= */ 1, passages.length, 0.95);
+    int found = 0;
+    double scored = 0;
+
+    for (int q = 0; q < 20; q++) {
+      float[][] query = passage(words, 2 + q % 10);
+      RowSet filter = q % 2 == 0 ? null : most;
+      Result actual = search(lists, index, query, /* ef= */ 0, filter);
+      List<Integer> expected = search(lists, index.exhaustive(), query, /* ef= */ 0, filter).rows;
+      assertThat(actual.rows)
+          .doesNotHaveDuplicates()
+          .allMatch(row -> filter == null || filter.contains(row));
+      assertThat(actual.scoredShare).isLessThanOrEqualTo(1);
+      found += (int) actual.rows.stream().filter(expected::contains).count();
+      scored += actual.scoredShare;
+    }
+
+    assertThat(found / (20.0 * K)).isGreaterThanOrEqualTo(0.98);
+    assertThat(scored / 20).isLessThan(0.4);
+  }
+
+  private static Column points() {
+    float[][] points =
+        TestVectors.clustered(/* seed= */ 1, 30_000, /* dim= */ 4, /* clusters= */ 5).rows;
+    return lists(
+        Arrays.stream(points).map(point -> new float[][] {point}).toArray(float[][][]::new));
+  }
+
+  @Test
+  void scoresOnlyTheRowsOfNeighborsFromAGraph() {
+    Column lists = points();
+    VectorIndex index =
+        build(BuildParams.hnsw(/* m= */ 6, /* efConstruction= */ 16), MetricType.L2, lists);
+    float[][] query = new float[2][4];
+
+    Result actual = search(lists, index, query, /* ef= */ 0, null);
+
+    assertThat(actual.rows)
+        .isEqualTo(search(lists, index.exhaustive(), query, /* ef= */ 0, null).rows);
+    assertThat(actual.scoredShare).isLessThan(0.1);
+  }
+
   /// An `ef` of 0 must reach the index, whose default is usually above the number of neighbors.
   @ParameterizedTest
   @ValueSource(ints = {0, 200})
-  void leavesEfUnchanged(int ef) {
-    Column vectors =
-        TestVectors.clustered(/* seed= */ 1, 10_000, /* dim= */ 4, /* clusters= */ 5).column();
-    ColumnBuilder builder =
-        new ColumnBuilder(DataType.ARRAY_OF_VECTOR, vectors.dim(), vectors.rows());
-    for (int row = 0; row < vectors.rows(); row++) {
-      builder.addBytes(vectors.sliceAt(row).toArray(ValueLayout.JAVA_BYTE));
-    }
-    Column lists = builder.build();
-    VectorIndex exact = VectorIndexBuilder.exact(vectors, MetricType.L2);
+  void leavesEfUnchangedAndAbandonsACostlyIndex(int ef) {
+    Column lists = points();
+    VectorIndex exact =
+        VectorIndexBuilder.exact(lists.elements(DataType.FLOAT_VECTOR), MetricType.L2);
     RecordingIndex index = new RecordingIndex((DenseIndex) exact, new ArrayList<>());
-    TopK[] outs = {new TopK()};
-    outs[0].reset(/* newK= */ 5, MetricType.L2);
+    float[][] query = new float[8][4];
 
-    MaxSimSearcher.of(lists, index)
-        .search(
-            lists,
-            0,
-            1,
-            SearchParams.DEFAULT.withEf(ef).withRefineK(0),
-            /* firstRow= */ 0,
-            null,
-            outs);
+    Result actual = search(lists, index, query, ef, null);
 
-    assertThat(index.efs()).containsOnly(ef);
+    assertThat(index.efs()).containsExactly(ef);
+    assertThat(actual.rows).isEqualTo(search(lists, exact, query, ef, null).rows);
   }
 }

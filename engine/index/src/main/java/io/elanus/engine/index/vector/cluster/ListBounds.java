@@ -1,0 +1,134 @@
+package io.elanus.engine.index.vector.cluster;
+
+import io.elanus.base.work.WorkScope;
+import io.elanus.engine.index.vector.dense.CodeBounds;
+import io.elanus.engine.index.vector.dense.Outliers;
+import io.elanus.engine.index.vector.dense.QueryBatch;
+import io.elanus.engine.index.vector.kernel.NativeMemory;
+import io.elanus.engine.index.vector.kernel.RaBitQKernels;
+import io.elanus.engine.index.vector.rabitq.RaBitQQuery;
+import java.lang.foreign.MemorySegment;
+import java.util.Arrays;
+import java.util.stream.IntStream;
+
+/// Implements [CodeBounds] with the lists of a [ClusteredIndex].
+final class ListBounds implements CodeBounds {
+  private static final int GROUP = RaBitQKernels.GROUP;
+  private static final int SAMPLE_CODES = 128;
+
+  private final ClusteredIndex index;
+  private final Centroids centroids;
+  private final RaBitQQuery query = new RaBitQQuery();
+  private final float[] bounds = new float[GROUP];
+  private final MemorySegment point;
+  private final float[] centroid;
+  private final int[] lists;
+
+  /// The dot product of the query's point with each centroid.
+  private final float[] dots;
+
+  ListBounds(ClusteredIndex index) {
+    this.index = index;
+    centroids = index.centroids();
+    WorkScope.reserve(16L * (centroids.count() + index.space().dim()));
+    centroid = new float[index.space().dim()];
+    point = NativeMemory.allocate((long) Float.BYTES * centroid.length);
+    lists = IntStream.range(0, centroids.count()).toArray();
+    dots = new float[lists.length + 3];
+  }
+
+  @Override
+  public boolean prepare(QueryBatch queries, int q) {
+    if (!query.prepare(index.space(), index.vectorRows(), queries.address(q), queries.factor(q))
+        || !Float.isFinite(query.length())) {
+      return false;
+    }
+    index.codes().prefetch(1, _ -> 0, _ -> index.codes().unverified().byteSize());
+    query.copyPoint(point);
+    centroids.dots(point, lists, lists.length, dots);
+    return true;
+  }
+
+  @Override
+  public void scan(float margin, float floor, Sink sink) {
+    Outliers outliers = index.vectorRows().outliers();
+    for (int i = 0; i < outliers.count(); i++) {
+      sink.accept(outliers.rowAt(i), Float.POSITIVE_INFINITY);
+    }
+    for (int list : lists) {
+      scanList(list, margin, floor, sink);
+    }
+  }
+
+  @Override
+  public float quantile(float margin, double share) {
+    float[] sample = new float[SAMPLE_CODES];
+    int list = 0;
+    for (int i = 0; i < sample.length; i++) {
+      int group = (int) ((long) centroids.endGroup(lists.length - 1) * i / sample.length);
+      while (centroids.endGroup(list) <= group) {
+        list++;
+      }
+      setAnchor(list, margin);
+      query.upperBounds(load(group, group + 1), /* floor= */ 0, bounds, 0);
+      sample[i] = bounds[i % GROUP];
+    }
+    Arrays.sort(sample);
+    return query.toSimilarity(sample[(int) ((1 - share) * (sample.length - 1))]);
+  }
+
+  @Override
+  public void scanNearest(float share, Sink sink) {
+    float[] sorted = new float[lists.length];
+    for (int list : lists) {
+      sorted[list] = similarityTo(list);
+    }
+    Arrays.sort(sorted);
+    for (int list : lists) {
+      if (similarityTo(list) >= sorted[lists.length - 1 - (int) (share * (lists.length - 1))]) {
+        scanList(list, /* margin= */ 0, Float.NEGATIVE_INFINITY, sink);
+      }
+    }
+  }
+
+  private float similarityTo(int list) {
+    return query.similarityTo(dots[list], centroids.squaredNorm(list), centroids.dotCenter(list));
+  }
+
+  private void setAnchor(int list, float margin) {
+    query.setAnchor(dots[list], centroids.squaredNorm(list), centroids.dotCenter(list), margin);
+    if (margin >= STRICT_MARGIN) {
+      centroids.copyPoint(list, centroid);
+      query.widenBounds(centroid, margin);
+    }
+  }
+
+  /// Loads the groups `[first, end)`, and returns the address of the first.
+  private long load(int first, int end) {
+    long groupBytes = index.space().groupBytes();
+    index.codes().load(first * groupBytes, (end - first) * groupBytes);
+    return NativeMemory.addressOf(index.codes().unverified()) + first * groupBytes;
+  }
+
+  private void scanList(int list, float margin, float floor, Sink sink) {
+    WorkScope.checkCancelled();
+    setAnchor(list, margin);
+    // Finite, so that the infinite bound of a row that cannot be estimated exceeds it.
+    float limit = Math.min(query.toEstimate(floor), Float.MAX_VALUE);
+    int first = centroids.firstGroup(list);
+    int end = centroids.endGroup(list);
+    long address = load(first, end);
+    long rowIds = NativeMemory.addressOf(index.rowIds().memory());
+    int rows = index.rows();
+    for (long group = first; group < end; group++, address += index.space().groupBytes()) {
+      for (int lanes = query.upperBounds(address, limit, bounds, 0);
+          lanes != 0;
+          lanes &= lanes - 1) {
+        int lane = Integer.numberOfTrailingZeros(lanes);
+        int row = NativeMemory.indexAt(rowIds + Integer.BYTES * (GROUP * group + lane), rows);
+        sink.accept(row, query.toSimilarity(bounds[lane]));
+      }
+    }
+    WorkScope.countScanned((long) GROUP * (end - first));
+  }
+}
