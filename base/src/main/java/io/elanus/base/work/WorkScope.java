@@ -64,6 +64,7 @@ public final class WorkScope implements AutoCloseable {
   private final long diskReadBytesAtStart;
   private long scannedCandidates;
   private long rescoredRows;
+  private long unguidedQueries;
 
   private WorkScope(
       @Nullable Execution execution,
@@ -220,6 +221,20 @@ public final class WorkScope implements AutoCloseable {
     if (scope != null) {
       scope.step.rescoredRows += rows;
     }
+  }
+
+  /// Counts a query for which an index scanned everything, because its structure gave no guidance.
+  public static void countUnguidedQuery() {
+    WorkScope scope = CURRENT.get();
+    if (scope != null) {
+      scope.step.unguidedQueries++;
+    }
+  }
+
+  /// Returns how often the current step has called [#countUnguidedQuery].
+  public static long unguidedQueries() {
+    WorkScope scope = CURRENT.get();
+    return scope == null ? 0 : scope.step.unguidedQueries;
   }
 
   /// Returns the work that the current step of an execution has done so far.

@@ -5,6 +5,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.schema.MetricType;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.engine.index.vector.BuildParams;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.MinHashParams;
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The parameters are listed in docs/reference/indexes.md.
 public final class IndexParams {
+  private static final float DEFAULT_MISS_RATE = 0.03f;
 
   private IndexParams() {}
 
@@ -110,7 +112,8 @@ public final class IndexParams {
       }
       SparseParams sparse = SparseFamily.parseSearch(metric, params);
       return new SearchParams(
-          ef, nprobe, radius, rangeFilter, refineK, sparse, MinHashParams.DEFAULT).withEffort(parseEffort(params));
+              ef, nprobe, radius, rangeFilter, refineK, sparse, MinHashParams.DEFAULT)
+          .withEffort(parseEffort(params));
     } catch (InvalidParamException e) {
       throw e.toSearchError();
     }
@@ -118,9 +121,10 @@ public final class IndexParams {
 
   /// Returns the [SearchParams#effort] for the recall target, which the proxy has validated.
   private static float parseEffort(Map<String, String> params) throws InvalidParamException {
-    float recall = IndexParamParser.searchFloat(params, "elanus.search.recall");
+    float recall = IndexParamParser.searchFloat(params, PropertyKeys.SEARCH_RECALL);
     float factor = IndexParamParser.searchFloat(params, "elanus.search.effort");
-    return (Float.isNaN(recall) ? 1 : 0.03f / (1 - recall)) * (Float.isNaN(factor) ? 1 : factor);
+    float effort = Float.isNaN(recall) ? 1 : DEFAULT_MISS_RATE / Math.max(0, 1 - recall);
+    return factor > 0 ? effort * factor : effort;
   }
 
   /// Returns the multiple of `k` neighbors to retrieve per vector of a MAX_SIM query, or 0 if it is

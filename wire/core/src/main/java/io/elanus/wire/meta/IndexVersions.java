@@ -17,7 +17,11 @@ public final class IndexVersions {
 
   /// Returns the version of the files that are built for `index` on `field`.
   public static int current(IndexMeta index, FieldSchema field) {
-    return isClustered(index, field) ? 1 : 0;
+    if (!isClustered(index, field)) {
+      return 0;
+    }
+    // In version 2, AUTOINDEX has finer lists under parents.
+    return IndexParamKeys.indexType(index.buildParams()).equalsIgnoreCase("AUTOINDEX") ? 2 : 1;
   }
 
   /// Returns whether the files of `index` on `field` hold clustered codes.

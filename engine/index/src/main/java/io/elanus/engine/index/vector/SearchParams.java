@@ -63,17 +63,44 @@ public record SearchParams(
 
   public SearchParams withRange(float newRadius, float newRangeFilter) {
     return new SearchParams(
-        ef, nprobe, newRadius, newRangeFilter, refineK, sparse, minHash, reproducible, pageSize, effort);
+        ef,
+        nprobe,
+        newRadius,
+        newRangeFilter,
+        refineK,
+        sparse,
+        minHash,
+        reproducible,
+        pageSize,
+        effort);
   }
 
   public SearchParams withEf(int newEf) {
     return new SearchParams(
-        newEf, nprobe, radius, rangeFilter, refineK, sparse, minHash, reproducible, pageSize, effort);
+        newEf,
+        nprobe,
+        radius,
+        rangeFilter,
+        refineK,
+        sparse,
+        minHash,
+        reproducible,
+        pageSize,
+        effort);
   }
 
   public SearchParams withRefineK(float newRefineK) {
     return new SearchParams(
-        ef, nprobe, radius, rangeFilter, newRefineK, sparse, minHash, reproducible, pageSize, effort);
+        ef,
+        nprobe,
+        radius,
+        rangeFilter,
+        newRefineK,
+        sparse,
+        minHash,
+        reproducible,
+        pageSize,
+        effort);
   }
 
   public SearchParams withReproducibleScores() {
@@ -92,12 +119,30 @@ public record SearchParams(
 
   public SearchParams withPageSize(int newPageSize) {
     return new SearchParams(
-        ef, nprobe, radius, rangeFilter, refineK, sparse, minHash, reproducible, newPageSize, effort);
+        ef,
+        nprobe,
+        radius,
+        rangeFilter,
+        refineK,
+        sparse,
+        minHash,
+        reproducible,
+        newPageSize,
+        effort);
   }
 
   public SearchParams withEffort(float newEffort) {
     return new SearchParams(
-        ef, nprobe, radius, rangeFilter, refineK, sparse, minHash, reproducible, pageSize, newEffort);
+        ef,
+        nprobe,
+        radius,
+        rangeFilter,
+        refineK,
+        sparse,
+        minHash,
+        reproducible,
+        pageSize,
+        newEffort);
   }
 
   public boolean isRange() {

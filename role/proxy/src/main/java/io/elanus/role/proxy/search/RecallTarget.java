@@ -94,7 +94,7 @@ final class RecallTarget {
 
   /// Returns whether `index` is an AUTOINDEX with clustered codes, which alone has an effort.
   static boolean isClustered(IndexMeta index, FieldSchema field) {
-    return isAuto(index) && IndexVersions.current(index, field) > 0;
+    return isAuto(index) && IndexVersions.isClustered(index, field);
   }
 
   /// Returns `plan` with the parameters that make `index` meet its target, and adds them to `span`.

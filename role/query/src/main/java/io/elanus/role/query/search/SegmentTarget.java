@@ -34,6 +34,9 @@ public record SegmentTarget(SegmentId id, Segment segment, ReadPoint readPoint, 
   static void endSpan(Span span) {
     if (!span.equals(Span.NONE)) {
       WorkScope.counts().describe(span::with);
+      if (WorkScope.unguidedQueries() > 0) {
+        span.with("queries.unguided", WorkScope.unguidedQueries());
+      }
       span.end();
     }
   }

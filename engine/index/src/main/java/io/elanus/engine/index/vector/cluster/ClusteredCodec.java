@@ -1,6 +1,5 @@
 package io.elanus.engine.index.vector.cluster;
 
-import java.lang.foreign.MemorySegment;
 import io.elanus.base.memory.IntArray;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.VectorIndex;
@@ -11,6 +10,7 @@ import io.elanus.engine.index.vector.rabitq.RaBitQSpace;
 import io.elanus.engine.index.vector.spi.IndexCodec;
 import io.elanus.engine.index.vector.spi.IndexFileReader;
 import io.elanus.engine.index.vector.spi.IndexFileWriter;
+import java.lang.foreign.MemorySegment;
 
 /// Stores a [ClusteredIndex] as kind 13. The header parameters are the numbers of lists and of
 /// groups, the index type (0 for AUTOINDEX and 1 for IVF_RABITQ), and the number of parents. Builds
@@ -54,7 +54,8 @@ final class ClusteredCodec implements IndexCodec {
     Centroids centroids = index.centroids();
     int groups = index.rowIds().length() / RaBitQKernels.GROUP;
     int type = index.type() == IndexType.AUTOINDEX ? 0 : 1;
-    IndexFileWriter file = new IndexFileWriter(index, KIND, centroids.count(), groups, type, index.parents().count());
+    IndexFileWriter file =
+        new IndexFileWriter(index, KIND, centroids.count(), groups, type, index.parents().count());
     DenseSections.writeRows(index.vectorRows(), file);
     file.addSection(SPACE, index.space().toStored());
     file.addSection(CENTROIDS, centroids.points());
@@ -97,6 +98,8 @@ final class ClusteredCodec implements IndexCodec {
     return count == 0
         ? Centroids.open(MemorySegment.NULL, MemorySegment.NULL, dim)
         : Centroids.open(
-            file.section(points, count * dim), file.section(table, count * Centroids.ENTRY_BYTES), dim);
+            file.section(points, count * dim),
+            file.section(table, count * Centroids.ENTRY_BYTES),
+            dim);
   }
 }

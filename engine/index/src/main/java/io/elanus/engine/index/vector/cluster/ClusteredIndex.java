@@ -1,6 +1,5 @@
 package io.elanus.engine.index.vector.cluster;
 
-import io.elanus.engine.index.vector.kernel.RaBitQKernels;
 import io.elanus.base.column.Column;
 import io.elanus.base.memory.IntArray;
 import io.elanus.base.memory.PagedMemory;
@@ -13,6 +12,7 @@ import io.elanus.engine.index.vector.dense.CodeBounds;
 import io.elanus.engine.index.vector.dense.DenseIndex;
 import io.elanus.engine.index.vector.dense.VectorRows;
 import io.elanus.engine.index.vector.flat.FlatIndex;
+import io.elanus.engine.index.vector.kernel.RaBitQKernels;
 import io.elanus.engine.index.vector.rabitq.RaBitQSpace;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

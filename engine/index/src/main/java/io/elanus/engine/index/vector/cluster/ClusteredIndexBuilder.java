@@ -1,7 +1,5 @@
 package io.elanus.engine.index.vector.cluster;
 
-import java.util.function.Supplier;
-import io.elanus.base.schema.MetricType;
 import io.elanus.base.memory.IntArray;
 import io.elanus.base.memory.PagedMemory;
 import io.elanus.base.memory.Workspace;
@@ -15,6 +13,7 @@ import io.elanus.engine.index.vector.rabitq.RaBitQEncoder;
 import io.elanus.engine.index.vector.rabitq.RaBitQSpace;
 import io.elanus.engine.index.vector.util.ParallelRows;
 import java.lang.foreign.MemorySegment;
+import java.util.function.Supplier;
 
 /// Builds a [ClusteredIndex]. After the training it makes two sequential passes over the vectors:
 /// one assigns them to lists, and one encodes them.
@@ -24,11 +23,11 @@ final class ClusteredIndexBuilder {
   /// Keeps the padding of the last group of each list, and the centroids, small beside the codes.
   private static final int MIN_ROWS_PER_LIST = 128;
 
-  /// The size of the lists of a large segment. Halving it would spare a search a tenth of the codes,
-  /// and double the centroids.
-  private static final int ROWS_PER_LIST = Integer.getInteger("rpl", 256);
+  /// The size of the lists of a large segment. Halving it would spare a search a sixth of the
+  /// codes, and double the centroids.
+  private static final int ROWS_PER_LIST = 256;
 
-  private static final int LISTS_PER_PARENT = Integer.getInteger("lpp", 40);
+  private static final int LISTS_PER_PARENT = 40;
 
   private static final KMeans.Options TRAINING =
       new KMeans.Options(
@@ -66,7 +65,8 @@ final class ClusteredIndexBuilder {
       centroids.setPoint(list, clustering.centroids().apply(list), encoder);
     }
     Centroids parents = Centroids.allocate(clustering.parents().length, space.dim(), context);
-    ClusteredIndex index = layOut(new ClusteredIndex.Levels(centroids, parents), clustering.lists(), encoder);
+    ClusteredIndex index =
+        layOut(new ClusteredIndex.Levels(centroids, parents), clustering.lists(), encoder);
     encode(index, clustering.lists(), temporary);
     describeParents(index, clustering, encoder);
     return index;
@@ -85,7 +85,12 @@ final class ClusteredIndexBuilder {
     Supplier<KMeans.PointReader> readers = () -> new RaBitQEncoder(space, rows)::readPoint;
     KMeans means =
         new KMeans(
-            rows, readers, space.dim(), hasParents ? fineCount / LISTS_PER_PARENT : count, context, temporary);
+            rows,
+            readers,
+            space.dim(),
+            hasParents ? fineCount / LISTS_PER_PARENT : count,
+            context,
+            temporary);
     float[][] points = means.train(TRAINING);
     if (hasParents) {
       return new ListTrainer(rows, readers, points, fineCount, context, temporary).train();
@@ -119,7 +124,8 @@ final class ClusteredIndexBuilder {
   }
 
   /// Gives each row a position, with a counting sort by list. Each list starts with a new group.
-  private ClusteredIndex layOut(ClusteredIndex.Levels levels, IntArray lists, RaBitQEncoder encoder) {
+  private ClusteredIndex layOut(
+      ClusteredIndex.Levels levels, IntArray lists, RaBitQEncoder encoder) {
     Centroids centroids = levels.lists();
     int[] next = sizesOf(lists, centroids.count());
     int groups = 0;
@@ -182,18 +188,16 @@ final class ClusteredIndexBuilder {
             }
           };
         });
-    // Under IP, the longest rows of a list are its hits, so they weigh more.
-    int power = rows.metric() == MetricType.IP ? Integer.getInteger("pw", 4) : 1;
     int[] rowsBefore = index.rowsBefore();
     double[] sums = new double[index.centroids().count()];
     for (int row = 0; row < rows.count(); row++) {
       if (lists.get(row) != ClusteredIndex.NONE) {
-        sums[lists.get(row)] += Math.pow(Float.intBitsToFloat(squaredDistances.get(row)), power);
+        sums[lists.get(row)] += Float.intBitsToFloat(squaredDistances.get(row));
       }
     }
     for (int list = 0; list < sums.length; list++) {
       double mean = sums[list] / Math.max(1, rowsBefore[list + 1] - rowsBefore[list]);
-      index.centroids().setRadius(list, (float) Math.pow(mean, 0.5 / power));
+      index.centroids().setRadius(list, (float) Math.sqrt(mean));
     }
   }
 }

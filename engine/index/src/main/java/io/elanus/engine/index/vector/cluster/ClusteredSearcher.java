@@ -1,7 +1,7 @@
 package io.elanus.engine.index.vector.cluster;
 
-import java.util.stream.IntStream;
 import io.elanus.base.column.Column;
+import io.elanus.base.schema.MetricType;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.RowSet;
@@ -12,16 +12,13 @@ import io.elanus.engine.index.vector.dense.VectorRows;
 import io.elanus.engine.index.vector.ivf.IvfIndex;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.rabitq.RaBitQQuery;
-import io.elanus.engine.index.vector.util.LongHeap;
-import io.elanus.engine.index.vector.util.ScoredId;
 import io.elanus.engine.index.vector.util.ScratchPool;
 import java.lang.foreign.MemorySegment;
 import java.lang.ref.Reference;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.BitSet;
 import java.util.List;
-import java.util.function.BiPredicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// Searches the [ClusteredIndex]es of several segments as if they were one: their lists are probed
@@ -63,9 +60,9 @@ public final class ClusteredSearcher implements AutoCloseable {
 
   /// A search scores at least this many children of parents, and this many per list that it may
   /// probe next.
-  private static final int MIN_SCORED_LISTS = Integer.getInteger("ms", 1024);
+  private static final int MIN_SCORED_LISTS = 1024;
 
-  private static final int SCORED_PER_PROBED = Integer.getInteger("sp", 4);
+  private static final int SCORED_PER_PROBED = 4;
 
   /// A query is like the rows if its cosine with some centroid exceeds this many times what the
   /// best of as many random directions reaches, and this share of the cosine of a typical row with
@@ -78,7 +75,13 @@ public final class ClusteredSearcher implements AutoCloseable {
   private static final int SHORTFALL_EXPONENT = 6;
 
   /// If a query needs this many times the effort, the lists say nothing about its hits.
-  private static final float MAX_EXTRA_EFFORT = 12;
+  private static final float MAX_EXTRA_EFFORT = 4;
+
+  /// Under IP the hits are the longest rows, whose tail is heavier than that of a sample.
+  private static final float IP_EFFORT = 1.6f;
+
+  /// The effort of a search that scans all codes.
+  private static final float MAX_EFFORT = 1024;
 
   /// A request to a remote store costs about as much as the transfer of this many bytes.
   private static final int REQUEST_COST_BYTES = 512 << 10;
@@ -117,7 +120,8 @@ public final class ClusteredSearcher implements AutoCloseable {
     MemorySegment point = MemorySegment.NULL;
 
     long sizeBytes() {
-      long bytes = candidates.sizeBytes() + cutoff.sizeBytes() + lists.sizeBytes() + parents.sizeBytes();
+      long bytes =
+          candidates.sizeBytes() + cutoff.sizeBytes() + lists.sizeBytes() + parents.sizeBytes();
       for (RaBitQQuery query : queries) {
         bytes += query.sizeBytes();
       }
@@ -143,7 +147,9 @@ public final class ClusteredSearcher implements AutoCloseable {
       if (scratch.queries.size() == i) {
         scratch.queries.add(new RaBitQQuery());
       }
-      scanners[i] = new ListScanner(parts.get(i), firstIds[i], firstLists[i], scratch.queries.get(i), scratch.point);
+      scanners[i] =
+          new ListScanner(
+              parts.get(i), firstIds[i], firstLists[i], scratch.queries.get(i), scratch.point);
       firstIds[i + 1] = Math.addExact(firstIds[i], index.rows());
       firstLists[i + 1] = firstLists[i] + index.centroids().count();
       rows.add(index.vectorRows());
@@ -283,7 +289,8 @@ public final class ClusteredSearcher implements AutoCloseable {
       scratch.cutoff.disable();
     }
     while (wanted > 0 || missingRows > 0 || isSelective) {
-      int[] next = nextLists(Math.clamp(wanted, Math.max(MIN_LISTS, lists.taken()), Integer.MAX_VALUE));
+      int[] next =
+          nextLists(Math.clamp(wanted, Math.max(MIN_LISTS, lists.taken()), Integer.MAX_VALUE));
       if (next.length == 0) {
         return;
       }
@@ -310,20 +317,31 @@ public final class ClusteredSearcher implements AutoCloseable {
 
   private void probe(int k, SearchParams params) {
     int tracked = trackedHits(k, params.pageSize());
-    float ratio = params.ef() == 0 ? 1 : (float) params.ef() / Math.max(DEFAULT_EF, params.pageSize() == 0 ? k : params.pageSize());
+    int limit = params.pageSize() == 0 ? k : params.pageSize();
+    float ratio = params.ef() == 0 ? 1 : (float) params.ef() / Math.max(DEFAULT_EF, limit);
     // Applications that were written for HNSW often pass an `ef` as small as `k`.
-    float effort = params.effort() * Math.max(ratio, (float) Math.sqrt(ratio));
-    // A hit that one page loses and the next one finds shifts a row across their boundary.
-    float wanted = MARGIN + (float) Math.log(effort) / 2 + (params.pageSize() == 0 ? 0 : 1);
+    float effort =
+        Math.clamp(
+            params.effort() * Math.max(ratio, (float) Math.sqrt(ratio)),
+            1 / MAX_EFFORT,
+            MAX_EFFORT);
+    // A hit that one page loses and the next one finds shifts a row across their boundary. Hits
+    // near the last one are lost most often, and they are a larger share of a short result.
+    float extraMargin = params.pageSize() > 0 ? 1 : 0.7f / k;
+    float wanted = MARGIN + (float) Math.log(effort) / 2 + extraMargin;
     float widest = RaBitQQuery.SAFE_MARGIN;
     float margin = acceptsFew ? widest : Math.clamp(wanted, isSmall ? SMALL_MARGIN : 1, widest);
     scratch.cutoff.reset(tracked, scratch.candidates.floor());
     int[] first = nextLists(MIN_FETCHED_LISTS);
     float extraEffort = isSmall ? 1 : extraEffort();
-    if (isSmall || effort == Float.POSITIVE_INFINITY || extraEffort > MAX_EXTRA_EFFORT) {
+    if (extraEffort > MAX_EXTRA_EFFORT) {
+      WorkScope.countUnguidedQuery();
+    }
+    if (isSmall || effort == MAX_EFFORT || extraEffort > MAX_EXTRA_EFFORT) {
       scratch.cutoff.disable();
     }
-    scratch.cutoff.setEffort(effort * extraEffort);
+    boolean isIp = parts.getFirst().index().metric() == MetricType.IP;
+    scratch.cutoff.setEffort(effort * extraEffort * (isIp ? IP_EFFORT : 1));
     for (int i = 0; i < Math.min(MIN_LISTS, first.length); i++) {
       scan(first, i, margin);
     }
@@ -335,7 +353,8 @@ public final class ClusteredSearcher implements AutoCloseable {
   /// search has seen give no sign of them.
   private float extraEffort() {
     int dim = parts.getFirst().index().space().dim();
-    float chance = CHANCE_FACTOR * (float) Math.sqrt(2 * Math.log(firstLists[scanners.length]) / dim);
+    float chance =
+        CHANCE_FACTOR * (float) Math.sqrt(2 * Math.log(firstLists[scanners.length]) / dim);
     float resemblance = 0;
     for (ListScanner scanner : scanners) {
       resemblance = Math.max(resemblance, scanner.resemblance(chance, MIN_OWN_SHARE));
@@ -375,7 +394,8 @@ public final class ClusteredSearcher implements AutoCloseable {
 
   private boolean isBlurredAndInReach(int entry) {
     int id = scratch.lists.id(entry);
-    return scannerOf(id).isBlurredAndInReach(id, scratch.lists.dot(entry), scratch.candidates.floor());
+    return scannerOf(id)
+        .isBlurredAndInReach(id, scratch.lists.dot(entry), scratch.candidates.floor());
   }
 
   @Override

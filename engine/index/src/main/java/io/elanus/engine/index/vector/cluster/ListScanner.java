@@ -9,9 +9,7 @@ import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.kernel.RaBitQKernels;
 import io.elanus.engine.index.vector.rabitq.RaBitQQuery;
 import java.lang.foreign.MemorySegment;
-import java.util.Arrays;
 import java.util.Objects;
-import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -70,7 +68,12 @@ final class ListScanner {
   private float ownCosines;
   private int typicalRows;
 
-  ListScanner(ClusteredSearcher.Part part, int firstId, int firstList, RaBitQQuery query, MemorySegment point) {
+  ListScanner(
+      ClusteredSearcher.Part part,
+      int firstId,
+      int firstList,
+      RaBitQQuery query,
+      MemorySegment point) {
     index = part.index();
     centroids = index.centroids();
     codes = NativeMemory.addressOf(index.codes().unverified());
@@ -89,7 +92,7 @@ final class ListScanner {
   /// Returns the heap that a scanner and its query need.
   static long sizeBytes(ClusteredSearcher.Part part) {
     ClusteredIndex index = part.index();
-    long lanes = index.rowIds().length() / GROUP + index.centroids().count();
+    long lanes = (long) index.rowIds().length() / GROUP + index.centroids().count();
     return 1024 + (isSelective(index, part.filter()) ? 4 * lanes : 0) + 8L * index.space().dim();
   }
 
@@ -181,7 +184,8 @@ final class ListScanner {
 
   private int rowsOf(boolean isParent, int number) {
     return isParent
-        ? rowsBefore[index.parents().endGroup(number)] - rowsBefore[index.parents().firstGroup(number)]
+        ? rowsBefore[index.parents().endGroup(number)]
+            - rowsBefore[index.parents().firstGroup(number)]
         : rowsBefore[number + 1] - rowsBefore[number];
   }
 
@@ -237,8 +241,7 @@ final class ListScanner {
     if (!centroids.isBlurred(list)) {
       return false;
     }
-    float mean =
-        query.similarityTo(dot, centroids.squaredNorm(list), centroids.dotCenter(list));
+    float mean = query.similarityTo(dot, centroids.squaredNorm(list), centroids.dotCenter(list));
     float lever = rows().isL2() ? 2 * (float) Math.sqrt(-mean) : query.length();
     return mean + 2 * centroids.radius(list) * lever >= query.toEstimate(similarity);
   }
@@ -265,7 +268,9 @@ final class ListScanner {
   /// @param listIds in ascending order
   void prefetch(int[] listIds) {
     int[] own =
-        IntStream.of(listIds).filter(id -> id >= firstList && id < firstList + centroids.count()).toArray();
+        IntStream.of(listIds)
+            .filter(id -> id >= firstList && id < firstList + centroids.count())
+            .toArray();
     index.codes().prefetch(own.length, i -> startOf(own[i]), i -> endOf(own[i]));
   }
 
@@ -323,7 +328,10 @@ final class ListScanner {
         continue;
       }
       if (isTracked) {
-        cutoff.offer(query.toSimilarity(estimate), estimate >= ceiling, RaBitQQuery.signatureOf(address, lane));
+        cutoff.offer(
+            query.toSimilarity(estimate),
+            estimate >= ceiling,
+            RaBitQQuery.signatureOf(address, lane));
       }
       if (estimate >= ceiling && query.lowerBoundOf(address, lane, bounds[lane]) > ceiling) {
         continue;

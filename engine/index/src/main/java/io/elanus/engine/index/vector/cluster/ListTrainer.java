@@ -1,6 +1,5 @@
 package io.elanus.engine.index.vector.cluster;
 
-import java.util.function.IntPredicate;
 import io.elanus.base.memory.IntArray;
 import io.elanus.base.memory.Workspace;
 import io.elanus.engine.index.vector.BuildContext;
@@ -11,8 +10,8 @@ import io.elanus.engine.index.vector.util.ParallelRows;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.SplittableRandom;
+import java.util.function.IntPredicate;
 import java.util.function.IntUnaryOperator;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -30,10 +29,9 @@ final class ListTrainer {
   private static final ValueLayout.OfFloat FLOAT = ValueLayout.JAVA_FLOAT;
 
   /// The number of parents whose children a row is compared with.
-  static final int NEAREST_PARENTS = Integer.getInteger("np", 5);
+  private static final int NEAREST_PARENTS = 5;
 
-  private static final int SAMPLED_ITERATIONS = Integer.getInteger("it", 4);
-  private static final int SPLIT = Integer.getInteger("split", 4);
+  private static final int SAMPLED_ITERATIONS = 4;
 
   /// An iteration samples runs of this many rows, which a disk reads efficiently.
   private static final int RUN_ROWS = 64;
@@ -96,7 +94,8 @@ final class ListTrainer {
     int paddedParents = Math.ceilDiv(parents.length, PANEL) * PANEL;
     long perThread = (long) (BATCH_ROWS + PANEL) * dim + (long) BATCH_ROWS * paddedParents;
     long values = (long) dim * (stripeRows + paddedParents) + context.parallelism() * perThread;
-    workspace.reserveHeap(Float.BYTES * (values + 4L * NEAREST_PARENTS * stripeRows + 8L * listCount));
+    workspace.reserveHeap(
+        Float.BYTES * (values + 4L * NEAREST_PARENTS * stripeRows + 8L * listCount));
     means = workspace.allocate((long) Float.BYTES * dim * listCount);
     panels = workspace.allocate((long) Float.BYTES * dim * (listCount + PANEL * parents.length));
     lists = IntArray.allocate(workspace, rows.count());
@@ -121,9 +120,6 @@ final class ListTrainer {
     for (int i = 0; i < SAMPLED_ITERATIONS; i++) {
       int part = i;
       iterate(at -> (at / RUN_ROWS * SAMPLED_ITERATIONS + part) * RUN_ROWS + at % RUN_ROWS);
-      if (i < SAMPLED_ITERATIONS - 1 && SPLIT > 0) {
-        splitLargest();
-      }
     }
     iterate(row -> row);
     moveParents();
@@ -346,7 +342,8 @@ final class ListTrainer {
   private void findChildren(int parent, int[] slots, ArrayKernels.Product product) {
     int[] own = children[parent];
     for (int first = 0; first < own.length && slots.length > 0; first += PANEL) {
-      MemorySegment.copy(panels, FLOAT, panelOffset(parent, first), product.right(), 0, PANEL * dim);
+      MemorySegment.copy(
+          panels, FLOAT, panelOffset(parent, first), product.right(), 0, PANEL * dim);
       for (int from = 0; from < slots.length; from += BATCH_ROWS) {
         int count = Math.min(BATCH_ROWS, slots.length - from);
         for (int i = 0; i < count; i++) {
@@ -358,40 +355,14 @@ final class ListTrainer {
           int slot = slots[from + i];
           for (int column = 0; column < Math.min(PANEL, own.length - first); column++) {
             // The squared norm of the point is the same for all children.
-            float distance = squaredNorms[own[first + column]] - 2 * product.out()[i * PANEL + column];
+            float distance =
+                squaredNorms[own[first + column]] - 2 * product.out()[i * PANEL + column];
             if (distance < distances[slot]) {
               distances[slot] = distance;
               nearestChildren[slot] = own[first + column];
             }
           }
         }
-      }
-    }
-  }
-
-  /// Lets the centroids of tiny lists split the largest ones, which every nearby query would scan.
-  private void splitLargest() {
-    int[] bySize =
-        IntStream.range(0, counts.length)
-            .boxed()
-            .sorted(Comparator.comparingInt(list -> counts[list]))
-            .mapToInt(Integer::intValue)
-            .toArray();
-    long average = IntStream.of(counts).asLongStream().sum() / counts.length;
-    float[] point = new float[dim];
-    int small = 0;
-    for (int large = bySize.length - 1; counts[bySize[large]] > 2 * average; large--) {
-      load(bySize[large], point);
-      for (long parts = counts[bySize[large]] / Math.max(1, average);
-          parts > 1 && counts[bySize[small]] * SPLIT < average;
-          parts--) {
-        SplittableRandom random = new SplittableRandom(small);
-        float[] moved = point.clone();
-        float step = 0.01f * (float) Math.sqrt(KERNELS.dot(point, point, dim) / dim);
-        for (int k = 0; k < dim; k++) {
-          moved[k] += random.nextBoolean() ? step : -step;
-        }
-        store(bySize[small++], moved);
       }
     }
   }

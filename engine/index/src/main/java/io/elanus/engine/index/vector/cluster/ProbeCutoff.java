@@ -29,16 +29,14 @@ final class ProbeCutoff {
   private static final int TAIL_ROWS = 48;
 
   /// The expected share of missing hits at which a search of the default effort ends.
-  static float ALLOWED_SHARE = Float.parseFloat(System.getProperty("share", "0.02"));
+  private static final float ALLOWED_SHARE = 0.02f;
 
   /// Real tails are heavier than exponential ones, so half the misses need less than half the
   /// expected share.
-  static float EFFORT_EXPONENT = Float.parseFloat(System.getProperty("ee", "1.4"));
+  private static final float EFFORT_EXPONENT = 1.4f;
 
   /// The weight of the observed yield against the expected one.
-  static float YIELD_EXPONENT = Float.parseFloat(System.getProperty("ye", "1.5"));
-
-  static float CAP = Float.parseFloat(System.getProperty("cap", "0"));
+  private static final float YIELD_EXPONENT = 1.5f;
 
   /// Added to both yields, so that a few rows more or less do not decide.
   private static final float PRIOR_YIELD = 2;
@@ -238,7 +236,8 @@ final class ProbeCutoff {
   /// Returns how many of the best estimates came from the second half of the probed lists, relative
   /// to what the tail predicts.
   private float yieldRatio(ListQueue lists, Tail fitted, long[] samples) {
-    Tail tail = new Tail(fitted.start, fitted.rate, Math.min(CAP, fitted.maxExponent));
+    // Below its start the tail overrates the nearest lists.
+    Tail tail = new Tail(fitted.start, fitted.rate, /* maxExponent= */ 0);
     int half = lists.taken() / 2;
     float all = Float.MIN_NORMAL;
     float recent = 0;

@@ -1,0 +1,152 @@
+package io.elanus.engine.index.vector.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.schema.MetricType;
+import io.elanus.base.schema.PropertyKeys;
+import io.elanus.base.work.WorkScope;
+import io.elanus.engine.index.IndexParams;
+import io.elanus.engine.index.VectorIndexBuilder;
+import io.elanus.engine.index.VectorIndexFormat;
+import io.elanus.engine.index.vector.BuildContext;
+import io.elanus.engine.index.vector.BuildParams;
+import io.elanus.engine.index.vector.IndexType;
+import io.elanus.engine.index.vector.SearchParams;
+import io.elanus.engine.index.vector.TestVectors;
+import io.elanus.engine.index.vector.TopK;
+import io.elanus.engine.index.vector.VectorIndex;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.nio.channels.Channels;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import org.junit.jupiter.api.Test;
+
+/// Tests when a search ends, on segments that are large enough to have parents.
+class ClusteredSearcherTest {
+  private static final int ROWS = 70_000;
+  private static final int QUERIES = 100;
+  private static final TestVectors SMOOTH = smooth();
+  private static final VectorIndex INDEX = build(SMOOTH, BuildContext.singleThreaded(1));
+
+  /// Returns rows without clusters, so that every list has a share of the hits, and then queries.
+  private static TestVectors smooth() {
+    SplittableRandom random = new SplittableRandom(1);
+    float[][] rows = new float[ROWS + QUERIES][32];
+    for (float[] row : rows) {
+      for (int i = 0; i < row.length; i++) {
+        row[i] = (float) random.nextGaussian() / (2 + i / 4f);
+      }
+    }
+    return TestVectors.of(rows);
+  }
+
+  private static VectorIndex build(TestVectors data, BuildContext context) {
+    return VectorIndexBuilder.build(
+        BuildParams.auto(), MetricType.L2, data.slice(0, ROWS).column(), context);
+  }
+
+  private record Outcome(double recall, long scanned, long unguided) {}
+
+  private static Outcome measure(VectorIndex index, TestVectors data, String target) {
+    Map<String, String> raw = Map.of(PropertyKeys.SEARCH_RECALL, target);
+    SearchParams params = IndexParams.parseSearch(IndexType.AUTOINDEX, MetricType.L2, 10, 10, raw);
+    TestVectors queries = data.slice(ROWS, ROWS + QUERIES);
+    try (var _ = WorkScope.cancelledBy(new Cancellation())) {
+      double recall = TestVectors.recall(index, data.slice(0, ROWS), queries, 10, params, null);
+      return new Outcome(
+          recall, WorkScope.counts().scannedCandidates() / QUERIES, WorkScope.unguidedQueries());
+    }
+  }
+
+  @Test
+  void reachesEachTargetAndSpendsLessOnLowerOnes() {
+    List<Long> scanned = new ArrayList<>();
+    for (String target : List.of("0.9", "0.97", "0.99", "1")) {
+      Outcome outcome = measure(INDEX, SMOOTH, target);
+      assertThat(outcome.recall).as(target).isGreaterThan(Double.parseDouble(target) - 0.01);
+      scanned.add(outcome.scanned);
+    }
+
+    assertThat(scanned).isSorted().doesNotHaveDuplicates();
+    assertThat(scanned.get(1)).isLessThan(ROWS / 2);
+    assertThat(scanned.getLast()).isGreaterThanOrEqualTo(ROWS);
+  }
+
+  /// A row is the sum of its source and its subject, which ten rows share. A query has no source.
+  @Test
+  void scansAllListsIfTheRowsClusterBySomethingThatTheQueryLacks() {
+    SplittableRandom random = new SplittableRandom(2);
+    float[][] parts = new float[200 + ROWS / 10][128];
+    for (float[] part : parts) {
+      for (int i = 0; i < part.length; i++) {
+        part[i] = (float) random.nextGaussian();
+      }
+    }
+    float[][] rows = new float[ROWS + QUERIES][];
+    for (int row = 0; row < rows.length; row++) {
+      rows[row] = parts[200 + (row < ROWS ? row / 10 : row - ROWS)].clone();
+      float[] source = parts[random.nextInt(200)];
+      for (int i = 0; i < source.length; i++) {
+        rows[row][i] += (float) random.nextGaussian() / 2 + (row < ROWS ? source[i] : 0);
+      }
+    }
+    TestVectors data = TestVectors.of(rows);
+
+    Outcome outcome = measure(build(data, BuildContext.singleThreaded(1)), data, "0.97");
+
+    assertThat(outcome.recall).isGreaterThan(0.97);
+    assertThat(outcome.unguided).isGreaterThan(QUERIES * 9 / 10);
+  }
+
+  @Test
+  void twentyOffsetPagesRarelyRepeatHits() {
+    int repeated = 0;
+    TopK out = new TopK();
+    for (int row = 0; row < 20; row++) {
+      Set<Integer> seen = new HashSet<>();
+      for (int offset = 0; offset < 200; offset += 10) {
+        SearchParams page = SearchParams.DEFAULT.withPageSize(offset == 0 ? 0 : 10);
+        INDEX.search(INDEX.vectors(), row, offset + 10, page, null, out);
+        seen.addAll(TestVectors.rowsOf(out).subList(offset, offset + 10));
+      }
+      repeated += 200 - seen.size();
+    }
+
+    assertThat(repeated).isLessThanOrEqualTo(20 * 200 / 100);
+  }
+
+  @Test
+  void parallelBuildReachesTheTarget() {
+    try (ExecutorService pool = Executors.newFixedThreadPool(3)) {
+      Outcome outcome = measure(build(SMOOTH, new BuildContext(1, pool, 4)), SMOOTH, "0.97");
+
+      assertThat(outcome.recall).isGreaterThan(0.96);
+      assertThat(outcome.scanned).isLessThan(ROWS / 2);
+    }
+  }
+
+  @Test
+  void storesTheParents() throws IOException {
+    byte[] file = write(INDEX);
+    VectorIndex opened =
+        VectorIndexFormat.open("index", MemorySegment.ofArray(file), INDEX.vectors());
+
+    assertThat(((ClusteredIndex) opened).parents().count()).isPositive();
+    assertThat(measure(opened, SMOOTH, "0.97")).isEqualTo(measure(INDEX, SMOOTH, "0.97"));
+  }
+
+  private static byte[] write(VectorIndex index) throws IOException {
+    ByteArrayOutputStream file = new ByteArrayOutputStream();
+    VectorIndexFormat.write(index, /* isEmbeddingList= */ false, Channels.newChannel(file));
+    return file.toByteArray();
+  }
+}
