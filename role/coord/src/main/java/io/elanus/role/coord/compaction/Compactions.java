@@ -226,8 +226,7 @@ public final class Compactions {
     if (collection == null) {
       return;
     }
-    if (!config.auto()
-        || Booleans.isFalse(collection.options().properties().get(PropertyKeys.AUTO_COMPACTION))) {
+    if (!isAutomatic(collection)) {
       backfillOnly(collection);
       return;
     }
@@ -258,7 +257,7 @@ public final class Compactions {
     boolean awaitsRetry = awaitsRetry(id) || !unmatched.isEmpty();
     mergeLarge(collection, planner);
     Set<SegmentId> busy = ineligibleSegments(id);
-    List<CompactionPlan> plans = new ArrayList<>(large.planSplits(collection, planner, busy));
+    List<CompactionPlan> plans = large.planSplits(collection, planner, busy);
     plans.forEach(split -> busy.addAll(split.inputs()));
     plans.addAll(planner.plan(busy));
     for (CompactionPlan plan : plans) {
@@ -276,9 +275,23 @@ public final class Compactions {
     }
   }
 
-  /// Submits a merge beyond the target size, or checks again while one is waiting.
+  private boolean isAutomatic(CollectionMeta collection) {
+    return config.auto()
+        && !Booleans.isFalse(collection.options().properties().get(PropertyKeys.AUTO_COMPACTION));
+  }
+
+  /// Returns whether the inputs of a segment keep serving even if its index build fails, because it
+  /// is then split. They do not on a disk that is low, where they may be why it fails.
+  public boolean keepsInputs(CollectionMeta collection, SegmentRecord output) {
+    return large.isUnindexed(collection, output.meta())
+        && !segments.of(collection.id()).inputsOf(output.id()).isEmpty()
+        && isAutomatic(collection)
+        && large.spareDiskBytes() > 0;
+  }
+
+  /// Submits a merge beyond the target size, or checks again while one is waiting or unindexed.
   private void mergeLarge(CollectionMeta collection, CompactionPlanner planner) {
-    if (large.isMergeDue(collection, planner)) {
+    if (large.hasWork(collection, planner)) {
       requestCheck(collection.id());
       CompactionPlan plan =
           large.planMerge(collection, planner, ineligibleSegments(collection.id()));

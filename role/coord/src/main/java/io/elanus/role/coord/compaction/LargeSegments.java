@@ -18,6 +18,7 @@ import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.IndexVersions;
 import io.elanus.wire.meta.SegmentMeta;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -70,6 +71,10 @@ final class LargeSegments {
 
   private final Map<CollectionId, Long> fallbackBytes = new TreeMap<>();
 
+  /// Half the size of a segment whose index could not be built. It does not expire, because each
+  /// further try would cost a merge and a split.
+  private final Map<CollectionId, Long> indexableBytes = new TreeMap<>();
+
   /// Creates a planner.
   ///
   /// @param unfinished supplies the queued and running compactions of all collections
@@ -96,10 +101,24 @@ final class LargeSegments {
     }
   }
 
-  /// Returns whether the collection has a merge to make, although it may have to wait.
-  boolean isMergeDue(CollectionMeta collection, CompactionPlanner planner) {
-    return groupsOf(collection, planner).stream()
-        .anyMatch(group -> !pack(collection, group, MAX_BYTES).inputs.isEmpty());
+  /// Returns whether the collection has a merge to make, although it may have to wait, or a large
+  /// segment whose index build may yet fail.
+  boolean hasWork(CollectionMeta collection, CompactionPlanner planner) {
+    return hasUnindexed(collection)
+        || groupsOf(collection, planner).stream()
+            .anyMatch(group -> !pack(collection, group, MAX_BYTES).inputs.isEmpty());
+  }
+
+  /// Returns whether a segment is large and lacks an index, so that it will be indexed or split.
+  boolean isUnindexed(CollectionMeta collection, SegmentMeta segment) {
+    return isLarge(List.of(segment))
+        && !hasClusteringKey(collection)
+        && !isIndexed(collection, segment);
+  }
+
+  private boolean hasUnindexed(CollectionMeta collection) {
+    return stateOf(collection).live().stream()
+        .anyMatch(record -> isUnindexed(collection, record.meta()));
   }
 
   /// Returns a merge that may start now, or null.
@@ -108,13 +127,13 @@ final class LargeSegments {
     List<SegmentMeta> live = stateOf(collection).live().stream().map(SegmentRecord::meta).toList();
     int queryNodes = host.nodes().queryNodes().nodes().size();
     // Until the last output is indexed, its inputs still occupy the disk.
-    if (queryNodes == 0
-        || live.stream().anyMatch(s -> isLarge(List.of(s)) && !isIndexed(collection, s))) {
+    if (queryNodes == 0 || hasUnindexed(collection)) {
       return null;
     }
     // The other half is for the index, and for the writes until the inputs are deleted.
     long maxBytes =
         Math.min(spareDiskBytes() / 2, fallbackBytes.getOrDefault(collection.id(), MAX_BYTES));
+    maxBytes = Math.min(maxBytes, indexableBytes.getOrDefault(collection.id(), MAX_BYTES));
     if (queryNodes > 1) {
       maxBytes = Math.min(maxBytes, bytesOf(live) / (2L * queryNodes)); // Keeps them balanced.
     }
@@ -146,21 +165,34 @@ final class LargeSegments {
   }
 
   /// Returns plans that divide large segments by primary key into segments of the target size,
-  /// where the settings, another type of index, a new function or failed rewrites call for that.
+  /// where the settings, another type of index, a new function or failed tasks call for that.
   List<CompactionPlan> planSplits(
       CollectionMeta collection, CompactionPlanner planner, Set<SegmentId> busy) {
     if (hasClusteringKey(collection)) {
       return List.of();
     }
-    return planner.candidates(busy).stream()
-        .filter(segment -> segment.stats().sizeBytes() > largeBytes)
-        .filter(segment ->
-            isBounded
-                || denseFieldsOf(collection).anyMatch(field -> hasOtherIndex(collection, field))
-                || planner.lacksFunctionOutput(segment)
-                || hasFailed(segment))
-        .map(segment -> planner.planOf(List.of(segment), collection.schema().primaryKey().id()))
-        .toList();
+    boolean isUnwanted =
+        isBounded || denseFieldsOf(collection).anyMatch(field -> hasOtherIndex(collection, field));
+    List<CompactionPlan> plans = new ArrayList<>();
+    for (SegmentMeta segment : planner.candidates(busy)) {
+      long sizeBytes = segment.stats().sizeBytes();
+      if (isUnindexed(collection, segment) && hasFailedBuild(collection, segment)) {
+        indexableBytes.merge(collection.id(), sizeBytes / 2, Math::min);
+      } else if (sizeBytes <= largeBytes
+          || !(isUnwanted || planner.lacksFunctionOutput(segment) || hasFailed(segment))) {
+        continue;
+      }
+      plans.add(planner.planOf(List.of(segment), collection.schema().primaryKey().id()));
+    }
+    return plans;
+  }
+
+  /// Outages do not count, since the build is retried after them.
+  private boolean hasFailedBuild(CollectionMeta collection, SegmentMeta segment) {
+    SegmentRecord record = stateOf(collection).record(segment.id());
+    return record != null
+        && deps.shared().catalog().indexesToLoad(collection.id()).stream()
+            .anyMatch(index -> record.attemptsOf(index.id().value()).failure() != null);
   }
 
   /// Returns whether an automatic compaction may start. A large one needs a slot, and disk space
@@ -285,7 +317,7 @@ final class LargeSegments {
         .filter(index -> index.fieldId().equals(field.id()));
   }
 
-  private long spareDiskBytes() {
+  long spareDiskBytes() {
     return host.stores().objects().disk().spareBytes();
   }
 

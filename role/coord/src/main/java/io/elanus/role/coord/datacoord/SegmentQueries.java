@@ -190,7 +190,8 @@ record SegmentQueries(
             record.meta(), catalog.indexesToLoad(id), collection, minIndexedRows);
   }
 
-  /// Returns whether every index of the segment is built, needs no file, or has failed.
+  /// Returns whether every index of the segment is built, needs no file, or has failed and is not
+  /// worth [waiting for][Compactions#keepsInputs].
   boolean isIndexed(SegmentRecord record) {
     CollectionId id = record.meta().location().collectionId();
     CollectionMeta collection = catalog.collection(id);
@@ -203,7 +204,7 @@ record SegmentQueries(
         return false;
       }
     }
-    return true;
+    return !compaction.keepsInputs(collection, record);
   }
 
   CollectionMeta requireCollection(CollectionId id) {

@@ -255,6 +255,28 @@ final class LargeSegmentsTest {
   }
 
   @Test
+  void outputThatCannotBeIndexedIsSplitWhileItsInputsServe() {
+    define(768, "AUTOINDEX");
+    fixture.load();
+    addFull(4);
+    fixture.dataNode.autoComplete = false;
+    fixture.threads.advance(SETTLE);
+    fixture.dataNode.finish(fixture.dataNode.compactions.getFirst());
+    fixture.threads.advance(SETTLE);
+
+    fixture.dataNode.failure = DbException.of(ErrorCode.MEMORY_LIMIT_EXCEEDED);
+    fixture.dataNode.finish(fixture.dataNode.builds.getFirst());
+    fixture.dataNode.failure = null;
+    fixture.threads.advance(SETTLE);
+
+    assertThat(fixture.idsInView(SHARD_0)).hasSize(4);
+    fixture.dataNode.autoComplete = true;
+    fixture.dataNode.finish(fixture.dataNode.compactions.getFirst());
+    assertThat(settledRows()).containsExactly(2 * FULL, 2 * FULL);
+    assertThat(fixture.idsInView(SHARD_0)).hasSize(2);
+  }
+
+  @Test
   void mergesOnlyWhatTheDiskHasRoomFor(@TempDir Path directory) {
     DiskBudget disk = useDisk(directory, /* freeBytes= */ 4 * GB);
     define(768, "AUTOINDEX");
