@@ -257,7 +257,7 @@ public final class Compactions {
     boolean awaitsRetry = awaitsRetry(id) || !unmatched.isEmpty();
     mergeLarge(collection, planner);
     Set<SegmentId> busy = ineligibleSegments(id);
-    List<CompactionPlan> plans = large.planSplits(collection, planner, busy);
+    List<CompactionPlan> plans = new ArrayList<>(large.planSplits(collection, planner, busy));
     plans.forEach(split -> busy.addAll(split.inputs()));
     plans.addAll(planner.plan(busy));
     for (CompactionPlan plan : plans) {
