@@ -13,15 +13,19 @@ public final class IndexVersions {
   /// Below this dimension, AUTOINDEX is an HNSW graph.
   private static final int MIN_CLUSTERED_DIM = 32;
 
+  /// Up to this many rows, AUTOINDEX has no parents, so a rebuild would give the same structure.
+  private static final int MAX_ROWS_WITHOUT_PARENTS = 65_536;
+
   private IndexVersions() {}
 
-  /// Returns the version of the files that are built for `index` on `field`.
-  public static int current(IndexMeta index, FieldSchema field) {
+  /// Returns the version of the file that is built for `index` on `field` in a segment of `rows`.
+  public static int current(IndexMeta index, FieldSchema field, int rows) {
     if (!isClustered(index, field)) {
       return 0;
     }
     // In version 2, AUTOINDEX has finer lists under parents.
-    return IndexParamKeys.indexType(index.buildParams()).equalsIgnoreCase("AUTOINDEX") ? 2 : 1;
+    boolean isAuto = IndexParamKeys.indexType(index.buildParams()).equalsIgnoreCase("AUTOINDEX");
+    return isAuto && rows > MAX_ROWS_WITHOUT_PARENTS ? 2 : 1;
   }
 
   /// Returns whether the files of `index` on `field` hold clustered codes.

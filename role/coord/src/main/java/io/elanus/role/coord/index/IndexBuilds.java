@@ -53,6 +53,9 @@ public final class IndexBuilds {
   private static final Logger log = LoggerFactory.getLogger(IndexBuilds.class);
   private static final Duration MAX_RETRY_DELAY = Duration.ofMinutes(1);
 
+  /// A rebuild is not urgent, and an attempt on a DataNode of an older release costs a whole build.
+  private static final Duration MAX_REBUILD_DELAY = Duration.ofHours(1);
+
   /// The number of builds per node that may exceed `tasksPerNode`.
   private static final int EXTRA_SLOTS = 6;
 
@@ -107,7 +110,12 @@ public final class IndexBuilds {
             /* after= */ null);
     this.rebuilds =
         new TaskKind(
-            "index rebuild", /* slots= */ 1, /* maxSlots= */ 1, config.timeout(), backoff, builds);
+            "index rebuild",
+            /* slots= */ 1,
+            /* maxSlots= */ 1,
+            config.timeout(),
+            new ExponentialBackoff(config.retryDelay(), MAX_REBUILD_DELAY),
+            builds);
   }
 
   /// Queues a build for every missing or retired index file of a collection. Idempotent.
@@ -241,7 +249,20 @@ public final class IndexBuilds {
     protected CompletableFuture<IndexBuilt> send(
         DataNodeService node, CallContext context, long buildId) {
       String path = ObjectPaths.index(location.collectionId(), key.segment(), key.index(), buildId);
-      return node.buildIndex(context, Objects.requireNonNull(request(path)));
+      BuildIndex request = Objects.requireNonNull(request(path));
+      CompletableFuture<IndexBuilt> response = node.buildIndex(context, request);
+      return kind().equals(builds)
+          ? response
+          : response.thenApply(built -> requireCurrent(built, request));
+    }
+
+    /// Fails a rebuild that an older release has run, so that it moves to another node or waits.
+    private static IndexBuilt requireCurrent(IndexBuilt built, BuildIndex request) {
+      if (IndexFilePolicy.isRetired(built.index(), request.index(), request.collection())) {
+        throw DbException.withMessageSuffix(
+            ErrorCode.SERVICE_UNAVAILABLE, "the DataNode builds a retired version of the index");
+      }
+      return built;
     }
 
     @Override

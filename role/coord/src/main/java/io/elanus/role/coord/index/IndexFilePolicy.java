@@ -61,11 +61,14 @@ public final class IndexFilePolicy {
   /// Returns whether the segment has a file for this index that should be rebuilt.
   static boolean isRetired(SegmentMeta segment, IndexMeta index, CollectionMeta collection) {
     SegmentIndexMeta built = builtIndex(segment, index);
+    return built != null && isRetired(built, index, collection);
+  }
+
+  static boolean isRetired(SegmentIndexMeta built, IndexMeta index, CollectionMeta collection) {
     FieldSchema field = collection.schema().field(index.fieldId());
-    return built != null
-        && field != null
+    return field != null
         && !built.path().isEmpty()
-        && built.version() < IndexVersions.current(index, field);
+        && built.version() < IndexVersions.current(index, field, built.rows());
   }
 
   /// Returns the segment with those of `indexes` that are built or need no file. Of the latter, one

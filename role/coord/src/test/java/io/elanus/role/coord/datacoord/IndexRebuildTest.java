@@ -30,8 +30,12 @@ class IndexRebuildTest {
   /// Loads two segments whose indexes have no version, and restarts the coordinator. Builds then
   /// wait for the test.
   private void upgrade(String indexType, int dim) {
+    upgrade(indexType, dim, ROWS);
+  }
+
+  private void upgrade(String indexType, int dim, int rowsOfFirst) {
     fixture.createIndex(7, VECTOR_FIELD, indexType);
-    fixture.flush(1, ROWS);
+    fixture.flush(1, rowsOfFirst);
     fixture.flush(2, ROWS);
     fixture.load();
     // The fixture's dimension has version 0, so changing it acts like a new build of the server.
@@ -134,6 +138,30 @@ class IndexRebuildTest {
     fixture.threads.advance(Duration.ofMinutes(2));
 
     assertThat(loadedPath(1)).isNotEqualTo(retired);
+  }
+
+  /// Version 1 is current for the small segment, which gets no parents, but not for the large one.
+  @Test
+  void discardsARetiredFileFromAnOlderDataNodeAndRetries() {
+    upgrade("AUTOINDEX", 32, /* rowsOfFirst= */ 70_000);
+    String large = loadedPath(1);
+    String small = loadedPath(2);
+    dataNode.maxIndexVersion = 1;
+    dataNode.autoComplete = true;
+    finishFirstBuild();
+    fixture.threads.advance(Duration.ofMinutes(2));
+    String rebuiltSmall = loadedPath(2);
+    assertThat(loadedPath(1)).isEqualTo(large);
+    assertThat(rebuiltSmall).isNotEqualTo(small);
+
+    dataNode.maxIndexVersion = Integer.MAX_VALUE;
+    fixture.threads.advance(Duration.ofMinutes(2));
+    assertThat(loadedPath(1)).isNotEqualTo(large);
+
+    dataNode.autoComplete = false;
+    fixture.restart();
+    assertThat(building()).isEmpty();
+    assertThat(loadedPath(2)).isEqualTo(rebuiltSmall);
   }
 
   @ParameterizedTest

@@ -137,7 +137,7 @@ public final class IndexBuildTask {
           request.path(),
           VectorIndexFormat.sizeBytes(built),
           segment.rows(),
-          field == null ? 0 : IndexVersions.current(index, field));
+          field == null ? 0 : IndexVersions.current(index, field, segment.rows()));
     } finally {
       // The build has returned, so nothing reads the mapped vectors any more.
       segment.release();

@@ -1,6 +1,7 @@
 package io.elanus.engine.index.vector.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.schema.MetricType;
@@ -142,6 +143,16 @@ class ClusteredSearcherTest {
 
     assertThat(((ClusteredIndex) opened).parents().count()).isPositive();
     assertThat(measure(opened, SMOOTH, "0.97")).isEqualTo(measure(INDEX, SMOOTH, "0.97"));
+  }
+
+  @Test
+  void rejectsCorruptParents() throws IOException {
+    byte[] file = write(INDEX);
+    file[file.length - 1] = (byte) ~file[file.length - 1];
+
+    assertThatThrownBy(
+            () -> VectorIndexFormat.open("index", MemorySegment.ofArray(file), INDEX.vectors()))
+        .hasMessageContaining("checksum of section 69");
   }
 
   private static byte[] write(VectorIndex index) throws IOException {
