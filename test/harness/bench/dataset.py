@@ -43,7 +43,7 @@ def widen(vectors, dim):
 
 
 def exact_neighbors(base, queries, k, metric="COSINE"):
-    """Returns the row numbers of each query's `k` nearest rows by COSINE or L2, in no particular order."""
+    """Returns the row numbers of each query's `k` nearest rows by COSINE, IP or L2, in no particular order."""
     if metric == "COSINE":
         base, queries = normalize(base), normalize(queries)
     squared_norms = (base * base).sum(axis=1) if metric == "L2" else 0
