@@ -43,8 +43,12 @@ public final class HitWindowCache {
   private static final int LARGE_ROWS = 16 * LARGE_DEPTH;
 
   /// The depth of the first window of a large selection if codes can rule out most of its rows.
-  /// Only this window and the next one use codes, which rule out few rows for deeper ones.
-  private static final int PRUNED_DEPTH = 128;
+  /// Only this window and the next one use codes, which rule out few rows for deeper ones. It holds
+  /// a page of 100 hits and some ties.
+  private static final int PRUNED_DEPTH = 112;
+
+  /// From this many selected rows, a first page without a window uses codes too.
+  private static final int MIN_PRUNED_ROWS = 4096;
 
   /// Bounds the memory that a page needs while it collects a window.
   private static final int MAX_DEPTH = 1 << 17;
@@ -95,7 +99,13 @@ public final class HitWindowCache {
   void search(
       Segment segment, SearchSpec spec, Selection selection, int from, int to, TopK[] outs) {
     if (!isCacheable(segment, spec, selection)) {
-      segment.search(spec, selection, from, to, outs);
+      boolean usesCodes =
+          maxDepth > 0
+              && spec.isExhaustive()
+              && spec.nq() == 1
+              && selection.cardinality() >= MIN_PRUNED_ROWS;
+      SearchSpec page = usesCodes ? spec.withKBetween(spec.k(), spec.k()) : spec;
+      segment.search(page, selection, from, to, outs);
       return;
     }
     SearchParams range = spec.paramsFor(IndexType.FLAT);

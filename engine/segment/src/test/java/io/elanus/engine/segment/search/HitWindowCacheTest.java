@@ -160,10 +160,8 @@ class HitWindowCacheTest {
     assertThat(scannedRows).isEqualTo(all.cardinality());
   }
 
-  @Test
-  void firstPagesOfAnIndexWithCodesScoreFewRows() {
-    Selection all = Selection.all(1 << 16);
-    Counted segment = segment(1000, all.cardinality());
+  private Counted segmentWithCodes(int count) {
+    Counted segment = segment(1000, count);
     SealedSegment sealed = opened.getLast();
     BuildParams params = IndexParams.parseBuild(IndexType.IVF_RABITQ, Map.of("nlist", "64"));
     VectorIndex index =
@@ -173,6 +171,22 @@ class HitWindowCacheTest {
                 VectorIndexBuilder.build(
                     params, MetricType.L2, vectors, BuildContext.singleThreaded(/* seed= */ 1)));
     sealed.attachIndex(SegmentFixtures.VECTOR, LazyIndex.of(index, _ -> {}));
+    return segment;
+  }
+
+  @Test
+  void firstPageWithoutAWindowUsesCodes() {
+    Selection all = Selection.all(1 << 13);
+
+    page(segmentWithCodes(all.cardinality()), MetricType.L2, all, 10, Float.NaN, Float.NaN);
+
+    assertThat(scoredRows).isLessThan(all.cardinality() / 2);
+  }
+
+  @Test
+  void firstPagesOfAnIndexWithCodesScoreFewRows() {
+    Selection all = Selection.all(1 << 16);
+    Counted segment = segmentWithCodes(all.cardinality());
 
     page(segment, MetricType.L2, all, 1, Float.NaN, Float.NaN);
     float last = page(segment, MetricType.L2, all, 100, Float.NaN, Float.NaN).scoreAt(99);

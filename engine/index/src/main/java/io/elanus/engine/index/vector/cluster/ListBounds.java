@@ -8,6 +8,7 @@ import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.kernel.RaBitQKernels;
 import io.elanus.engine.index.vector.rabitq.RaBitQQuery;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.util.Arrays;
 import java.util.stream.IntStream;
 
@@ -98,7 +99,13 @@ final class ListBounds implements CodeBounds {
   private void setAnchor(int list, float margin) {
     query.setAnchor(dots[list], centroids.squaredNorm(list), centroids.dotCenter(list), margin);
     if (margin >= STRICT_MARGIN) {
-      centroids.copyPoint(list, centroid);
+      if (Integer.bitCount(centroid.length) == 1) {
+        // The rotation mixes all dimensions, so peaks are random and the margin covers them. An
+        // anchor that equals the query adds nothing for them.
+        MemorySegment.copy(point, ValueLayout.JAVA_FLOAT, 0, centroid, 0, centroid.length);
+      } else {
+        centroids.copyPoint(list, centroid);
+      }
       query.widenBounds(centroid, margin);
     }
   }

@@ -71,8 +71,12 @@ public final class MaxSimSearcher {
   /// A filter that accepts fewer than one in this many rows is not worth translating to vectors.
   private static final int SELECTIVE_RATIO = 64;
 
-  /// The distance between the estimate of a row's score and its bound, in standard deviations.
+  /// The distance between the estimate of a row's score and its bound at the default effort, in
+  /// standard deviations.
   private static final float MARGIN = 2.5f;
+
+  /// The errors of the query's vectors are never assumed to cancel to less than this share.
+  private static final double MIN_AGREEMENT = 0.4;
 
   /// Only this share of the bounds of a query vector is traced to rows. The others are replaced by
   /// the lowest of them, which most rows exceed anyway.
@@ -286,9 +290,12 @@ public final class MaxSimSearcher {
           sum[d] += batch.factor(i) * NativeMemory.floatAt(query + (long) Float.BYTES * d);
         }
       }
-      double agreement = Math.sqrt(Arrays.stream(sum).map(x -> x * x).sum()) / lengths;
-      double effort = Math.max(1, params.ef() / 64.0);
-      return (float) (Math.max(1, MARGIN * agreement) + Math.log(effort) / 2);
+      double ratio = Math.sqrt(Arrays.stream(sum).map(x -> x * x).sum()) / lengths;
+      // Vectors that sum to zero, or whose lengths overflow, get the full margin.
+      double agreement = ratio > 0 ? Math.max(MIN_AGREEMENT, ratio) : 1;
+      double effort = params.effort() * Math.max(1, params.ef() / 64.0);
+      double margin = agreement * Math.max(1, MARGIN + Math.log(effort) / 2);
+      return (float) Math.min(margin, CodeBounds.STRICT_MARGIN);
     }
 
     /// Returns an upper bound of each row's sum of similarities, or null if there are no estimates

@@ -77,9 +77,18 @@ class MaxSimSearcherTest {
 
   private static Result search(
       Column lists, VectorIndex index, float[][] query, int ef, @Nullable RowSet filter) {
+    return search(lists, index, query, SearchParams.DEFAULT.withEf(ef), filter);
+  }
+
+  private static Result search(
+      Column lists,
+      VectorIndex index,
+      float[][] query,
+      SearchParams requested,
+      @Nullable RowSet filter) {
     TopK[] outs = {new TopK()};
     outs[0].reset(K, index.metric());
-    SearchParams params = SearchParams.DEFAULT.withEf(ef).withRefineK(0);
+    SearchParams params = requested.withRefineK(0);
     try (var _ = WorkScope.detached()) {
       MaxSimSearcher.of(lists, index)
           .search(lists(query), 0, 1, params, /* firstRow= */ 0, filter, outs);
@@ -122,6 +131,8 @@ class MaxSimSearcherTest {
     RowSet most = TestVectors.randomSet(/* seed= */ 1, passages.length, 0.95);
     int found = 0;
     double scored = 0;
+    double scoredWithEffort = 0;
+    SearchParams thorough = SearchParams.DEFAULT.withEffort(Float.POSITIVE_INFINITY);
 
     for (int q = 0; q < 20; q++) {
       float[][] query = passage(words, 2 + q % 10);
@@ -134,10 +145,12 @@ class MaxSimSearcherTest {
       assertThat(actual.scoredShare).isLessThanOrEqualTo(1);
       found += (int) actual.rows.stream().filter(expected::contains).count();
       scored += actual.scoredShare;
+      scoredWithEffort += search(lists, index, query, thorough, filter).scoredShare;
     }
 
     assertThat(found / (20.0 * K)).isGreaterThanOrEqualTo(0.98);
     assertThat(scored / 20).isLessThan(0.4);
+    assertThat(scoredWithEffort).isGreaterThan(scored);
   }
 
   private static Column points() {
