@@ -1067,6 +1067,20 @@ def test_async_client(client, name):
     asyncio.run(run())
 
 
+def test_recall_target_is_a_property_and_a_search_parameter(client, name):
+    key, vectors = "elanus.search.recall", np.eye(32).tolist()
+    client.create_collection(name, dimension=32, consistency_level="Strong")
+    client.insert(name, [{"id": i, "vector": vector} for i, vector in enumerate(vectors)])
+    client.alter_collection_properties(name, {key: 0.9})
+    assert client.describe_collection(name)["properties"][key] == "0.9"
+    for params in {}, {key: 0.99}:
+        assert client.search(name, [vectors[7]], limit=1, search_params={"params": params})[0][0]["id"] == 7
+    with pytest.raises(MilvusException, match="0.5 to 1"):
+        client.alter_collection_properties(name, {key: 95})
+    with pytest.raises(MilvusException, match="0.5 to 1"):
+        client.search(name, [vectors[7]], limit=1, search_params={"params": {key: 95}})
+
+
 def test_grants_default_to_client_database(client, name):
     client.create_database(name)
     client.create_role(name)

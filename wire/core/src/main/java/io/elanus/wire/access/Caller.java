@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe.
 public final class Caller {
   /// The caller of internal work. It has no privileges.
-  public static final Caller NONE = anonymous(Operation.UNKNOWN);
+  public static final Caller NONE = new Caller("", Operation.UNKNOWN, "");
 
   /// The id bound to a name that resolved to nothing.
   public static final long ABSENT = -1;
@@ -41,11 +41,6 @@ public final class Caller {
     this.user = user;
     this.operation = operation;
     this.database = database;
-  }
-
-  /// Returns a caller without a user, and therefore without privileges.
-  public static Caller anonymous(Operation operation) {
-    return new Caller("", operation, "");
   }
 
   /// Returns the user name; empty for internal work and while authorization is disabled.

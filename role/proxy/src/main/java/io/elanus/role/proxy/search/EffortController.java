@@ -6,10 +6,8 @@ import io.elanus.base.time.Clock;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.wire.access.Caller;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Objects;
 import java.util.OptionalDouble;
 import java.util.SequencedMap;
 import java.util.stream.Stream;
@@ -18,25 +16,31 @@ import org.jspecify.annotations.Nullable;
 /// Raises the effort of searches whose sampled recall is significantly below their target, and
 /// lowers it when they would meet the target with less.
 ///
-/// Each [Client] has its own effort, so that odd queries cost only the client that sends them. The
-/// clients of a [Group] also pool their measurements, without those of the worst ones. The group's
-/// effort is that of every client that has too few measurements of its own.
+/// Each [Client] has its own effort, which only its own measurements raise, so that odd queries
+/// cost only their sender, however many connections it opens. The clients of a [Group] that have
+/// too few measurements also *pool* them, which reveals the shortfall of short-lived connections.
 ///
 /// Thread-safe.
 final class EffortController {
   private static final double MAX_EFFORT = 64;
 
-  /// The number of clients and groups, of which the least recently used is forgotten.
+  /// The number of clients and pools, of which the least recently used is forgotten.
   private static final int MAX_LOOPS = 4096;
 
-  /// The time without searches after which a client counts neither for its group nor in metrics.
+  /// The time without searches after which a client no longer counts in the metrics.
   private static final Duration IDLE = Duration.ofMinutes(10);
 
   /// The number of measured queries that a decision needs.
   private static final int MIN_QUERIES = 16;
 
-  /// The clients that a group disregards. One HTTP client can have two origins.
-  private static final int OUTLIERS = 2;
+  /// How much a client needs further measurements.
+  enum Urgency {
+    NONE,
+    /// There are too few to rule out a shortfall.
+    LOW,
+    /// They have shown too many misses, or a raised effort is still to be confirmed.
+    HIGH
+  }
 
   /// Searches that are alike enough to need the same effort.
   ///
@@ -53,9 +57,13 @@ final class EffortController {
     double allowed() {
       return Math.max(1 - target, 0.001);
     }
+
+    boolean isFixed() {
+      return isPaged || target == 1;
+    }
   }
 
-  /// The searches of a group from one [origin][Caller#origin], or from all if that is null.
+  /// The searches of a group from one [origin][Caller#origin], or its pool if that is null.
   record Client(Group group, @Nullable Object origin) {
     /// Returns the client of a search, or null if the search has no target.
     static @Nullable Client of(Caller caller, CachedCollection collection, SearchPlan plan) {
@@ -71,39 +79,51 @@ final class EffortController {
     }
   }
 
-  private final double initialEffort;
   private final Clock clock;
   private final SequencedMap<Client, Loop> loops =
       new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true);
 
+  /// The effort of new clients. A value below 1 lasts until it has proved too low.
+  private double initialEffort;
+
+  private volatile boolean isNeutral;
+
   EffortController(double initialEffort, Clock clock) {
     this.initialEffort = initialEffort;
+    this.isNeutral = initialEffort == 1;
     this.clock = clock;
   }
 
-  /// Returns the effort for a search of `client`, and notes that the client is active.
+  /// Returns whether all efforts have always been 1. Takes no lock.
+  boolean isNeutral() {
+    return isNeutral;
+  }
+
   synchronized double effortOf(Client client) {
-    Loop shared = touch(new Client(client.group, null));
-    Loop own = touch(client);
-    Loop loop = own == null ? shared : own;
-    return loop != null ? loop.effort : client.group.isPaged ? 1 : initialEffort;
-  }
-
-  private @Nullable Loop touch(Client client) {
     Loop loop = loops.get(client);
-    if (loop != null) {
-      loop.searchedNanos = clock.nanoTime();
+    if (loop == null) {
+      return client.group.isFixed() ? 1 : initialEffort;
     }
-    return loop;
+    if (loop.effort < Math.min(1, initialEffort)) {
+      loop.restart(1);
+    }
+    return loop.effort;
   }
 
-  /// Returns whether more measurements could soon change the effort of `client` or confirm a
-  /// change.
-  synchronized boolean isInDoubt(Client client) {
-    Loop shared = loops.get(new Client(client.group, null));
+  /// Notes that `client` is active, and returns how much it needs further measurements.
+  synchronized Urgency onSearch(Client client, long nowNanos) {
     Loop own = loops.get(client);
-    Loop loop = own != null && own.isMeasured() ? own : shared;
-    return loop == null || !loop.isMeasured() || loop.isInDoubt();
+    Loop loop = own == null || own.isNew() ? loops.get(new Client(client.group, null)) : own;
+    if (own != null) {
+      own.searchedNanos = nowNanos;
+    }
+    if (loop != null) {
+      loop.searchedNanos = nowNanos;
+    }
+    if (own == null ? client.group.isFixed() : own.isFixed) {
+      return Urgency.NONE;
+    }
+    return loop == null ? Urgency.LOW : loop.urgency();
   }
 
   /// Adds the recall of one query for each element of `clients`, and adjusts the efforts.
@@ -112,61 +132,57 @@ final class EffortController {
   /// @return whether an effort has changed
   synchronized boolean record(List<Client> clients, List<Float> recalls, OptionalDouble effort) {
     for (int i = 0; i < clients.size(); i++) {
-      Group group = clients.get(i).group;
-      boolean isFixed = effort.isEmpty() || group.isPaged || group.target == 1;
-      Loop shared = loop(new Client(group, null), isFixed, initialEffort);
-      Loop own = loop(clients.get(i), isFixed, shared.effort);
+      Client client = clients.get(i);
+      Loop own = loop(client, effort.isEmpty() || client.group.isFixed());
       // Queries from before a step say nothing about its effect.
-      if (isFixed || own.effort == effort.getAsDouble()) {
+      if (own.isFixed || own.effort == effort.orElse(1)) {
+        if (own.isNew()) {
+          pool(client).add(1 - recalls.get(i));
+        }
         own.add(1 - recalls.get(i));
       }
     }
     boolean isChanged = false;
-    for (Group group : clients.stream().map(Client::group).distinct().toList()) {
-      isChanged |= adjust(group);
+    for (Client client : clients.stream().distinct().toList()) {
+      isChanged |= adjust(client, effort.orElse(1));
+    }
+    if (isChanged) {
+      isNeutral = false;
     }
     return isChanged;
   }
 
-  private Loop loop(Client client, boolean isFixed, double effort) {
+  private boolean adjust(Client client, double sampledEffort) {
+    Loop own = loops.get(client);
+    Loop pool = pool(client);
+    var _ = pool.adjust(); // A pool takes no steps; this updates its shortfall.
+    boolean isChanged = own != null && own.adjust();
+    if (initialEffort < 1 && sampledEffort < 1 && (isChanged || pool.shortfall > 0)) {
+      initialEffort = 1;
+      isChanged = true;
+    }
+    if (isChanged) {
+      // The pooled queries may be those of the client that has just been corrected.
+      pool.restart(1);
+      pool.shortfall = 0;
+    }
+    return isChanged;
+  }
+
+  private Loop pool(Client client) {
+    return loop(new Client(client.group, null), /* isFixed= */ true);
+  }
+
+  private Loop loop(Client client, boolean isFixed) {
     Loop loop = loops.get(client);
     if (loop == null || loop.isFixed != isFixed) {
-      loop = new Loop(client.group, isFixed, effort, clock.nanoTime());
+      loop = new Loop(client.group, isFixed, initialEffort, clock.nanoTime());
       loops.put(client, loop);
       if (loops.size() > MAX_LOOPS) {
         loops.pollFirstEntry();
       }
     }
     return loop;
-  }
-
-  private boolean adjust(Group group) {
-    Loop shared = Objects.requireNonNull(loops.get(new Client(group, null)));
-    List<Loop> members =
-        loops.values().stream().filter(each -> each != shared && each.group.equals(group)).toList();
-    double before = shared.effort;
-    shared.restart(before);
-    shared.shortfall = 0;
-    members.stream()
-        .filter(each -> each.effort == before && isActive(each))
-        .sorted(Comparator.comparingDouble(each -> each.count * group.allowed() - each.sum))
-        .skip(OUTLIERS)
-        .forEach(shared::addAll);
-    boolean isChanged = shared.adjust();
-    for (Loop member : members) {
-      // A client with measurements of its own follows only if they agree.
-      boolean follows =
-          !member.isMeasured()
-              || (shared.effort > before ? member.isSuspect() : member.hasSlack(0, 2));
-      if (shared.effort != before && member.effort == before && follows) {
-        member.restart(shared.effort);
-      }
-      isChanged |= member.adjust();
-    }
-    if (isChanged && shared.effort < 1) {
-      shared.restart(1); // An initial effort below 1 has proved too low.
-    }
-    return isChanged;
   }
 
   private boolean isActive(Loop loop) {
@@ -233,13 +249,6 @@ final class EffortController {
       recent += (miss - recent) / RECENT_WINDOW;
     }
 
-    void addAll(Loop other) {
-      measured += other.measured;
-      count += other.count;
-      sum += other.sum;
-      squares += other.squares;
-    }
-
     /// Returns the mean miss rate plus `errors` times its standard error.
     double missRate(int errors) {
       double mean = sum / count;
@@ -248,6 +257,10 @@ final class EffortController {
 
     boolean isMeasured() {
       return measured >= MIN_QUERIES;
+    }
+
+    boolean isNew() {
+      return !isMeasured() && effort <= 1 && shortfall == 0;
     }
 
     boolean isSuspect() {
@@ -259,16 +272,23 @@ final class EffortController {
       return factor * missRate(errors) < group.allowed();
     }
 
-    boolean isInDoubt() {
-      // Twice the allowed misses must be ruled out. Few queries have most of them, so a small
-      // sample counts one more that misses half. A change of the data shows first in `recent`.
-      boolean mayBeFarBelow = Math.max(missRate(2) + 0.5 / count, recent) > 2 * group.allowed();
-      boolean mayBeBelow = effort > 1 ? !hasSlack(0, 1) : isSuspect();
-      return (canRaise() && (mayBeFarBelow || mayBeBelow)) || (effort > 1 && hasSlack(0, 8));
-    }
-
-    boolean canRaise() {
-      return !isFixed && effort < MAX_EFFORT;
+    Urgency urgency() {
+      if (!isMeasured()) {
+        return effort > 1 || shortfall > 0 ? Urgency.HIGH : Urgency.LOW;
+      }
+      if (effort > 1 && hasSlack(0, 8)) {
+        return Urgency.HIGH;
+      }
+      if (effort == MAX_EFFORT) {
+        return Urgency.NONE;
+      }
+      double allowed = group.allowed();
+      // A change of the data shows first in `recent`.
+      if (missRate(0) > (effort > 1 ? 1 : 1.5) * allowed || recent > 2 * allowed) {
+        return Urgency.HIGH;
+      }
+      // Few queries have most of the misses, so a small sample counts one more that misses half.
+      return isSuspect() || missRate(2) + 0.5 / count > 2 * allowed ? Urgency.LOW : Urgency.NONE;
     }
 
     /// Takes a step if the evidence calls for one, and returns whether it did. Steps assume that
@@ -280,7 +300,7 @@ final class EffortController {
       boolean isShort = missRate(-2) > group.allowed();
       shortfall = isShort || (shortfall > 0 && isSuspect()) ? missRate(0) - group.allowed() : 0;
       double lower = Math.max(1, effort / (hasSlack(2, 8) ? 4 : 2));
-      if (isShort && canRaise()) {
+      if (isShort && !isFixed && effort < MAX_EFFORT) {
         // Aims midway between the thresholds for raising and lowering.
         double factor = Math.clamp(1.4 * missRate(0) / group.allowed(), 1.5, 8);
         restart(Math.clamp(effort * factor, 1, MAX_EFFORT));

@@ -28,6 +28,7 @@ import io.elanus.role.proxy.context.ProxyConfig;
 import io.elanus.role.proxy.read.ReducedHits;
 import io.elanus.role.proxy.read.ShardReader;
 import io.elanus.role.proxy.search.EffortController.Client;
+import io.elanus.role.proxy.search.EffortController.Urgency;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.service.CallContext;
 import io.micrometer.core.instrument.Gauge;
@@ -55,7 +56,7 @@ import org.slf4j.LoggerFactory;
 /// arrive whenever its queue has room, so every query is equally likely to be measured. One step of
 /// one [RecallSample] runs at a time, and the collections take turns. The pause after a step is in
 /// proportion to its duration and its disk reads. Only a live search starts a step, so an idle
-/// server does no work. A client whose recall is in doubt may start *urgent* steps in between.
+/// server does no work. A client with an [Urgency] may start *urgent* steps in between.
 ///
 /// Thread-safe.
 public final class RecallSampler {
@@ -72,12 +73,14 @@ public final class RecallSampler {
 
   private static final int MAX_QUEUED_QUERIES = 64;
 
-  /// The factor by which urgent steps exceed the time share. A sample of 16 queries over a million
-  /// rows of 256 dimensions takes about 2 s, which the default share alone spreads over 400 s.
-  private static final int URGENT_FACTOR = 20;
+  /// The factors by which steps exceed the time share, by [Urgency]. A sample of 16 queries over a
+  /// million rows of 256 dimensions takes about 1 s, which the default share spreads over 200 s.
+  private static final int LOW_FACTOR = 3;
 
-  /// The time for which a collection can run urgent steps without a break. It regains that time at
-  /// the normal share, so in the long run they cost no more than the other steps.
+  private static final int HIGH_FACTOR = 20;
+
+  /// The time for which a collection can run steps of high urgency. It regains that time at the
+  /// normal share, so in the long run urgent steps cost no more than the others.
   private static final Duration URGENT_BURST = Duration.ofMinutes(10);
 
   /// The heap for a partition id in a list.
@@ -101,7 +104,6 @@ public final class RecallSampler {
   private final long maxQueuedBytes;
   private final MeterRegistry registry;
   private final EffortController efforts;
-  private final double urgentShare;
 
   /// In the order of their turns.
   @GuardedBy("this")
@@ -119,7 +121,10 @@ public final class RecallSampler {
   private long nextStepNanos;
 
   @GuardedBy("this")
-  private long nextUrgentNanos;
+  private long nextLowNanos;
+
+  @GuardedBy("this")
+  private long nextHighNanos;
 
   /// A sample in a collection's queue, and the heap that it may come to hold.
   private static final class Queued {
@@ -183,14 +188,14 @@ public final class RecallSampler {
     this.maxQueuedBytes = cache.capacityBytes() / 2;
     this.registry = registry;
     this.efforts = new EffortController(config.initialEffort(), clock);
-    this.urgentShare = Math.min(1, URGENT_FACTOR * config.recallShare());
     this.nextStepNanos = clock.nanoTime();
-    this.nextUrgentNanos = nextStepNanos;
+    this.nextLowNanos = nextStepNanos;
+    this.nextHighNanos = nextStepNanos;
   }
 
   /// Returns `plan` with the current effort of its client.
   SearchPlan withEffort(CallContext context, CachedCollection collection, SearchPlan plan) {
-    Client client = Client.of(context.caller(), collection, plan);
+    Client client = efforts.isNeutral() ? null : Client.of(context.caller(), collection, plan);
     double effort = client == null ? 1 : efforts.effortOf(client);
     return effort == 1 ? plan : plan.withParam(EFFORT, Double.toString(effort));
   }
@@ -201,10 +206,6 @@ public final class RecallSampler {
     if (config.recallShare() == 0 || !isMeasurable(plan, result.metric())) {
       return;
     }
-    Client client =
-        RecallTarget.isWatched(collection, result.index())
-            ? Client.of(context.caller(), collection, plan)
-            : null;
     Step step;
     synchronized (this) {
       long now = clock.nanoTime();
@@ -215,6 +216,11 @@ public final class RecallSampler {
       if (tracked == null) {
         return;
       }
+      Client client =
+          RecallTarget.isWatched(collection, result.index())
+              ? Client.of(context.caller(), collection, plan)
+              : null;
+      Urgency urgency = client == null ? Urgency.NONE : efforts.onSearch(client, now);
       tracked.collection = collection;
       double regained = (now - tracked.searchedNanos) * config.recallShare();
       tracked.urgentNanos = Math.clamp(tracked.urgentNanos - regained, 0, tracked.urgentNanos);
@@ -222,7 +228,7 @@ public final class RecallSampler {
       tracked.readTs = result.readTs();
       enqueue(tracked, plan, client, result.index());
       step = running == null && now - nextStepNanos >= 0 ? nextStep() : null;
-      if (running == null && client != null && mayHurry(tracked, client, now)) {
+      if (running == null && mayHurry(tracked, urgency, now)) {
         step = start(tracked, /* isUrgent= */ true);
       }
     }
@@ -232,11 +238,11 @@ public final class RecallSampler {
   }
 
   @GuardedBy("this")
-  private boolean mayHurry(Tracked tracked, Client client, long now) {
-    return now - nextUrgentNanos >= 0
+  private boolean mayHurry(Tracked tracked, Urgency urgency, long now) {
+    return urgency != Urgency.NONE
+        && now - (urgency == Urgency.HIGH ? nextHighNanos : nextLowNanos) >= 0
         && tracked.queuedQueries >= MIN_QUEUED_QUERIES
-        && tracked.urgentNanos < URGENT_BURST.toNanos() * urgentShare
-        && efforts.isInDoubt(client);
+        && tracked.urgentNanos < URGENT_BURST.toNanos() * (HIGH_FACTOR * config.recallShare());
   }
 
   private static boolean isMeasurable(SearchPlan plan, MetricType metric) {
@@ -377,14 +383,14 @@ public final class RecallSampler {
       Step step, long nanos, WorkCounts work, @Nullable Throwable failure) {
     running = null;
     double diskPause = 1e9 * work.diskReadBytes() / (config.recallReadMb() * (1 << 20));
-    nextUrgentNanos = endOfPause(nanos * (1 / urgentShare - 1), diskPause);
+    double period = nanos / config.recallShare();
+    nextLowNanos = endOfPause(nextLowNanos, period / LOW_FACTOR - nanos, diskPause);
+    nextHighNanos = endOfPause(nextHighNanos, period / HIGH_FACTOR - nanos, diskPause);
+    // Other collections keep their turns after an urgent step, but all steps count as disk reads.
+    nextStepNanos = endOfPause(nextStepNanos, step.isUrgent ? 0 : period - nanos, diskPause);
     Tracked tracked = step.tracked;
     if (step.isUrgent) {
       tracked.urgentNanos += nanos;
-      // Other collections keep their turns, but the limit on disk reads covers all steps.
-      nextStepNanos = endOfPause((double) (nextStepNanos - clock.nanoTime()), diskPause);
-    } else {
-      nextStepNanos = endOfPause(nanos * (1 / config.recallShare() - 1), diskPause);
     }
     if (collections.get(tracked.collection.id()) != tracked) {
       return;
@@ -408,10 +414,12 @@ public final class RecallSampler {
     }
   }
 
-  private long endOfPause(double cpuNanos, double diskNanos) {
+  /// Returns the end of the longer pause, or `previousEnd` if that is later.
+  private long endOfPause(long previousEnd, double cpuNanos, double diskNanos) {
+    long now = clock.nanoTime();
     // The cap keeps the sum from overflowing.
     long pause = (long) Math.min(Math.max(cpuNanos, diskNanos), 1e15);
-    return clock.nanoTime() + Math.max(pause, MIN_PAUSE.toNanos());
+    return now + Math.max(Math.max(pause, previousEnd - now), MIN_PAUSE.toNanos());
   }
 
   private void record(Tracked tracked, float recall) {

@@ -105,14 +105,16 @@ final class RecallTarget {
     Double target = of(collection, plan);
     Map<String, String> params = plan.options().params();
     if (target != null && isClustered(index, plan.field())) {
-      span.with("recall.target", target.toString())
-          .with("recall.effort", params.getOrDefault(EFFORT, "1.0"));
+      if (!span.equals(Span.NONE)) {
+        span.with("recall.target", target.toString())
+            .with("recall.effort", params.getOrDefault(EFFORT, "1.0"));
+      }
       return target == DEFAULT ? plan : plan.withParam(SEARCH_RECALL, target.toString());
     }
     String type = IndexParamKeys.indexType(index.buildParams());
     if (params.containsKey(SEARCH_RECALL) && !isAuto(index) && !EXACT_TYPES.contains(type)) {
       throw DbException.invalid(
-          "the %s index of the field %s cannot aim at %s; use its own parameters, such as ef or nprobe"
+          "the %s index of the field %s cannot aim at %s; use ef, nprobe or the like"
               .formatted(type, plan.field().name(), SEARCH_RECALL));
     }
     SearchPlan plain = plan.withParam(SEARCH_RECALL, null).withParam(EFFORT, null);

@@ -43,7 +43,7 @@ import java.util.function.DoubleUnaryOperator;
 import java.util.function.IntConsumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// Searches a modeled index, which misses each true hit at the rate that the target and the effort
 /// allow, times the *hardness* in the query's first component. A third of the queries has all the
@@ -53,7 +53,6 @@ class SearchEffortTest {
   private static final double EASY = 0.5;
   private static final double HARD = 3;
   private static final double HOPELESS = 1000;
-  private static final Duration STEP = Duration.ofMillis(10);
   private static final Consistency STRONG =
       new Consistency(/* useDefault= */ false, ConsistencyLevel.STRONG, 0);
 
@@ -63,6 +62,7 @@ class SearchEffortTest {
   private long rows = 4000;
   private Duration interval = Duration.ofSeconds(2);
   private DoubleUnaryOperator gain = effort -> effort;
+  private Duration step = Duration.ofMillis(10);
   private int steps;
 
   SearchEffortTest() {
@@ -85,7 +85,7 @@ class SearchEffortTest {
     String slice = params.get(SLICE);
     if (slice != null) {
       steps++;
-      cluster.threads.clock().advance(STEP);
+      cluster.threads.clock().advance(step);
     }
     int[] counts = new int[search.target().queries().rows()];
     Arrays.fill(counts, slice == null || slice.startsWith("0/") ? K : 0);
@@ -233,18 +233,17 @@ class SearchEffortTest {
     assertThatThrownBy(() -> send(SEARCH_RECALL, "0.9")).hasMessageContaining("HNSW index");
   }
 
-  /// 0 stands for a new connection for each search.
   @ParameterizedTest
-  @ValueSource(ints = {1, 16, 0})
-  void reachesTheTargetOfALargeCollectionWithinTenMinutes(int connections) {
-    rows = 1_700_000;
+  @CsvSource({"1, 1700000", "16, 170000"})
+  void reachesTheTargetOfALargeCollectionWithinTenMinutes(int connections, long size) {
+    rows = size;
     interval = Duration.ofMillis(100);
+    step = Duration.ofMillis(3); // An exact search of 1.7 million rows then takes 350 ms.
 
-    run(10, i -> search(connections == 0 ? i : i % connections, HARD));
+    run(10, i -> search(i % connections, HARD));
 
     // A recall of 0.91 has become at least 0.965, at no more than thrice the necessary effort.
-    assertThat(search(connections == 0 ? -1 : 0, HARD)).isBetween(HARD * 0.03 / 0.035, 3 * HARD);
-    assertThat(STEP.multipliedBy(steps)).isLessThanOrEqualTo(Duration.ofSeconds(63));
+    assertThat(search(0, HARD)).isBetween(HARD * 0.03 / 0.035, 3 * HARD);
   }
 
   @Test
@@ -304,26 +303,26 @@ class SearchEffortTest {
   void keepsTheEffortAndTheTimeShareWhileTheTargetIsMet() {
     rows = 1_700_000;
     interval = Duration.ofMillis(100);
-    run(2, _ -> search("a", 0.3));
+    run(11, _ -> search("a", 0.3));
+    assertThat(step.multipliedBy(steps)).isLessThan(Duration.ofMinutes(11).dividedBy(50));
     steps = 0;
 
     run(5, _ -> assertThat(search("a", 0.3)).isEqualTo(1));
 
-    assertThat(STEP.multipliedBy(steps)).isLessThanOrEqualTo(Duration.ofMillis(1510));
+    assertThat(step.multipliedBy(steps)).isLessThanOrEqualTo(Duration.ofMillis(1510));
   }
 
   @Test
-  void limitsUrgentSamplingInTheLongRun() {
+  void reportsTheShortfallOfShortConnectionsAndLimitsUrgentSampling() {
     rows = 1_700_000;
     interval = Duration.ofMillis(100);
-    // Each target starts without measurements.
-    IntConsumer alwaysNew = i -> search("a", EASY, SEARCH_RECALL, Double.toString(0.9 + i * 1e-6));
-    run(13, alwaysNew);
+    run(18, i -> search(i, HOPELESS));
     steps = 0;
 
-    run(2, alwaysNew);
+    run(2, i -> search(-1 - i, HOPELESS));
 
-    assertThat(STEP.multipliedBy(steps)).isLessThanOrEqualTo(Duration.ofMillis(1250));
+    assertThat(step.multipliedBy(steps)).isLessThanOrEqualTo(Duration.ofMillis(1250));
+    assertThat(status().shortfall()).isPositive();
   }
 
   @Test
@@ -342,13 +341,14 @@ class SearchEffortTest {
   }
 
   @Test
-  void doesNotChargeAMeasuredClientForAFloodOnManyConnections() {
+  void doesNotChargeOldOrNewClientsForAFloodOnManyConnections() {
     run(3, _ -> search("a", EASY));
 
     run(
         10,
         i -> {
-          search(i % 8, HOPELESS);
+          search(i % 4, HOPELESS);
+          assertThat(search("new" + i, EASY)).isEqualTo(1);
           assertThat(search("a", EASY)).isEqualTo(1);
         });
 
