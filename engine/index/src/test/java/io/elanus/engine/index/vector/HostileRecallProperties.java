@@ -36,15 +36,8 @@ class HostileRecallProperties {
       Map<String, Double> recalls = data.recall(index, /* k= */ 10, params, filter);
       assertThat(recalls.entrySet())
           .as("seed %d, %s of the rows live: %s", SEED, live, recalls)
-          .allMatch(recall -> reaches(recall, minimum));
+          .allMatch(recall -> recall.getValue() >= minimum);
     }
-  }
-
-  /// The queries of a population around one point can all have the same ten hits, so that each
-  /// missed row costs a tenth of its recall. Under a new seed, two such rows are tolerated.
-  private static boolean reaches(Map.Entry<String, Double> recall, double minimum) {
-    boolean isOnePoint = recall.getKey().matches("zero|ball .*|nested|line");
-    return recall.getValue() >= (isOnePoint && SEED != 1 ? minimum - 0.2 : minimum);
   }
 
   /// A search for a stored vector must return that row, or one that is as near.
@@ -100,10 +93,9 @@ class HostileRecallProperties {
     Map<String, Double> recalls =
         data.recall(index, /* k= */ 10, SearchParams.DEFAULT.withEf(64), null);
     // These queries have hundreds of almost equally good hits, which a fixed ef cannot all visit.
-    // Their recall varies with the seed, which the long tier draws anew.
     assertThat(List.of(recalls.remove("nested"), recalls.remove("outliers")))
-        .allMatch(r -> r > (SEED == 1 ? 0.6 : 0.4));
-    assertThat(recalls.entrySet()).as("seed %d: %s", SEED, recalls).allMatch(r -> reaches(r, 0.95));
+        .allMatch(r -> r > 0.6);
+    assertThat(recalls.values()).as("seed %d: %s", SEED, recalls).allMatch(r -> r >= 0.95);
     assertRowsFindThemselves(index, SearchParams.DEFAULT.withEf(64));
   }
 

@@ -30,6 +30,9 @@ final class Candidates {
   /// again whenever the queue has tripled.
   private static final int FIRST_RESCORE = 1024;
 
+  /// Rows whose bounds enclose the ceiling are rescored when this many are queued.
+  private static final int CEILING_BATCH = 256;
+
   private final LongHeap queue = new LongHeap();
   private final int[] batch = new int[MAX_BATCH];
   private final int[] rowIds = new int[MAX_BATCH];
@@ -43,6 +46,7 @@ final class Candidates {
 
   private SearchParams params = SearchParams.DEFAULT;
   private int nextRescore;
+  private int queuedAtCeiling;
   private float floor;
   private float ceiling;
 
@@ -57,6 +61,7 @@ final class Candidates {
     queries.set(parts.getFirst(), vectors, query, out);
     params = newParams;
     queue.clear();
+    queuedAtCeiling = 0;
     nextRescore = (int) Math.min(MAX_QUEUED, FIRST_RESCORE + 4L * out.k());
     updateFloor();
     float inner = params.isRange() ? params.rangeFilter() : Float.NaN;
@@ -88,7 +93,11 @@ final class Candidates {
       return;
     }
     queue.push(ScoredId.pack(upperBound, id));
-    if (queue.size() >= MAX_QUEUED) {
+    if (upperBound > ceiling && ++queuedAtCeiling == CEILING_BATCH) {
+      // No floor can spare these rows, and they raise it almost to the ceiling.
+      rescore(CEILING_BATCH);
+      queuedAtCeiling = 0;
+    } else if (queue.size() >= MAX_QUEUED) {
       rescoreAll();
     } else if (queue.size() >= nextRescore) {
       rescore(queries.out(0).k());

@@ -155,6 +155,11 @@ final class Centroids {
     return radius(list) < maxBlurredRadius * get(list, SCALE);
   }
 
+  /// Returns the mean squared length of a list's rows, less that of the center.
+  float squaredRowLength(int list) {
+    return squaredNorm(list) + 2 * dotCenter(list) + radius(list) * radius(list);
+  }
+
   private float get(int list, int index) {
     return Float.intBitsToFloat(table[list * ENTRY_VALUES + index]);
   }

@@ -25,6 +25,10 @@ public final class ClusteredIndex implements DenseIndex {
   /// The row of a position that pads a list, and the position of an outlier.
   static final int NONE = -1;
 
+  /// Rows have equal lengths if the standard deviation of their square among the lists is at most
+  /// this share of the mean squared radius.
+  private static final double MAX_LENGTH_DEVIATION = 0.05;
+
   private final IndexType type;
   private final VectorRows rows;
   private final RaBitQSpace space;
@@ -36,6 +40,8 @@ public final class ClusteredIndex implements DenseIndex {
 
   /// The number of rows in the lists before each one, and in all of them.
   private final int[] rowsBefore;
+
+  private final boolean hasUnequalLengths;
 
   /// The centroids of the lists, and those of their parents, of which small indexes have none.
   record Levels(Centroids lists, Centroids parents) {}
@@ -65,6 +71,32 @@ public final class ClusteredIndex implements DenseIndex {
       }
       rowsBefore[list + 1] = rowsBefore[list] + end - start;
     }
+    hasUnequalLengths = compareLengths();
+  }
+
+  private boolean compareLengths() {
+    double sum = 0;
+    double squares = 0;
+    double squaredRadii = 0;
+    for (int list = 0; list < centroids.count(); list++) {
+      double share = (double) (rowsBefore[list + 1] - rowsBefore[list]) / rows.count();
+      double length = centroids.squaredRowLength(list) - centroids.squaredRowLength(0);
+      sum += share * length;
+      squares += share * length * length;
+      squaredRadii += share * Math.pow(centroids.radius(list), 2);
+    }
+    return Math.sqrt(squares - sum * sum) > MAX_LENGTH_DEVIATION * squaredRadii;
+  }
+
+  /// Returns whether the lengths of the rows differ enough to affect their ranks.
+  boolean hasUnequalLengths() {
+    return hasUnequalLengths;
+  }
+
+  /// Returns this index with what derives from the radii, which its builder sets last.
+  ClusteredIndex withRadii() {
+    Levels levels = new Levels(centroids, parents);
+    return new ClusteredIndex(type, rows, space, levels, codes, rowIds, positions);
   }
 
   @Override

@@ -69,7 +69,7 @@ final class ClusteredIndexBuilder {
         layOut(new ClusteredIndex.Levels(centroids, parents), clustering.lists(), encoder);
     encode(index, clustering.lists(), temporary);
     describeParents(index, clustering, encoder);
-    return index;
+    return index.withRadii();
   }
 
   /// Trains `nlist` lists, or else lists of [#ROWS_PER_LIST] rows. A small segment gets more, up to

@@ -1,7 +1,6 @@
 package io.elanus.engine.index.vector.cluster;
 
 import io.elanus.base.column.Column;
-import io.elanus.base.schema.MetricType;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.RowSet;
@@ -62,7 +61,7 @@ public final class ClusteredSearcher implements AutoCloseable {
   /// probe next.
   private static final int MIN_SCORED_LISTS = 1024;
 
-  private static final int SCORED_PER_PROBED = 4;
+  private static final int SCORED_PER_PROBED = 24;
 
   /// A query is like the rows if its cosine with some centroid exceeds this many times what the
   /// best of as many random directions reaches, and this share of the cosine of a typical row with
@@ -77,8 +76,13 @@ public final class ClusteredSearcher implements AutoCloseable {
   /// If a query needs this many times the effort, the lists say nothing about its hits.
   private static final float MAX_EXTRA_EFFORT = 4;
 
-  /// Under IP the hits are the longest rows, whose tail is heavier than that of a sample.
-  private static final float IP_EFFORT = 1.6f;
+  /// If the lengths of the rows differ, the hits are the longest ones under IP and the shortest
+  /// ones under L2. Their tail is heavier than that of a sample.
+  private static final float UNEQUAL_LENGTHS_EFFORT = 1.6f;
+
+  /// The tail overrates the distant lists less, the more hits there are. The effort therefore grows
+  /// with this power of the hits beyond ten, up to a hundred.
+  private static final float HITS_EXPONENT = 0.2f;
 
   /// The effort of a search that scans all codes.
   private static final float MAX_EFFORT = 1024;
@@ -328,7 +332,7 @@ public final class ClusteredSearcher implements AutoCloseable {
     // A hit that one page loses and the next one finds shifts a row across their boundary. Hits
     // near the last one are lost most often, and they are a larger share of a short result.
     float extraMargin = params.pageSize() > 0 ? 1 : 0.7f / k;
-    float wanted = MARGIN + (float) Math.log(effort) / 2 + extraMargin;
+    float wanted = MARGIN + (float) Math.log(effort) / 4 + extraMargin;
     float widest = RaBitQQuery.SAFE_MARGIN;
     float margin = acceptsFew ? widest : Math.clamp(wanted, isSmall ? SMALL_MARGIN : 1, widest);
     scratch.cutoff.reset(tracked, scratch.candidates.floor());
@@ -340,12 +344,22 @@ public final class ClusteredSearcher implements AutoCloseable {
     if (isSmall || effort == MAX_EFFORT || extraEffort > MAX_EXTRA_EFFORT) {
       scratch.cutoff.disable();
     }
-    boolean isIp = parts.getFirst().index().metric() == MetricType.IP;
-    scratch.cutoff.setEffort(effort * extraEffort * (isIp ? IP_EFFORT : 1));
+    scratch.cutoff.setEffort(effort * extraEffort * tailEffort(tracked));
     for (int i = 0; i < Math.min(MIN_LISTS, first.length); i++) {
       scan(first, i, margin);
     }
     probeUntilCutoff(margin);
+  }
+
+  /// Returns the factor that makes up for the known errors of the tail that [ProbeCutoff] fits.
+  private float tailEffort(int hits) {
+    float effort = (float) Math.pow(Math.clamp(hits / 10f, 1, 10), HITS_EXPONENT);
+    for (Part part : parts) {
+      if (part.index().hasUnequalLengths()) {
+        return effort * UNEQUAL_LENGTHS_EFFORT;
+      }
+    }
+    return effort;
   }
 
   /// Returns the factor by which a query that is unlike the rows raises the effort. If the rows
@@ -384,18 +398,17 @@ public final class ClusteredSearcher implements AutoCloseable {
   /// Probes the remaining [blurred][Centroids#isBlurred] lists that could hold a hit, because their
   /// rank says too little about their rows.
   private void probeBlurredLists() {
-    int[] blurred = waitingLists().filter(this::isBlurredAndInReach).toArray();
+    int[] blurred = scratch.lists.waitingBlurred().filter(this::isInReach).toArray();
     for (int i = 0; i < blurred.length; i++) {
-      if (isBlurredAndInReach(blurred[i])) {
+      if (isInReach(blurred[i])) {
         scan(blurred, i, RaBitQQuery.SAFE_MARGIN);
       }
     }
   }
 
-  private boolean isBlurredAndInReach(int entry) {
+  private boolean isInReach(int entry) {
     int id = scratch.lists.id(entry);
-    return scannerOf(id)
-        .isBlurredAndInReach(id, scratch.lists.dot(entry), scratch.candidates.floor());
+    return scannerOf(id).isInReach(id, scratch.lists.dot(entry), scratch.candidates.floor());
   }
 
   @Override

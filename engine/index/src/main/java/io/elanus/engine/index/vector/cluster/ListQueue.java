@@ -4,6 +4,8 @@ import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.util.LongHeap;
 import io.elanus.engine.index.vector.util.ScoredId;
 import java.util.Arrays;
+import java.util.BitSet;
+import java.util.stream.IntStream;
 
 /// The lists, or the parents, whose centroids a search has scored, and the order in which it takes
 /// them. An *entry* is the position at which one was added.
@@ -11,14 +13,14 @@ import java.util.Arrays;
 /// Not thread-safe. Instances are reusable.
 final class ListQueue {
   /// The heap for an entry, in arrays that are up to twice as long as necessary.
-  static final int ENTRY_BYTES = 2 * 8 * Integer.BYTES;
-
-  private static final int WAITING = -1;
+  static final int ENTRY_BYTES = 2 * 9 * Integer.BYTES;
 
   private final LongHeap selection = new LongHeap();
+  private final BitSet blurred = new BitSet();
   private int[] ids = {};
   private int[] rowCounts = {};
-  private int[] ranks = {};
+  private boolean[] isTaken = {};
+  private int[] takenEntries = {};
   private float[] dots = {};
   private float[] means = {};
   private float[] spreads = {};
@@ -26,8 +28,11 @@ final class ListQueue {
   private float[] weights = {};
   private int size;
   private int taken;
+  private long takenRows;
 
   void clear() {
+    blurred.clear();
+    takenRows = 0;
     size = 0;
     taken = 0;
   }
@@ -44,7 +49,7 @@ final class ListQueue {
     }
     ids[size] = id;
     rowCounts[size] = rows;
-    ranks[size] = WAITING;
+    isTaken[size] = false;
     dots[size] = dot;
     means[size] = mean;
     spreads[size] = spread;
@@ -56,12 +61,22 @@ final class ListQueue {
     WorkScope.reserve((long) ENTRY_BYTES / 2 * (capacity - size));
     ids = Arrays.copyOf(ids, capacity);
     rowCounts = Arrays.copyOf(rowCounts, capacity);
-    ranks = Arrays.copyOf(ranks, capacity);
+    isTaken = Arrays.copyOf(isTaken, capacity);
+    takenEntries = Arrays.copyOf(takenEntries, capacity);
     dots = Arrays.copyOf(dots, capacity);
     means = Arrays.copyOf(means, capacity);
     spreads = Arrays.copyOf(spreads, capacity);
     priorities = Arrays.copyOf(priorities, capacity);
     weights = Arrays.copyOf(weights, capacity);
+  }
+
+  /// Marks the latest entry as [blurred][Centroids#isBlurred].
+  void markBlurred() {
+    blurred.set(size - 1);
+  }
+
+  IntStream waitingBlurred() {
+    return blurred.stream().filter(entry -> !isTaken(entry));
   }
 
   int size() {
@@ -99,16 +114,22 @@ final class ListQueue {
   }
 
   boolean isTaken(int entry) {
-    return ranks[entry] != WAITING;
+    return isTaken[entry];
   }
 
-  /// Returns the number of entries that were taken before this one.
-  int rank(int entry) {
-    return ranks[entry];
+  /// Returns the entry that was taken after `rank` others.
+  int takenAt(int rank) {
+    return takenEntries[rank];
+  }
+
+  long takenRows() {
+    return takenRows;
   }
 
   void take(int entry) {
-    ranks[entry] = taken++;
+    isTaken[entry] = true;
+    takenEntries[taken++] = entry;
+    takenRows += rowCounts[entry];
   }
 
   /// Returns the share of the missing hits that [ProbeCutoff] expects of an entry, in its own unit.
@@ -126,7 +147,7 @@ final class ListQueue {
     selection.clear();
     float floor = Float.NEGATIVE_INFINITY;
     for (int entry = 0; entry < size; entry++) {
-      if (!(priorities[entry] < floor) && ranks[entry] == WAITING) {
+      if (!(priorities[entry] < floor) && !isTaken[entry]) {
         selection.push(~ScoredId.pack(priorities[entry], entry));
         if (selection.size() > count) {
           selection.pop();

@@ -175,8 +175,14 @@ final class ListScanner {
       for (int i = 0; i < count; i++) {
         int rowCount = rowsOf(areParents, batch[i]);
         add(level, batch[i], rowCount, dots[i], queue);
-        if (!areParents && rowCount >= (acceptedLanes == null ? MIN_TYPICAL_ROWS : 1)) {
-          compareDirections(batch[i], rowCount, dots[i]);
+        if (!areParents) {
+          if (centroids.isBlurred(batch[i])) {
+            queue.markBlurred();
+          }
+          // The resemblance is judged before the first list is scanned.
+          if (queue.taken() == 0 && rowCount >= (acceptedLanes == null ? MIN_TYPICAL_ROWS : 1)) {
+            compareDirections(batch[i], rowCount, dots[i]);
+          }
         }
       }
     }
@@ -234,13 +240,9 @@ final class ListScanner {
     }
   }
 
-  /// Returns whether a list is [blurred][Centroids#isBlurred], and a row within twice its radius
-  /// could reach `similarity`.
-  boolean isBlurredAndInReach(int listId, float dot, float similarity) {
+  /// Returns whether a row within twice the radius of a list could reach `similarity`.
+  boolean isInReach(int listId, float dot, float similarity) {
     int list = listId - firstList;
-    if (!centroids.isBlurred(list)) {
-      return false;
-    }
     float mean = query.similarityTo(dot, centroids.squaredNorm(list), centroids.dotCenter(list));
     float lever = rows().isL2() ? 2 * (float) Math.sqrt(-mean) : query.length();
     return mean + 2 * centroids.radius(list) * lever >= query.toEstimate(similarity);

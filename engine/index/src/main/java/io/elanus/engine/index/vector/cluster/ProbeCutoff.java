@@ -100,7 +100,7 @@ final class ProbeCutoff {
 
   /// Attributes the following estimates to an entry that has just been taken.
   void startList(ListQueue lists, int entry) {
-    rank = lists.rank(entry);
+    rank = lists.taken() - 1;
     mean = lists.mean(entry);
     spread = lists.spread(entry);
     signatureCount = 0;
@@ -186,10 +186,7 @@ final class ProbeCutoff {
     float lastHit = valueOf(samples[last]);
     float threshold = hits < k ? Math.min(lastHit, Math.max(radius, worst())) : lastHit;
 
-    long scannedRows = 0;
-    for (int entry = 0; entry < lists.size(); entry++) {
-      scannedRows += lists.isTaken(entry) ? lists.rows(entry) : 0;
-    }
+    long scannedRows = lists.takenRows();
     Tail tail = fitTail(scannedRows);
     float remaining = weigh(lists, tail, threshold) + weigh(parents, tail, threshold);
     double correction = Math.pow(yieldRatio(lists, tail, samples), YIELD_EXPONENT);
@@ -241,12 +238,11 @@ final class ProbeCutoff {
     int half = lists.taken() / 2;
     float all = Float.MIN_NORMAL;
     float recent = 0;
-    for (int entry = 0; entry < lists.size(); entry++) {
-      if (lists.isTaken(entry)) {
-        float weight = lists.rows(entry) * tail.odds(lists.lean(entry, worst()));
-        all += weight;
-        recent += lists.rank(entry) >= half ? weight : 0;
-      }
+    for (int taken = 0; taken < lists.taken(); taken++) {
+      int entry = lists.takenAt(taken);
+      float weight = lists.rows(entry) * tail.odds(lists.lean(entry, worst()));
+      all += weight;
+      recent += taken >= half ? weight : 0;
     }
     int observed = 0;
     for (long sample : samples) {

@@ -27,6 +27,9 @@ public final class SignTable {
   private static final VarHandle LONGS =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
+  /// A kernel's buffer, because the JIT compiler boxes vectors that it passes to a large method.
+  final short[] sums = new short[RaBitQKernels.GROUP];
+
   byte[] entries = new byte[0];
   int dim;
   float step;

@@ -8,24 +8,26 @@ import jdk.incubator.vector.ShortVector;
 import jdk.incubator.vector.VectorOperators;
 import jdk.incubator.vector.VectorSpecies;
 
-/// Implements [RaBitQKernels] with 128-bit vectors. AVX2 uses it too, because its byte shuffle
-/// cannot cross 128-bit lanes.
+/// Implements [RaBitQKernels] with 128-bit lookups. AVX2 uses them too, because the Vector API
+/// emulates a 256-bit byte shuffle with five instructions, but converts the sums eight at a time.
 final class Simd128RaBitQKernels implements RaBitQKernels {
   private static final VectorSpecies<Byte> BYTES = ByteVector.SPECIES_128;
+  private static final VectorSpecies<Integer> INTS =
+      SimdKernels.lanes() >= 8 ? IntVector.SPECIES_256 : IntVector.SPECIES_128;
+  private static final VectorSpecies<Short> SHORTS = INTS.withLanes(short.class);
   private static final ByteOrder LE = ByteOrder.LITTLE_ENDIAN;
 
   @Override
   public int estimate(long group, SignTable table, float base, float floor, float[] out, int pos) {
     NativeMemory.check(group, RaBitQKernels.groupBytes(table.dim));
-    return estimateHalf(group, 0, table, base, floor, out, pos)
-        | estimateHalf(group, 4, table, base, floor, out, pos);
+    sumEntries(group + FACTOR_BYTES, table, /* to= */ 0);
+    sumEntries(group + FACTOR_BYTES + 16, table, /* to= */ 8);
+    return applyFactors(group, table, base, floor, out, pos);
   }
 
-  /// Scores the 16 vectors in one half of the rows: `first` to `first + 3`, and those 8, 16 and 24
-  /// further on.
-  private static int estimateHalf(
-      long group, int first, SignTable table, float base, float floor, float[] out, int pos) {
-    long codes = group + FACTOR_BYTES + 4L * first;
+  /// Stores the sums of the even bytes in one half of the rows at `to` in [SignTable#sums], and
+  /// those of the odd bytes 16 further on.
+  private static void sumEntries(long codes, SignTable table, int to) {
     byte[] entries = table.entries;
     ShortVector all = ShortVector.zero(ShortVector.SPECIES_128);
     ShortVector odd = all;
@@ -39,18 +41,8 @@ final class Simd128RaBitQKernels implements RaBitQKernels {
       all = all.add(pairs);
       odd = odd.add(pairs.lanewise(VectorOperators.LSHR, 8));
     }
-    IntVector evenSums = all.sub(odd.lanewise(VectorOperators.LSHL, 8)).reinterpretAsInts();
-    IntVector oddSums = odd.reinterpretAsInts();
-    // Staged in `out`, because the JIT compiler boxes vectors that it passes to a large method.
-    toFloats(evenSums.and(0xFFFF)).intoArray(out, pos + first);
-    toFloats(evenSums.lanewise(VectorOperators.LSHR, 16)).intoArray(out, pos + first + 8);
-    toFloats(oddSums.and(0xFFFF)).intoArray(out, pos + first + 16);
-    toFloats(oddSums.lanewise(VectorOperators.LSHR, 16)).intoArray(out, pos + first + 24);
-    return applyFactors(group, first, table, base, floor, out, pos);
-  }
-
-  private static FloatVector toFloats(IntVector sums) {
-    return (FloatVector) sums.convert(VectorOperators.I2F, 0);
+    all.sub(odd.lanewise(VectorOperators.LSHL, 8)).intoArray(table.sums, to);
+    odd.intoArray(table.sums, to + 16);
   }
 
   /// Returns the sums of the entries for both nibbles of 16 bytes.
@@ -66,14 +58,19 @@ final class Simd128RaBitQKernels implements RaBitQKernels {
   }
 
   private static int applyFactors(
-      long group, int first, SignTable table, float base, float floor, float[] out, int pos) {
+      long group, SignTable table, float base, float floor, float[] out, int pos) {
     int mask = 0;
-    for (int v = first; v < GROUP; v += 8) {
+    for (int v = 0; v < GROUP; v += INTS.length()) {
+      // Inverts byteOf: the sums of the vectors v and v + 8 are the two halves of an int.
+      IntVector sums =
+          ShortVector.fromArray(SHORTS, table.sums, (v & 16) + 2 * (v & 7))
+              .reinterpretAsInts()
+              .lanewise(VectorOperators.LSHR, 2 * (v & 8))
+              .and(0xFFFF);
       IntVector factors =
-          IntVector.fromMemorySegment(
-              IntVector.SPECIES_128, NativeMemory.forVectorLoad(), group + 4L * v, LE);
+          IntVector.fromMemorySegment(INTS, NativeMemory.forVectorLoad(), group + 4L * v, LE);
       FloatVector estimates =
-          FloatVector.fromArray(FloatVector.SPECIES_128, out, pos + v)
+          ((FloatVector) sums.convert(VectorOperators.I2F, 0))
               .mul(table.step)
               .add(table.offset)
               .mul(factors.lanewise(VectorOperators.LSHL, 16).reinterpretAsFloats())

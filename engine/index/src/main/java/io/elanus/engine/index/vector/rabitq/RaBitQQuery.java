@@ -168,10 +168,11 @@ public final class RaBitQQuery {
     return upperBound - marginOf(group, lane);
   }
 
-  /// Returns the lower bound that belongs to the upper bound of a lane, or NaN if it has none.
+  /// Returns the lower bound that belongs to the upper bound of a lane, or NaN if it has none. Its
+  /// margin is half as wide again, which costs little because high estimates are rare.
   public float lowerBoundOf(long group, int lane, float upperBound) {
     float bias = Float.intBitsToFloat(factorsAt(group, lane) & 0xFFFF0000);
-    return upperBound - 2 * (marginOf(group, lane) + slack) - BIAS_ROUNDING * Math.abs(bias);
+    return upperBound - 2.5f * (marginOf(group, lane) + slack) - BIAS_ROUNDING * Math.abs(bias);
   }
 
   /// Returns the first 32 sign bits of the code in a lane.

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.column.Column;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.work.WorkScope;
@@ -78,7 +79,7 @@ class ClusteredSearcherTest {
     }
 
     assertThat(scanned).isSorted().doesNotHaveDuplicates();
-    assertThat(scanned.get(1)).isLessThan(ROWS / 2);
+    assertThat(scanned.get(1)).isLessThan(ROWS * 2 / 3);
     assertThat(scanned.getLast()).isGreaterThanOrEqualTo(ROWS);
   }
 
@@ -126,12 +127,43 @@ class ClusteredSearcherTest {
   }
 
   @Test
+  void findsTheRowsJustBeyondTheInnerBoundOfARange() {
+    int found = 0;
+    TopK expected = new TopK();
+    TopK actual = new TopK();
+    Column queries = SMOOTH.slice(ROWS, ROWS + QUERIES).column();
+    for (int query = 0; query < QUERIES; query++) {
+      INDEX.exhaustive().search(queries, query, 512, SearchParams.DEFAULT, null, expected);
+      float inner = (expected.scoreAt(499) + expected.scoreAt(500)) / 2;
+      INDEX.search(
+          queries, query, 10, SearchParams.DEFAULT.withRange(2 * inner, inner), null, actual);
+      List<Integer> hits = TestVectors.rowsOf(expected).subList(500, 510);
+      found += (int) TestVectors.rowsOf(actual).stream().filter(hits::contains).count();
+    }
+
+    assertThat(found).isGreaterThan(10 * QUERIES * 95 / 100);
+  }
+
+  @Test
+  void detectsRowsOfUnequalLengths() {
+    VectorIndex normalized =
+        VectorIndexBuilder.build(
+            BuildParams.auto(),
+            MetricType.COSINE,
+            SMOOTH.slice(0, 10_000).column(),
+            BuildContext.singleThreaded(1));
+
+    assertThat(((ClusteredIndex) INDEX).hasUnequalLengths()).isTrue();
+    assertThat(((ClusteredIndex) normalized).hasUnequalLengths()).isFalse();
+  }
+
+  @Test
   void parallelBuildReachesTheTarget() {
     try (ExecutorService pool = Executors.newFixedThreadPool(3)) {
       Outcome outcome = measure(build(SMOOTH, new BuildContext(1, pool, 4)), SMOOTH, "0.97");
 
       assertThat(outcome.recall).isGreaterThan(0.96);
-      assertThat(outcome.scanned).isLessThan(ROWS / 2);
+      assertThat(outcome.scanned).isLessThan(ROWS * 2 / 3);
     }
   }
 
