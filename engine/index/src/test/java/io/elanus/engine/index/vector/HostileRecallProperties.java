@@ -94,7 +94,7 @@ class HostileRecallProperties {
         data.recall(index, /* k= */ 10, SearchParams.DEFAULT.withEf(64), null);
     // These queries have hundreds of almost equally good hits, which a fixed ef cannot all visit.
     assertThat(List.of(recalls.remove("nested"), recalls.remove("outliers")))
-        .allMatch(r -> r > 0.6);
+        .allMatch(r -> r > 0.75);
     assertThat(recalls.values()).as("seed %d: %s", SEED, recalls).allMatch(r -> r >= 0.95);
     assertRowsFindThemselves(index, SearchParams.DEFAULT.withEf(64));
   }

@@ -44,6 +44,12 @@ public final class HnswIndex implements DenseIndex {
   /// Must not exceed the initial batch capacity of [SearchScratch].
   private static final int RESCORE_BATCH = 64;
 
+  /// A [distant query][#isDistantQuery] is repeated with this `ef`.
+  private static final int DISTANT_EF = 512;
+
+  private static final float DISTANT_RATIO = 1.01f;
+  private static final int MIN_COMPARED_CANDIDATES = 32;
+
   private final VectorRows rows;
   private final HnswGraph graph;
   private final NearDuplicates duplicates;
@@ -134,9 +140,12 @@ public final class HnswIndex implements DenseIndex {
     int defaultEf = isAuto ? AUTO_DEFAULT_EF : DEFAULT_EF;
     int ef = Math.max(Math.max(k, reranked), params.ef() > 0 ? params.ef() : defaultEf);
     try {
-      if (scratch.queries.isExtreme(0)
-          || !searchGraph(scratch, params, accepted, ef)
-          || hasTooFewHits(k, params, accepted, out)) {
+      boolean isDone = !scratch.queries.isExtreme(0) && searchGraph(scratch, params, accepted, ef);
+      if (isDone && isDistantQuery(scratch.pool, ef)) {
+        out.reset(k, rows.metric());
+        isDone = searchGraph(scratch, params, accepted, Math.max(ef, DISTANT_EF));
+      }
+      if (!isDone || hasTooFewHits(k, params, accepted, out)) {
         out.reset(k, rows.metric());
         ExactScan.scan(rows, params, accepted, scratch);
       }
@@ -148,6 +157,16 @@ public final class HnswIndex implements DenseIndex {
     out.finish();
     scratch.queries.clear();
     SearchScratch.POOL.release(scratch);
+  }
+
+  /// Returns whether all `ef` candidates are almost equally far from the query. It then lies far
+  /// outside the rows, where L2 ranks them as IP does and a narrow search ends in a local optimum.
+  private boolean isDistantQuery(CandidatePool pool, int ef) {
+    return rows.isL2()
+        && ef < DISTANT_EF
+        && pool.size >= MIN_COMPARED_CANDIDATES
+        && ScoredId.similarity(pool.keys[pool.size - 1])
+            > DISTANT_RATIO * ScoredId.similarity(pool.keys[0]);
   }
 
   private boolean hasTooFewHits(int k, SearchParams params, @Nullable RowSet accepted, TopK out) {
