@@ -10,6 +10,8 @@ import io.elanus.engine.index.vector.util.ParallelRows;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.Arrays;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.IntPredicate;
 import java.util.function.IntUnaryOperator;
@@ -52,7 +54,7 @@ final class ListTrainer {
   /// The centroids, and the numbers of rows whose means they are.
   private final MemorySegment means;
 
-  private final int[] counts;
+  private int[] counts;
 
   /// The list of each row, or [ClusteredIndex#NONE] for an outlier.
   private final IntArray lists;
@@ -95,7 +97,7 @@ final class ListTrainer {
     long perThread = (long) (BATCH_ROWS + PANEL) * dim + (long) BATCH_ROWS * paddedParents;
     long values = (long) dim * (stripeRows + paddedParents) + context.parallelism() * perThread;
     workspace.reserveHeap(
-        Float.BYTES * (values + 4L * NEAREST_PARENTS * stripeRows + 8L * listCount));
+        Float.BYTES * (values + 4L * NEAREST_PARENTS * stripeRows + 24L * listCount));
     means = workspace.allocate((long) Float.BYTES * dim * listCount);
     panels = workspace.allocate((long) Float.BYTES * dim * (listCount + PANEL * parents.length));
     lists = IntArray.allocate(workspace, rows.count());
@@ -136,19 +138,24 @@ final class ListTrainer {
         order.length, list -> load(order[list], new float[dim]), lists, parents, childCounts);
   }
 
-  /// Starts each list at a row of its own range.
+  /// Starts each list at a row of its own range. Copies of one vector get a single list, because
+  /// they share a parent, so that each of their rows would be compared with all of their lists.
   private void seed() {
     long ordinary = (long) rows.count() - rows.outliers().count();
     SplittableRandom random = new SplittableRandom(context.seed());
     KMeans.PointReader reader = readers.get();
     float[] point = new float[dim];
+    Set<Integer> hashes = new HashSet<>();
     for (int list = 0; list < counts.length; list++) {
       context.checkCancelled();
       long index =
           random.nextLong(ordinary * list / counts.length, ordinary * (list + 1) / counts.length);
       reader.read(rows.outliers().ordinaryRowAt((int) index), point);
-      store(list, point);
+      if (hashes.add(Arrays.hashCode(point))) {
+        store(hashes.size() - 1, point);
+      }
     }
+    counts = new int[hashes.size()];
   }
 
   private float[] load(int list, float[] point) {

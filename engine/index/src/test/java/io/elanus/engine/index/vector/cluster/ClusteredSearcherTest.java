@@ -23,6 +23,7 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.channels.Channels;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -155,6 +156,21 @@ class ClusteredSearcherTest {
 
     assertThat(((ClusteredIndex) INDEX).hasUnequalLengths()).isTrue();
     assertThat(((ClusteredIndex) normalized).hasUnequalLengths()).isFalse();
+  }
+
+  @Test
+  void copiesOfOneVectorGetOneList() {
+    float[][] rows = new float[ROWS][32];
+    Arrays.setAll(rows, row -> row % 2 == 0 ? rows[0] : rows[1]);
+    Arrays.fill(rows[0], 1);
+    Arrays.fill(rows[1], 2);
+    VectorIndex index = build(TestVectors.of(rows), BuildContext.singleThreaded(1));
+    TopK out = new TopK();
+
+    index.search(index.vectors(), /* query= */ 1, 10, SearchParams.DEFAULT, null, out);
+
+    assertThat(((ClusteredIndex) index).centroids().count()).isEqualTo(2);
+    assertThat(TestVectors.rowsOf(out)).hasSize(10).allMatch(row -> row % 2 == 1);
   }
 
   @Test
