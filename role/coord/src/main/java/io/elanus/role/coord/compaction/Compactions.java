@@ -281,12 +281,12 @@ public final class Compactions {
   }
 
   /// Returns whether the inputs of a segment keep serving even if its index build fails, because it
-  /// is then split. They do not on a disk that is low, where they may be why it fails.
+  /// is then split. They do not if they take the disk space that the split needs.
   public boolean keepsInputs(CollectionMeta collection, SegmentRecord output) {
     return large.isUnindexed(collection, output.meta())
         && !segments.of(collection.id()).inputsOf(output.id()).isEmpty()
         && isAutomatic(collection)
-        && large.spareDiskBytes() > 0;
+        && large.spareDiskBytes() >= output.meta().stats().sizeBytes();
   }
 
   /// Submits a merge beyond the target size, or checks again while one is waiting or unindexed.
