@@ -1,5 +1,7 @@
 """Compactions after schema changes reclaim dropped fields, merge segments of all versions and change no value."""
 import itertools
+import os
+from pathlib import Path
 
 import pytest
 from pymilvus import DataType, Function, FunctionType, MilvusClient
@@ -82,7 +84,9 @@ def files_of_gone(server, client, name):
             return False
 
     directories = (server.data / "objects").glob(f"*/{client.describe_collection(name)['collection_id']}")
-    return [file for directory in directories for file in directory.rglob("*") if has_marker(file)]
+    # Unlike rglob, os.walk skips a directory that the garbage collector deletes meanwhile.
+    files = [Path(parent, file) for directory in directories for parent, _, names in os.walk(directory) for file in names]
+    return [file for file in files if has_marker(file)]
 
 
 @pytest.mark.parametrize("state", ["loaded", "closed", "released"])
