@@ -338,9 +338,6 @@ public final class ClusteredSearcher implements AutoCloseable {
     scratch.cutoff.reset(tracked, scratch.candidates.floor());
     int[] first = nextLists(MIN_FETCHED_LISTS);
     float extraEffort = isSmall ? 1 : extraEffort();
-    if (extraEffort > MAX_EXTRA_EFFORT) {
-      WorkScope.countUnguidedQuery();
-    }
     if (isSmall || effort == MAX_EFFORT || extraEffort > MAX_EXTRA_EFFORT) {
       scratch.cutoff.disable();
     }
@@ -349,6 +346,14 @@ public final class ClusteredSearcher implements AutoCloseable {
       scan(first, i, margin);
     }
     probeUntilCutoff(margin);
+    if (!isSmall && effort < MAX_EFFORT && !hasUnprobedLists()) {
+      WorkScope.countUnguidedQuery();
+    }
+  }
+
+  private boolean hasUnprobedLists() {
+    return scratch.lists.taken() < scratch.lists.size()
+        || scratch.parents.taken() < scratch.parents.size();
   }
 
   /// Returns the factor that makes up for the known errors of the tail that [ProbeCutoff] fits.
@@ -380,7 +385,7 @@ public final class ClusteredSearcher implements AutoCloseable {
   /// have found enough.
   private void probeUntilCutoff(float margin) {
     ListQueue lists = scratch.lists;
-    while (lists.taken() < lists.size() || scratch.parents.taken() < scratch.parents.size()) {
+    while (hasUnprobedLists()) {
       int probed = Math.max(MIN_LISTS, lists.taken());
       expandFor(probed);
       float excess = scratch.cutoff.reassess(lists, scratch.parents);

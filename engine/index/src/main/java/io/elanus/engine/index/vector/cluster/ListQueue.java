@@ -28,11 +28,9 @@ final class ListQueue {
   private float[] weights = {};
   private int size;
   private int taken;
-  private long takenRows;
 
   void clear() {
     blurred.clear();
-    takenRows = 0;
     size = 0;
     taken = 0;
   }
@@ -122,14 +120,9 @@ final class ListQueue {
     return takenEntries[rank];
   }
 
-  long takenRows() {
-    return takenRows;
-  }
-
   void take(int entry) {
     isTaken[entry] = true;
     takenEntries[taken++] = entry;
-    takenRows += rowCounts[entry];
   }
 
   /// Returns the share of the missing hits that [ProbeCutoff] expects of an entry, in its own unit.

@@ -186,13 +186,26 @@ final class ProbeCutoff {
     float lastHit = valueOf(samples[last]);
     float threshold = hits < k ? Math.min(lastHit, Math.max(radius, worst())) : lastHit;
 
-    long scannedRows = lists.takenRows();
+    int maxRows = maxDistinctRows(lists);
+    long scannedRows = 0;
+    for (int taken = 0; taken < lists.taken(); taken++) {
+      scannedRows += Math.min(maxRows, lists.rows(lists.takenAt(taken)));
+    }
     Tail tail = fitTail(scannedRows);
     float remaining = weigh(lists, tail, threshold) + weigh(parents, tail, threshold);
-    double correction = Math.pow(yieldRatio(lists, tail, samples), YIELD_EXPONENT);
+    double correction = Math.pow(yieldRatio(lists, maxRows, tail, samples), YIELD_EXPONENT);
     double hitsPerWeight = correction * TAIL_ROWS / scannedRows;
     float excess = remaining - (float) (allowedShare * (hits + aboveRange) / hitsPerWeight);
     return Float.isNaN(excess) ? Float.POSITIVE_INFINITY : excess;
+  }
+
+  /// Returns the most rows that a probed list counts as. A much longer list than the others holds
+  /// copies, which would make the hits seem rarer than they are.
+  private static int maxDistinctRows(ListQueue lists) {
+    int[] sizes = new int[Math.min(lists.taken(), 16)];
+    Arrays.setAll(sizes, taken -> lists.rows(lists.takenAt(taken)));
+    Arrays.sort(sizes);
+    return Math.clamp(4L * sizes[(sizes.length - 1) / 2], 1024, Integer.MAX_VALUE);
   }
 
   /// An exponential tail of the leans, which starts at `start`.
@@ -232,7 +245,7 @@ final class ProbeCutoff {
 
   /// Returns how many of the best estimates came from the second half of the probed lists, relative
   /// to what the tail predicts.
-  private float yieldRatio(ListQueue lists, Tail fitted, long[] samples) {
+  private float yieldRatio(ListQueue lists, int maxRows, Tail fitted, long[] samples) {
     // Below its start the tail overrates the nearest lists.
     Tail tail = new Tail(fitted.start, fitted.rate, /* maxExponent= */ 0);
     int half = lists.taken() / 2;
@@ -240,7 +253,7 @@ final class ProbeCutoff {
     float recent = 0;
     for (int taken = 0; taken < lists.taken(); taken++) {
       int entry = lists.takenAt(taken);
-      float weight = lists.rows(entry) * tail.odds(lists.lean(entry, worst()));
+      float weight = Math.min(maxRows, lists.rows(entry)) * tail.odds(lists.lean(entry, worst()));
       all += weight;
       recent += taken >= half ? weight : 0;
     }

@@ -110,6 +110,26 @@ class ClusteredSearcherTest {
     assertThat(outcome.unguided).isGreaterThan(QUERIES * 9 / 10);
   }
 
+  /// Every query probes the list of the copies first, but learns nothing from its many rows.
+  @Test
+  void reachesTheTargetIfMostRowsAreCopiesOfAPlaceholder() {
+    SplittableRandom random = new SplittableRandom(3);
+    float[][] rows = new float[ROWS][32];
+    for (int row = 0; row < ROWS; row += 5) {
+      for (int i = 0; i < rows[row].length; i++) {
+        rows[row][i] = (float) random.nextGaussian() / (2 + i / 4f);
+      }
+    }
+    TestVectors data = TestVectors.of(rows);
+    VectorIndex index =
+        VectorIndexBuilder.build(
+            BuildParams.auto(), MetricType.COSINE, data.column(), BuildContext.singleThreaded(1));
+
+    TestVectors queries = SMOOTH.slice(ROWS, ROWS + 20);
+    assertThat(TestVectors.recall(index, data, queries, 1000, SearchParams.DEFAULT, null))
+        .isGreaterThan(0.96);
+  }
+
   @Test
   void twentyOffsetPagesRarelyRepeatHits() {
     int repeated = 0;
