@@ -6,6 +6,7 @@ import io.elanus.base.time.Clock;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.wire.access.Caller;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.OptionalDouble;
@@ -76,6 +77,11 @@ final class EffortController {
       var group =
           new Group(collection.id(), plan.field().id(), caller.user(), target, isFiltered, isPaged);
       return new Client(group, caller.origin());
+    }
+
+    /// Returns a key that the sender's searches share, whatever their group.
+    Object sender() {
+      return Arrays.asList(group.user, origin);
     }
   }
 

@@ -148,7 +148,7 @@ public final class RecallSampler {
     volatile CachedCollection collection;
     final ArrayDeque<Queued> queue = new ArrayDeque<>();
     final List<Meter> gauges = new ArrayList<>();
-    final Shares queuedByClient = new Shares();
+    final Shares queuedBySender = new Shares();
     int queuedQueries;
 
     /// The duration of the urgent steps that the collection has not made up for yet.
@@ -274,7 +274,7 @@ public final class RecallSampler {
     if (client != null && count > 0) {
       // A flood leaves room for other clients, and a small first sample yields an early result.
       int limit = tracked.measuredQueries == 0 ? MIN_QUEUED_QUERIES : MAX_QUEUED_QUERIES / 2;
-      count = Math.min(count, limit - (int) tracked.queuedByClient.of(client));
+      count = Math.min(count, limit - (int) tracked.queuedBySender.of(client.sender()));
     }
     if (count <= 0) {
       return;
@@ -316,7 +316,7 @@ public final class RecallSampler {
       charge(bytes);
       if (client != null) {
         queued.clients.addAll(Collections.nCopies(added, client));
-        tracked.queuedByClient.add(client, added);
+        tracked.queuedBySender.add(client.sender(), added);
       }
     }
   }
@@ -405,7 +405,7 @@ public final class RecallSampler {
     if (recalls != null) {
       Queued queued = tracked.queue.removeFirst();
       charge(-queued.bytes);
-      queued.clients.forEach(client -> tracked.queuedByClient.add(client, -1));
+      queued.clients.forEach(client -> tracked.queuedBySender.add(client.sender(), -1));
       tracked.queuedQueries -= step.sample.queryCount();
       recalls.forEach(recall -> record(tracked, recall));
       if (failure == null && efforts.record(queued.clients, recalls, queued.effort)) {

@@ -148,7 +148,6 @@ public final class SearchPlanner {
     searchParams.remove(History.AS_OF);
     searchParams.remove(AsOf.TRAVEL_TIMESTAMP);
     searchParams.remove(ReadRequest.Search.Target.PAGE_SIZE);
-    searchParams.remove(ReadRequest.Search.Target.EFFORT);
     RecallTarget.parse(params, searchParams);
     if (!UnsupportedOptionValidator.asksForRecall(searchParams)) {
       searchParams.remove(UnsupportedOptionValidator.CALCULATE_RECALL);

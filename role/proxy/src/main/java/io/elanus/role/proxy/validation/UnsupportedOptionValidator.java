@@ -24,6 +24,8 @@ import org.jspecify.annotations.Nullable;
 /// Rejects options that would change results or protect data, but that this server cannot apply.
 /// Other unknown options are accepted without effect; see docs/reference/compatibility.md.
 public final class UnsupportedOptionValidator {
+  private static final String SEARCH_PREFIX = "elanus.search.";
+
   /// The search parameter that asks for the recall of each query.
   public static final String CALCULATE_RECALL = "enable_recall_calculation";
 
@@ -204,7 +206,7 @@ public final class UnsupportedOptionValidator {
     if (key.equals(PropertyKeys.HISTORY_SECONDS) && !value.matches("[0-9]{1,9}")) {
       return "expected a whole number of seconds below one billion";
     }
-    if (key.toLowerCase(Locale.ROOT).startsWith("elanus.search.")
+    if (isSearchOption(key)
         && (!key.equals(PropertyKeys.SEARCH_RECALL)
             || RequestParams.tryParseRecall(value) == null)) {
       return "expected " + PropertyKeys.SEARCH_RECALL + " with a number from 0.5 to 1";
@@ -246,5 +248,14 @@ public final class UnsupportedOptionValidator {
         throw feature.rejection(key);
       }
     });
+    for (String key : params.keySet()) {
+      if (isSearchOption(key) && !key.equals(PropertyKeys.SEARCH_RECALL)) {
+        throw DbException.invalid("unknown search parameter", PropertyKeys.SEARCH_RECALL, key);
+      }
+    }
+  }
+
+  private static boolean isSearchOption(String key) {
+    return key.regionMatches(/* ignoreCase= */ true, 0, SEARCH_PREFIX, 0, SEARCH_PREFIX.length());
   }
 }

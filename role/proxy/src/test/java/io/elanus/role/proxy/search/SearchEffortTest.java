@@ -188,7 +188,7 @@ class SearchEffortTest {
 
   @Test
   void prefersTheParameterThenEfThenTheProperty() {
-    assertThat(send("params", "{'elanus.search.effort':64}")).isEmpty();
+    assertThat(send()).isEmpty();
     alter(256, Map.of(SEARCH_RECALL, "0.9"));
 
     assertThat(send()).isEqualTo(Map.of(SEARCH_RECALL, "0.9"));
@@ -207,6 +207,10 @@ class SearchEffortTest {
         .hasMessageContaining("cannot be combined");
     assertThatThrownBy(() -> send(SEARCH_RECALL, "0.9", "params", "{'elanus.search.recall':1}"))
         .hasMessageContaining("differs");
+    for (String key : List.of("elanus.search.recal", "Elanus.Search.Recall", EFFORT)) {
+      assertThatThrownBy(() -> send(key, "0.9")).hasMessageContaining("unknown search parameter");
+      assertThatThrownBy(() -> send("params", "{'" + key + "':0.9}")).hasMessageContaining(key);
+    }
     assertThatThrownBy(() -> hybridSearch(EASY, SEARCH_RECALL, "0.9"))
         .hasMessageContaining("sub-search");
   }
