@@ -254,8 +254,7 @@ final class LargeSegmentsTest {
     assertThat(fixture.idsInView(SHARD_0)).hasSize(2);
   }
 
-  @Test
-  void outputThatCannotBeIndexedIsSplitWhileItsInputsServe() {
+  private void mergeFourAndFailTheBuild(Runnable beforeFailure) {
     define(768, "AUTOINDEX");
     fixture.load();
     addFull(4);
@@ -264,10 +263,26 @@ final class LargeSegmentsTest {
     fixture.dataNode.finish(fixture.dataNode.compactions.getFirst());
     fixture.threads.advance(SETTLE);
 
+    beforeFailure.run();
     fixture.dataNode.failure = DbException.of(ErrorCode.MEMORY_LIMIT_EXCEEDED);
     fixture.dataNode.finish(fixture.dataNode.builds.getFirst());
     fixture.dataNode.failure = null;
     fixture.threads.advance(SETTLE);
+  }
+
+  @Test
+  void inputsAreReleasedIfTheSplitOfTheirOutputNeedsTheirSpace(@TempDir Path directory) {
+    DiskBudget disk = useDisk(directory, /* freeBytes= */ 100 * GB);
+
+    mergeFourAndFailTheBuild(() -> disk.update(2 * GB, GB));
+
+    assertThat(fixture.idsInView(SHARD_0)).hasSize(1);
+    fixture.coordinatorObjects.close();
+  }
+
+  @Test
+  void outputThatCannotBeIndexedIsSplitWhileItsInputsServe() {
+    mergeFourAndFailTheBuild(() -> {});
 
     assertThat(fixture.idsInView(SHARD_0)).hasSize(4);
     fixture.dataNode.autoComplete = true;
