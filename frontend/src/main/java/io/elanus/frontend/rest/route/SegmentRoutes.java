@@ -30,7 +30,7 @@ final class SegmentRoutes {
   List<RestRoute> routes() {
     return List.of(
         RestRoute.post("/segments/describe", Operation.GET_PERSISTENT_SEGMENT_INFO)
-            .summary("Describes the segments of a collection")
+            .summary("Describes the segments of the collection with the given collectionID")
             .optional("collectionID", "segmentIDs")
             .handler(this::describe),
         RestRoute.post("/collections/flush", Operation.FLUSH)
