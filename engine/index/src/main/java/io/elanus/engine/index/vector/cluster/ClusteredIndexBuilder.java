@@ -3,16 +3,19 @@ package io.elanus.engine.index.vector.cluster;
 import io.elanus.base.memory.IntArray;
 import io.elanus.base.memory.PagedMemory;
 import io.elanus.base.memory.Workspace;
+import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.vector.BuildContext;
 import io.elanus.engine.index.vector.BuildParams;
 import io.elanus.engine.index.vector.dense.KMeans;
 import io.elanus.engine.index.vector.dense.VectorRows;
 import io.elanus.engine.index.vector.ivf.IvfIndex;
+import io.elanus.engine.index.vector.kernel.ArrayKernels;
 import io.elanus.engine.index.vector.kernel.RaBitQKernels;
 import io.elanus.engine.index.vector.rabitq.RaBitQEncoder;
 import io.elanus.engine.index.vector.rabitq.RaBitQSpace;
 import io.elanus.engine.index.vector.util.ParallelRows;
 import java.lang.foreign.MemorySegment;
+import java.util.Arrays;
 import java.util.function.Supplier;
 
 /// Builds a [ClusteredIndex]. After the training it makes two sequential passes over the vectors:
@@ -28,6 +31,9 @@ final class ClusteredIndexBuilder {
   private static final int ROWS_PER_LIST = 256;
 
   private static final int LISTS_PER_PARENT = 40;
+
+  /// The kernels take dimensions in multiples of this.
+  private static final int PADDING = 32;
 
   private static final KMeans.Options TRAINING =
       new KMeans.Options(
@@ -62,7 +68,7 @@ final class ClusteredIndexBuilder {
     Centroids centroids = Centroids.allocate(clustering.count(), space.dim(), context);
     RaBitQEncoder encoder = new RaBitQEncoder(space, rows);
     for (int list = 0; list < clustering.count(); list++) {
-      centroids.setPoint(list, clustering.centroids().apply(list), encoder);
+      centroids.setPoint(list, trim(clustering.centroids().apply(list)), encoder);
     }
     Centroids parents = Centroids.allocate(clustering.parents().length, space.dim(), context);
     ClusteredIndex index =
@@ -82,12 +88,13 @@ final class ClusteredIndexBuilder {
             : Math.clamp(ordinary / MIN_ROWS_PER_LIST, 1, (int) Math.sqrt(ordinary));
     int fineCount = ordinary / ROWS_PER_LIST;
     boolean hasParents = params.nlist() == 0 && fineCount > count;
-    Supplier<KMeans.PointReader> readers = () -> new RaBitQEncoder(space, rows)::readPoint;
+    boolean addsLength = rows.metric() == MetricType.IP;
+    Supplier<KMeans.PointReader> readers = () -> newReader(addsLength);
     KMeans means =
         new KMeans(
             rows,
             readers,
-            space.dim(),
+            space.dim() + (addsLength ? PADDING : 0),
             hasParents ? fineCount / LISTS_PER_PARENT : count,
             context,
             temporary);
@@ -102,12 +109,34 @@ final class ClusteredIndexBuilder {
     return new Clustering(points.length, list -> points[list], lists, new float[0][], new int[0]);
   }
 
+  /// Under IP the hits are long rows. One that is far from all centroids would join a list of short
+  /// rows, whose radius gives no sign of it. With its length as a further coordinate, it joins other
+  /// long rows instead.
+  private KMeans.PointReader newReader(boolean addsLength) {
+    RaBitQEncoder encoder = new RaBitQEncoder(space, rows);
+    if (!addsLength) {
+      return encoder::readPoint;
+    }
+    int dim = space.dim();
+    float[] plain = new float[dim];
+    return (row, point) -> {
+      encoder.readPoint(row, plain);
+      System.arraycopy(plain, 0, point, 0, dim);
+      point[dim] = (float) Math.sqrt(ArrayKernels.BEST.dot(plain, plain, dim));
+    };
+  }
+
+  /// Removes the coordinates that only the training uses.
+  private float[] trim(float[] point) {
+    return Arrays.copyOf(point, space.dim());
+  }
+
   /// In the radius of a parent all children count equally, so that it covers small, distant ones.
   private void describeParents(ClusteredIndex index, Clustering clustering, RaBitQEncoder encoder) {
     Centroids parents = index.parents();
     float[] child = new float[space.dim()];
     for (int parent = 0; parent < parents.count(); parent++) {
-      float[] point = clustering.parents()[parent];
+      float[] point = trim(clustering.parents()[parent]);
       int count = clustering.childCounts()[parent];
       parents.setPoint(parent, point, encoder);
       parents.setEndGroup(parent, parents.firstGroup(parent) + count);

@@ -130,6 +130,29 @@ class ClusteredSearcherTest {
         .isGreaterThan(0.96);
   }
 
+  /// The other rows form clusters, near one of which each query lies.
+  @Test
+  void findsRareLongRowsInRandomDirectionsUnderIp() {
+    SplittableRandom random = new SplittableRandom(4);
+    float[][] rows = new float[ROWS + QUERIES][64];
+    for (int row = 0; row < rows.length; row++) {
+      boolean isLong = row < ROWS && row % 200 == 199;
+      for (int i = 0; i < rows[row].length; i++) {
+        float center = row < 100 || isLong ? 0 : rows[row % 100][i];
+        float deviation = isLong ? 3.5f : row < 100 ? 1 : 0.5f;
+        rows[row][i] = center + deviation * (float) random.nextGaussian();
+      }
+    }
+    TestVectors data = TestVectors.of(rows).slice(0, ROWS);
+    VectorIndex index =
+        VectorIndexBuilder.build(
+            BuildParams.auto(), MetricType.IP, data.column(), BuildContext.singleThreaded(1));
+
+    TestVectors queries = TestVectors.of(rows).slice(ROWS, ROWS + QUERIES);
+    assertThat(TestVectors.recall(index, data, queries, 10, SearchParams.DEFAULT, null))
+        .isGreaterThan(0.97);
+  }
+
   @Test
   void twentyOffsetPagesRarelyRepeatHits() {
     int repeated = 0;
