@@ -53,17 +53,23 @@ final class RecallCheck {
 
   /// Adds the exact `k` best hits among further rows, and returns this check.
   RecallCheck add(RankedRows exact) {
-    int foundStart = 0;
+    return add(exact, /* firstQuery= */ 0);
+  }
+
+  /// Like [#add(RankedRows)] for the hits of consecutive queries.
+  RecallCheck add(RankedRows exact, int firstQuery) {
+    int foundStart = Arrays.stream(counts, 0, firstQuery).sum();
     int exactStart = 0;
-    for (int q = 0; q < counts.length; q++) {
+    for (int q = firstQuery; q < firstQuery + exact.counts().length; q++) {
+      int exactCount = exact.counts()[q - firstQuery];
       WorkScope.checkCancelled();
       Set<Long> found = new HashSet<>();
       for (int i = 0; i < counts[q]; i++) {
         found.add(keys[foundStart + i]);
       }
       int n = missed[q].length;
-      float[] distances = Arrays.copyOf(missed[q], n + exact.counts()[q]);
-      for (int i = exactStart; i < exactStart + exact.counts()[q]; i++) {
+      float[] distances = Arrays.copyOf(missed[q], n + exactCount);
+      for (int i = exactStart; i < exactStart + exactCount; i++) {
         if (!found.contains(keyOf(exact, i))) {
           distances[n++] = sign * exact.scores()[i];
         }
@@ -71,7 +77,7 @@ final class RecallCheck {
       Arrays.sort(distances, 0, n);
       missed[q] = Arrays.copyOf(distances, Math.min(n, k));
       foundStart += counts[q];
-      exactStart += exact.counts()[q];
+      exactStart += exactCount;
     }
     return this;
   }

@@ -15,7 +15,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Live queries that differ only in their vectors, and the steps that measure their recall. The
 /// first step repeats the search. Each further one searches a slice of the rows exactly, at the
-/// same timestamp. No step leaves anything behind on the shards.
+/// same timestamp. With clustered codes, it scans all codes for a few of the queries instead, which
+/// costs the same and reads few vectors from the disk. No step leaves anything behind on the
+/// shards.
 ///
 /// Not thread-safe. A step must complete before the next method is called.
 final class RecallSample {
@@ -25,7 +27,11 @@ final class RecallSample {
   /// Reading a row costs about as much as comparing it with this many queries.
   private static final int READ_COST_QUERIES = 8;
 
+  /// A code is scanned this many times faster than its vector. A step has at most as many queries.
+  private static final int CODE_SPEEDUP = 8;
+
   private final SearchPlan shape;
+  private final boolean scansCodes;
   private final ColumnBuilder vectors;
   private int queryCount;
   private @Nullable SearchPlan plan;
@@ -35,7 +41,8 @@ final class RecallSample {
   private int nextSlice;
 
   /// Creates a sample without queries for searches like `search`.
-  RecallSample(SearchPlan search) {
+  RecallSample(SearchPlan search, boolean scansCodes) {
+    this.scansCodes = scansCodes;
     this.vectors = new ColumnBuilder(search.queries().type(), search.queries().dim(), 1);
     // The request's own vectors may lie in a network buffer, which must not be retained.
     Column none = new ColumnBuilder(search.queries().type(), search.queries().dim(), 0).build();
@@ -80,21 +87,40 @@ final class RecallSample {
           .search(context, collection, search, List.of(), snapshot)
           .thenApply(this::start);
     }
-    SearchPlan slice = search.forExactSlice(nextSlice++, slices);
+    int index = nextSlice++;
+    int firstQuery = scansCodes ? index * queryCount / slices : 0;
+    SearchPlan slice =
+        scansCodes
+            ? search.forAllCodes().withQueries(queries(firstQuery, nextSlice * queryCount / slices))
+            : search.forExactSlice(index, slices);
     return executor
         .search(context, collection, slice, List.of(), new ReadRequest.Guarantee(readTs, readTs))
         .thenApply(exact -> {
-          started.add(exact.hits());
+          started.add(exact.hits(), firstQuery);
           return exact.stats().work();
         });
+  }
+
+  private Column queries(int from, int to) {
+    Column all = Objects.requireNonNull(plan).queries();
+    ColumnBuilder some = new ColumnBuilder(all.type(), all.dim(), to - from);
+    for (int query = from; query < to; query++) {
+      some.addFrom(all, query);
+    }
+    return some.build();
   }
 
   private WorkCounts start(ReducedHits found) {
     check = new RecallCheck(found, shape.window().depth());
     readTs = found.readTs();
-    long values =
-        found.stats().searchedRows() * shape.queries().dim() * (READ_COST_QUERIES + queryCount);
-    slices = Math.clamp(Math.ceilDiv(values, STEP_VALUES), 1, Integer.MAX_VALUE);
+    long values = found.stats().searchedRows() * shape.queries().dim();
+    if (scansCodes) {
+      int perStep = Math.clamp(CODE_SPEEDUP * STEP_VALUES / (values + 1), 1, CODE_SPEEDUP);
+      slices = Math.ceilDiv(queryCount, perStep);
+    } else {
+      long total = values * (READ_COST_QUERIES + queryCount);
+      slices = Math.clamp(Math.ceilDiv(total, STEP_VALUES), 1, Integer.MAX_VALUE);
+    }
     return found.stats().work();
   }
 

@@ -294,12 +294,11 @@ public final class RecallSampler {
     try (var _ = WorkScope.detached()) {
       if (queued == null) {
         double effort = Double.parseDouble(plan.options().params().getOrDefault(EFFORT, "1"));
+        boolean isClustered = RecallTarget.isClustered(index, plan.field());
         queued =
             new Queued(
-                new RecallSample(plan),
-                RecallTarget.isClustered(index, plan.field())
-                    ? OptionalDouble.of(effort)
-                    : OptionalDouble.empty());
+                new RecallSample(plan, isClustered),
+                isClustered ? OptionalDouble.of(effort) : OptionalDouble.empty());
       }
       for (; added < count; added++) {
         queued.sample.add(plan.queries(), added);

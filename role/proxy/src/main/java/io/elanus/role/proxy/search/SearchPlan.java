@@ -7,6 +7,7 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.MetricType;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.role.proxy.plan.FilterPlan;
 import io.elanus.role.proxy.validation.UnsupportedOptionValidator;
 import io.elanus.wire.service.ReadRequest;
@@ -126,6 +127,17 @@ record SearchPlan(
     params.remove("drop_ratio_search");
     params.put(ReadRequest.Search.Target.EXHAUSTIVE, "true");
     params.put(ReadRequest.Search.Target.SLICE, index + "/" + count);
+    return forReranking().withParams(params);
+  }
+
+  /// Like [#forExactSlice] for all rows, but scans the codes of an AUTOINDEX instead of the
+  /// vectors. That misses about one hit in 5,000 at worst.
+  SearchPlan forAllCodes() {
+    Map<String, String> params = new TreeMap<>(options.params);
+    params.remove("ef");
+    params.remove(ReadRequest.Search.Target.EFFORT);
+    params.put(PropertyKeys.SEARCH_RECALL, "1.0");
+    params.put(ReadRequest.Search.Target.SLICE, "0/1");
     return forReranking().withParams(params);
   }
 

@@ -35,9 +35,11 @@ import java.nio.ByteOrder;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.DoubleUnaryOperator;
 import java.util.function.IntConsumer;
@@ -64,6 +66,7 @@ class SearchEffortTest {
   private DoubleUnaryOperator gain = effort -> effort;
   private Duration step = Duration.ofMillis(10);
   private int steps;
+  private final Set<Map<String, String>> references = new HashSet<>();
 
   SearchEffortTest() {
     cluster.indexType = "AUTOINDEX";
@@ -84,6 +87,7 @@ class SearchEffortTest {
     Map<String, String> params = search.target().params();
     String slice = params.get(SLICE);
     if (slice != null) {
+      references.add(params);
       steps++;
       cluster.threads.clock().advance(step);
     }
@@ -242,12 +246,22 @@ class SearchEffortTest {
   void reachesTheTargetOfALargeCollectionWithinTenMinutes(int connections, long size) {
     rows = size;
     interval = Duration.ofMillis(100);
-    step = Duration.ofMillis(3); // An exact search of 1.7 million rows then takes 350 ms.
+    step = Duration.ofMillis(18); // The time to scan 1.7 million codes.
 
     run(10, i -> search(i % connections, HARD));
 
     // A recall of 0.91 has become at least 0.965, at no more than thrice the necessary effort.
     assertThat(search(0, HARD)).isBetween(HARD * 0.03 / 0.035, 3 * HARD);
+  }
+
+  @Test
+  void measuresClusteredCodesWithoutReadingAllVectors() {
+    rows = 1_700_000;
+
+    run(10, i -> search("a", HARD, "params", i % 2 == 0 ? "{}" : "{'ef':10}"));
+
+    assertThat(status().effort()).isGreaterThan(1);
+    assertThat(references).containsExactly(Map.of(SLICE, "0/1", SEARCH_RECALL, "1.0"));
   }
 
   @Test
