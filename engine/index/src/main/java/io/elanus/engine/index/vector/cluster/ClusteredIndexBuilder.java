@@ -110,8 +110,8 @@ final class ClusteredIndexBuilder {
   }
 
   /// Under IP the hits are long rows. One that is far from all centroids would join a list of short
-  /// rows, whose radius gives no sign of it. With its length as a further coordinate, it joins other
-  /// long rows instead.
+  /// rows, whose radius gives no sign of it. With its length as a further coordinate, it joins
+  /// other long rows instead.
   private KMeans.PointReader newReader(boolean addsLength) {
     RaBitQEncoder encoder = new RaBitQEncoder(space, rows);
     if (!addsLength) {
