@@ -27,7 +27,7 @@ from pymilvus import DataType
 from default_settings import cores_used
 from harness.bench.dataset import Dataset, exact_neighbors, normalize
 from harness.bench.server import running_server
-from harness.bench.stats import Latencies, hit_ids, recall
+from harness.bench.stats import Latencies, hit_ids
 from harness.cli import new_parser, report
 from harness.process import wait_for
 from harness.usage import cpu_seconds
@@ -131,6 +131,21 @@ def measure(pid, search, queries):
     return results, {"cpu_ms": 1000 * (cpu_seconds(pid) - before) / len(queries), **latencies.summary()}
 
 
+def recall_with_ties(base, queries, results, truth, metric):
+    """Counts a hit as true if it is as near as a true one, because passages with the same words have the same vector."""
+    def distances(query, ids):
+        rows = np.array(base[np.asarray(ids)], np.float64)
+        if metric == "L2":
+            return ((rows - query) ** 2).sum(axis=1)
+        return -(normalize(rows) if metric == "COSINE" else rows) @ query
+
+    found = 0
+    for query, hits, true in zip(queries, results, truth, strict=True):
+        last = distances(query, true).max()
+        found += (distances(query, hits) <= last + 1e-6 * abs(last)).sum()
+    return float(found / truth.size)
+
+
 def run(system, base, queries, args):
     warmup, measured = np.array_split(queries, 2)
     label, is_server = {"system": args.system, "rows": len(base)}, isinstance(system, Elanus)
@@ -151,7 +166,8 @@ def run(system, base, queries, args):
                 floor(query)
         for effort, search in searches:
             results, cost = measure(system.pid, search, measured)
-            report("search", **label, limit=limit, effort=effort, recall=recall(results, truth[limit]), **cost)
+            recall = recall_with_ties(base, measured, results, truth[limit], args.metric)
+            report("search", **label, limit=limit, effort=effort, recall=recall, **cost)
         if is_server:
             report("floor", **label, limit=limit, **measure(system.pid, floor, measured)[1])
 
