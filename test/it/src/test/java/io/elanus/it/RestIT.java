@@ -240,6 +240,21 @@ class RestIT {
   }
 
   @Test
+  void orderByReturnsTheMatchingRowOfRepeatedKey() throws Exception {
+    create("rest_repeated");
+    ok("entities/insert", rows("rest_repeated", 1, 2));
+    ok(
+        "entities/insert",
+        "{'collectionName':'rest_repeated','data':[{'id':2,'vector':[0,1],'tag':'newer'}]}");
+
+    String query =
+        "{'collectionName':'rest_repeated','filter':'tag like \\'t%\\'','limit':1,"
+            + "'outputFields':['tag'],'orderByFields':['id:desc'],'consistencyLevel':'Strong'}";
+    assertThat(ok("entities/query", query).toString()).contains("\"tag\":\"t2\"");
+    ok("collections/drop", requestFor("rest_repeated"));
+  }
+
+  @Test
   void addedStructFieldIsNullInExistingRows() throws Exception {
     create("rest_structs");
     ok("entities/insert", rows("rest_structs", 1));

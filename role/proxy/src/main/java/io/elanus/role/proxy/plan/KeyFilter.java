@@ -8,6 +8,11 @@ import io.elanus.engine.expr.tree.FilterFormatter;
 public final class KeyFilter {
   private KeyFilter() {}
 
+  /// Restricts `filter`, which may be empty. It goes last, as sampling and element filters require.
+  public static String and(String keyFilter, String filter) {
+    return filter.isEmpty() ? keyFilter : keyFilter + " and (" + filter + ")";
+  }
+
   /// Returns `field in [keys]`, with string keys quoted and escaped.
   public static String expression(FieldSchema field, PrimaryKeys keys) {
     StringBuilder out = new StringBuilder(field.name()).append(" in [");

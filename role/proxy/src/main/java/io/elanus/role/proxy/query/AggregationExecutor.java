@@ -8,8 +8,11 @@ import io.elanus.base.id.VChannel;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.common.ingest.NamedColumn;
+import io.elanus.engine.expr.tree.Expr;
+import io.elanus.engine.expr.tree.FilterFormatter;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
+import io.elanus.role.proxy.plan.FilterPlan;
 import io.elanus.role.proxy.plan.KeyFilter;
 import io.elanus.role.proxy.read.OrderBy;
 import io.elanus.role.proxy.read.Requery;
@@ -51,8 +54,17 @@ final class AggregationExecutor {
       CachedCollection collection,
       List<PartitionId> partitions,
       ReadRequest.Guarantee guarantee,
-      String filter,
-      QueryTask.Page page) {}
+      FilterPlan filter,
+      QueryTask.Page page) {
+    /// Selects the matching rows of `keys`, whose other rows may be newer. Does not sample again.
+    String filterOf(PrimaryKeys keys) {
+      String condition = filter.text();
+      if (filter.expr() instanceof Expr.RandomSample(Expr predicate, double _)) {
+        condition = predicate == null ? "" : FilterFormatter.of(predicate);
+      }
+      return KeyFilter.and(KeyFilter.expression(collection.primaryKey(), keys), condition);
+    }
+  }
 
   /// Merged rows and the shard responses that they came from.
   record RowResult(RankedRows rows, List<ReadResponse> responses)
@@ -112,7 +124,13 @@ final class AggregationExecutor {
     for (OrderBy orderBy : plan.order()) {
       add(fields, source.collection.schema().field(orderBy.name()));
     }
-    return read(context, source, source.filter, shard -> source.guarantee, fields, Long.MAX_VALUE)
+    return read(
+            context,
+            source,
+            source.filter.text(),
+            shard -> source.guarantee,
+            fields,
+            Long.MAX_VALUE)
         .thenCompose(all ->
             shardReader
                 .steps()
@@ -130,7 +148,7 @@ final class AggregationExecutor {
           return read(
                   context,
                   source,
-                  KeyFilter.expression(source.collection.primaryKey(), keys),
+                  source.filterOf(keys),
                   shard ->
                       new ReadRequest.Guarantee(
                           source.guarantee.guaranteeTs(), readTimestamps.get(shard)),
@@ -173,7 +191,13 @@ final class AggregationExecutor {
     List<FieldId> fields = new ArrayList<>();
     plan.groupBy().forEach(field -> add(fields, field));
     plan.aggregates().forEach(aggregate -> add(fields, aggregate.field()));
-    return read(context, source, source.filter, shard -> source.guarantee, fields, Long.MAX_VALUE)
+    return read(
+            context,
+            source,
+            source.filter.text(),
+            shard -> source.guarantee,
+            fields,
+            Long.MAX_VALUE)
         .thenCompose(all ->
             shardReader
                 .steps()

@@ -233,7 +233,7 @@ public final class QueryTask {
         AggregationPlan aggregation, ReadRequest.Guarantee guarantee) {
       var source =
           new AggregationExecutor.Source(
-              collection, plan.partitions(), guarantee, plan.filter().text(), plan.page());
+              collection, plan.partitions(), guarantee, plan.filter(), plan.page());
       if (aggregation.isGrouped()) {
         List<String> outputs = request.target().outputFields();
         return aggregations
