@@ -43,6 +43,9 @@ final class RequestHeapEstimator {
   /// Overhead of a message object and of its slot in a growing list, excluding its fields.
   private static final int MESSAGE_BYTES = 48;
 
+  /// The record and the empty collections that a message in a list is converted to.
+  private static final int CONVERTED_BYTES = 160;
+
   /// A growing list with its old array, or the list and the column that it is copied to.
   private static final int LIST_GROWTH = 3;
 
@@ -104,6 +107,9 @@ final class RequestHeapEstimator {
   private final byte[] request;
   private final RequestStrings strings = new RequestStrings();
 
+  /// Whether the request holds rows, which are converted to columns instead of records.
+  private final boolean hasRows;
+
   /// Whether `BulkMarshaller` leaves the float vectors in the request instead of parsing them.
   private boolean extractsFloats;
 
@@ -119,8 +125,9 @@ final class RequestHeapEstimator {
 
   private RequestHeapEstimator(byte[] request, Descriptor type) {
     this.request = request;
-    this.extractsFloats =
+    this.hasRows =
         type.equals(InsertRequest.getDescriptor()) || type.equals(UpsertRequest.getDescriptor());
+    this.extractsFloats = hasRows;
   }
 
   private static FieldDescriptor field(Descriptor message, String name) {
@@ -238,6 +245,7 @@ final class RequestHeapEstimator {
     int length = in.readRawVarint32();
     if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
       int outerLimit = in.pushLimit(length);
+      bytes += field.isRepeated() && !hasRows ? CONVERTED_BYTES : 0;
       long before = bytes;
       boolean isTemplateList = TEMPLATE_LISTS.contains(field);
       isInTemplateList |= isTemplateList;

@@ -15,6 +15,7 @@ import io.elanus.wire.proto.common.MilvusCluster;
 import io.elanus.wire.proto.common.PlaceholderGroup;
 import io.elanus.wire.proto.common.PlaceholderType;
 import io.elanus.wire.proto.common.PlaceholderValue;
+import io.elanus.wire.proto.milvus.CreateCollectionRequest;
 import io.elanus.wire.proto.milvus.QueryRequest;
 import io.elanus.wire.proto.milvus.SearchRequest;
 import io.elanus.wire.proto.milvus.SubSearchRequest;
@@ -22,6 +23,8 @@ import io.elanus.wire.proto.milvus.UpdateReplicateConfigurationRequest;
 import io.elanus.wire.proto.newer.MetricAggSpec;
 import io.elanus.wire.proto.newer.SearchAggregationSpec;
 import io.elanus.wire.proto.newer.SearchRequestPart;
+import io.elanus.wire.proto.schema.CollectionSchema;
+import io.elanus.wire.proto.schema.FunctionSchema;
 import io.elanus.wire.proto.schema.TemplateArrayValue;
 import io.elanus.wire.proto.schema.TemplateValue;
 import java.time.Duration;
@@ -259,6 +262,23 @@ class AllocationFuzzIT {
     search.addAllSubReqs(Collections.nCopies(600_000, SubSearchRequest.getDefaultInstance()));
 
     assertThat(succeeds(search.build())).isFalse();
+  }
+
+  @Test
+  void reservesTheConvertedFormOfFunctions() {
+    for (int count : new int[] {1 << 18, 1 << 20}) {
+      List<FunctionSchema> empty = Collections.nCopies(count, FunctionSchema.getDefaultInstance());
+      SearchRequest.Builder search = search("graphs", "HNSW", 8);
+      search.getFunctionScoreBuilder().addAllFunctions(empty);
+      CreateCollectionRequest.Builder create =
+          CreateCollectionRequest.newBuilder()
+              .setCollectionName("functions")
+              .setSchema(
+                  CollectionSchema.newBuilder().addAllFunctions(empty).build().toByteString());
+
+      assertThat(succeeds(search.build())).isFalse();
+      assertThat(succeeds(create.build())).isFalse();
+    }
   }
 
   @Test
