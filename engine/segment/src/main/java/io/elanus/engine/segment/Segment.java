@@ -12,6 +12,7 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.engine.expr.eval.GroupKey;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.sparse.TermStatistics;
+import io.elanus.engine.segment.format.HashedKeys;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -95,7 +96,12 @@ public interface Segment {
 
   /// Deletes every row of primary key `i` that was inserted strictly before the delete timestamp
   /// `ticks[i]`. Idempotent.
-  void applyDeletes(PrimaryKeys keys, long[] ticks);
+  default void applyDeletes(PrimaryKeys keys, long[] ticks) {
+    applyDeletes(new HashedKeys(keys), ticks);
+  }
+
+  /// Applies deletes that several segments receive, whose keys are hashed only once.
+  void applyDeletes(HashedKeys keys, long[] ticks);
 
   /// Provides random access to the values of one field.
   interface FieldReader {

@@ -13,6 +13,7 @@ import io.elanus.engine.expr.tree.Expr;
 import io.elanus.engine.expr.tree.ExprAnalysis;
 import io.elanus.engine.expr.tree.PrimaryKeyLookup;
 import io.elanus.engine.index.vector.RowSet;
+import io.elanus.engine.segment.format.HashedKeys;
 import io.elanus.engine.segment.format.ZonePredicate;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -33,7 +34,7 @@ public final class SegmentFilter {
 
   private final CompiledFilter predicate;
   private final List<FieldSchema> fields;
-  private final @Nullable PrimaryKeyLookup lookup;
+  private final @Nullable HashedKeys lookup;
   private final @Nullable CompiledFilter residual;
   private final List<FieldSchema> residualFields;
   private final List<ZonePredicate> zonePredicates;
@@ -43,8 +44,9 @@ public final class SegmentFilter {
     Expr expr = FilterRewriter.rewrite(parsed);
     this.predicate = FilterCompiler.compile(expr);
     this.fields = fieldsOf(expr, schema);
-    this.lookup = ExprAnalysis.primaryKeyLookup(expr);
-    Expr rest = lookup == null ? null : lookup.residual();
+    PrimaryKeyLookup byKey = ExprAnalysis.primaryKeyLookup(expr);
+    this.lookup = byKey == null ? null : new HashedKeys(byKey.keys());
+    Expr rest = byKey == null ? null : byKey.residual();
     this.residual = rest == null ? null : FilterCompiler.compile(rest);
     this.residualFields = rest == null ? List.of() : fieldsOf(rest, schema);
     this.zonePredicates = ZonePredicate.of(expr);
@@ -107,7 +109,7 @@ public final class SegmentFilter {
   }
 
   /// Returns the primary keys to which the filter is restricted, or null if it is not.
-  public @Nullable PrimaryKeyLookup lookup() {
+  public @Nullable HashedKeys lookup() {
     return lookup;
   }
 

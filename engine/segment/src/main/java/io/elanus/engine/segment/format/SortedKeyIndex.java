@@ -10,8 +10,8 @@ import io.elanus.base.memory.IntArray;
 import io.elanus.base.memory.Workspace;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.SegmentAllocator;
+import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.function.IntToLongFunction;
 import java.util.stream.IntStream;
 
@@ -58,6 +58,14 @@ public abstract sealed class SortedKeyIndex {
 
   /// Returns whether `position` is in bounds and holds the key at `index` of `keys`.
   public abstract boolean matchesAt(int position, PrimaryKeys keys, int index);
+
+  /// Returns true if the key at `index` of `keys` is known to be absent without a search.
+  public boolean isOutOfRange(PrimaryKeys keys, int index) {
+    return false;
+  }
+
+  /// Returns the [hash][HashedKeys#hashes] of the `i`-th key in the order in which they are stored.
+  public abstract long hashAt(int i);
 
   /// Returns whether two positions hold the same key.
   public abstract boolean isSameKey(int a, int b);
@@ -114,6 +122,17 @@ public abstract sealed class SortedKeyIndex {
       return new Longs(sorted, reordered, size);
     }
 
+    @Override
+    public boolean isOutOfRange(PrimaryKeys keys, int index) {
+      long key = ((PrimaryKeys.Longs) keys).values()[index];
+      return key < smallest || key > largest;
+    }
+
+    @Override
+    public long hashAt(int i) {
+      return HashedKeys.hash(sorted.get(LONG, 8L * i));
+    }
+
     /// Advances a group of binary searches in lockstep, so that their cache misses overlap.
     @Override
     public int[] positionsOf(PrimaryKeys keys) {
@@ -121,10 +140,6 @@ public abstract sealed class SortedKeyIndex {
       int[] positions = new int[values.length];
       for (int from = 0; from < values.length; from += GROUP_KEYS) {
         int to = Math.min(values.length, from + GROUP_KEYS);
-        if (Arrays.stream(values, from, to).allMatch(key -> key < smallest || key > largest)) {
-          Arrays.fill(positions, from, to, -1);
-          continue;
-        }
         for (int length = size; length > 1; length -= length / 2) {
           int half = length / 2;
           for (int i = from; i < to; i++) {
@@ -145,12 +160,6 @@ public abstract sealed class SortedKeyIndex {
     @Override
     public int lowerBound(PrimaryKeys keys, int index) {
       long key = ((PrimaryKeys.Longs) keys).values()[index];
-      if (key > largest) {
-        return size; // Fast path: deletes of recent keys are applied to many older segments.
-      }
-      if (key <= smallest) {
-        return 0;
-      }
       int low = 0;
       int high = size;
       while (low < high) {
@@ -224,6 +233,12 @@ public abstract sealed class SortedKeyIndex {
               fromB,
               fromB + column.lengthBytesAt(rowB))
           < 0;
+    }
+
+    @Override
+    public long hashAt(int i) {
+      MemorySegment key = column.data().asSlice(column.offsetAt(i), column.lengthBytesAt(i));
+      return HashedKeys.hash(key.toArray(ValueLayout.JAVA_BYTE));
     }
 
     private static MemorySegment bytesOf(PrimaryKeys keys, int index) {

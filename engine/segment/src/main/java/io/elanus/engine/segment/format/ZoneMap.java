@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable.
 public final class ZoneMap {
-  private static final int MAX_BOUND_BYTES = 64;
+  static final int MAX_BOUND_BYTES = 64;
 
   private final MemorySegment bytes;
 

@@ -95,6 +95,8 @@ public sealed interface ZonePredicate {
           addBetween(e.field(), e.values(), e.values(), predicates);
           addLongSet(e, predicates);
         }
+        case Expr.Like e when hasZoneMap(e.field()) && e.pattern().prefix().length > 0 ->
+            addPrefix(e.field().id(), e.pattern().prefix(), predicates);
         default -> {}
       }
     }
@@ -118,6 +120,13 @@ public sealed interface ZonePredicate {
               utf8Values(highs).max(order).orElse(null)));
     }
     to.add(predicate);
+  }
+
+  private static void addPrefix(FieldId field, byte[] prefix, List<ZonePredicate> to) {
+    byte[] high = Arrays.copyOf(prefix, ZoneMap.MAX_BOUND_BYTES);
+    Arrays.fill(high, Math.min(prefix.length, high.length), high.length, (byte) 0xff);
+    to.add(new StringRange(field, prefix, high));
+    to.add(new LongRange(field, ZoneMap.prefixKey(prefix), ZoneMap.prefixKey(high)));
   }
 
   private static void addLongSet(Expr.In in, List<ZonePredicate> to) {

@@ -16,7 +16,6 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.expr.eval.GroupKey;
-import io.elanus.engine.expr.tree.PrimaryKeyLookup;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.sparse.TermStatistics;
@@ -29,6 +28,7 @@ import io.elanus.engine.segment.SearchSpec;
 import io.elanus.engine.segment.Segment;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.engine.segment.Selection;
+import io.elanus.engine.segment.format.HashedKeys;
 import io.elanus.engine.segment.memory.DeletedRows;
 import io.elanus.engine.segment.memory.FunctionBackfill;
 import io.elanus.engine.segment.memory.GrowingColumn;
@@ -212,7 +212,8 @@ public final class GrowingSegment implements Segment {
 
   /// Applies deletes. Only the writer may call this.
   @Override
-  public void applyDeletes(PrimaryKeys deleted, long[] ticks) {
+  public void applyDeletes(HashedKeys hashed, long[] ticks) {
+    PrimaryKeys deleted = hashed.keys();
     // Another consumer of the rows may move them meanwhile.
     try (var _ = content.store().pin()) {
       markDeleted(deleted, ticks);
@@ -285,8 +286,7 @@ public final class GrowingSegment implements Segment {
 
   /// Evaluates a primary key filter through the key index, over the rows `[first, bound)`.
   private Selection selectKeys(long readTs, int first, int bound, SegmentFilter filter) {
-    PrimaryKeyLookup lookup = Objects.requireNonNull(filter.lookup());
-    PrimaryKeys requested = lookup.keys();
+    PrimaryKeys requested = Objects.requireNonNull(filter.lookup()).keys();
     int[] found = new int[requested.size()];
     int n = 0;
     for (int i = 0; i < requested.size(); i++) {

@@ -17,7 +17,6 @@ import io.elanus.base.schema.MetricType;
 import io.elanus.engine.expr.eval.GroupKey;
 import io.elanus.engine.expr.index.ScalarIndex;
 import io.elanus.engine.expr.plan.IndexPlan;
-import io.elanus.engine.expr.tree.PrimaryKeyLookup;
 import io.elanus.engine.index.vector.BuildParams;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.SearchParams;
@@ -38,6 +37,7 @@ import io.elanus.engine.segment.Segment;
 import io.elanus.engine.segment.Segment.FieldReader;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.engine.segment.Selection;
+import io.elanus.engine.segment.format.HashedKeys;
 import io.elanus.engine.segment.format.MappedFile;
 import io.elanus.engine.segment.format.SegmentManifest;
 import io.elanus.engine.segment.format.SegmentMemory;
@@ -76,6 +76,7 @@ public final class SealedSegment implements Segment {
   private final ReadEpochs indexReads;
   private final OnDemandIndexes onDemand;
   private final DeletedRows deletes;
+  private final KeyBloomFilter keyFilter;
   private final SegmentRefCount refCount;
   private final GroupOrdinals.Cache groups;
   private volatile @Nullable InterimIndexes interimIndexes;
@@ -103,6 +104,7 @@ public final class SealedSegment implements Segment {
     this.onDemand = new OnDemandIndexes(columns.allocator(), indexReads, memory.cancellation());
     this.groups = new GroupOrdinals.Cache(columns.allocator());
     this.deletes = new DeletedRows(columns.allocator());
+    this.keyFilter = new KeyBloomFilter(columns.allocator(), memory);
     this.refCount = new SegmentRefCount(columns::close);
   }
 
@@ -407,12 +409,15 @@ public final class SealedSegment implements Segment {
   }
 
   @Override
-  public void applyDeletes(PrimaryKeys keys, long[] ticks) {
+  public void applyDeletes(HashedKeys keys, long[] ticks) {
     try {
       // Unlike a wrong read, a wrong delete would outlast the repair of the file.
       verifyIfModified();
       if (!detectDamage()) {
-        versions().delete(keys, ticks);
+        KeyVersions versions = versions();
+        int[] candidates = keyFilter.candidates(versions.index(), keys);
+        versions.delete(
+            keys.keys().take(candidates), Arrays.stream(candidates).mapToLong(i -> ticks[i]).toArray());
       }
     } catch (InternalError | IndexOutOfBoundsException e) {
       onUnreadable();
@@ -461,7 +466,7 @@ public final class SealedSegment implements Segment {
     }
     try {
       return damage != null
-          || filters.mayMatch(filter)
+          || (filters.mayMatch(filter) && mayHaveKeys(filter))
           || detectDamage(); // Its zone maps may be damaged too.
     } catch (DbException e) {
       if (e.code() != ErrorCode.DATA_INTEGRITY) {
@@ -472,6 +477,10 @@ public final class SealedSegment implements Segment {
       onUnreadable();
       return true;
     }
+  }
+
+  private boolean mayHaveKeys(@Nullable SegmentFilter filter) {
+    return filter == null || filter.lookup() == null || !keyFilter.excludesAll(filter.lookup());
   }
 
   @Override
@@ -524,10 +533,10 @@ public final class SealedSegment implements Segment {
   }
 
   /// Evaluates a primary key filter through the key index instead of a scan.
-  private Selection selectKeys(ReadPoint point, SegmentFilter filter, PrimaryKeyLookup lookup) {
+  private Selection selectKeys(ReadPoint point, SegmentFilter filter, HashedKeys lookup) {
     KeyVersions versions = versions();
     IntStream.Builder visible = IntStream.builder();
-    for (int i = 0; i < lookup.keys().size(); i++) {
+    for (int i : keyFilter.candidates(versions.index(), lookup)) {
       versions.forEachVisible(lookup.keys(), i, point, visible);
     }
     int[] found = visible.build().toArray();

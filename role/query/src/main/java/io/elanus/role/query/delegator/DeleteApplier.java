@@ -4,6 +4,7 @@ import io.elanus.base.error.Invariant;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.time.Timers;
+import io.elanus.engine.segment.format.HashedKeys;
 import io.elanus.role.query.delegator.DeleteBuffer.Chunk;
 import io.elanus.role.query.delegator.DeleteBuffer.Entry;
 import io.elanus.wire.service.Done;
@@ -116,12 +117,13 @@ final class DeleteApplier {
   private void apply(List<Entry> deletes, List<ShardSegment> segments) {
     for (Entry delete : deletes) {
       long[] ticks = delete.ticks();
+      HashedKeys keys = new HashedKeys(delete.keys());
       for (ShardSegment segment : segments) {
         if (closed) {
           return;
         }
         if (delete.appliesTo(segment.partition())) {
-          segment.segment().applyDeletes(delete.keys(), ticks);
+          segment.segment().applyDeletes(keys, ticks);
         }
       }
     }

@@ -19,6 +19,7 @@ import io.elanus.engine.index.vector.sparse.TermStatistics;
 import io.elanus.engine.segment.ReadPoint;
 import io.elanus.engine.segment.SearchSpec;
 import io.elanus.engine.segment.SegmentFilter;
+import io.elanus.engine.segment.format.HashedKeys;
 import io.elanus.engine.segment.search.HitWindowCache;
 import io.elanus.role.query.QueryMetrics;
 import io.elanus.role.query.reduce.MergedHits;
@@ -131,6 +132,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
   @Override
   public CompletableFuture<Done> applyDeletes(CallContext context, ApplyDeletes request) {
     try {
+      HashedKeys keys = new HashedKeys(request.keys());
       for (SegmentId id : request.segments()) {
         LoadedSegment segment = acquire(id);
         if (segment == null) {
@@ -138,7 +140,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
         }
         try {
           if (Message.Delete.appliesTo(request.partition(), segment.partition())) {
-            segment.segment().applyDeletes(request.keys(), request.ticks());
+            segment.segment().applyDeletes(keys, request.ticks());
           }
         } finally {
           segment.segment().release();
