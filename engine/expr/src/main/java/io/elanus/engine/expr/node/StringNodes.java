@@ -5,6 +5,7 @@ import io.elanus.engine.expr.plan.AccessPath;
 import io.elanus.engine.expr.plan.IndexPlanner;
 import io.elanus.engine.expr.source.ChunkCursor;
 import io.elanus.engine.expr.source.VariableWidthReader;
+import io.elanus.engine.expr.tree.LikePattern;
 import io.elanus.engine.expr.tree.TextPattern;
 import java.util.Arrays;
 import java.util.List;
@@ -145,11 +146,54 @@ public final class StringNodes {
 
   /// Matches values against a LIKE pattern or a regular expression.
   public static final class Matches extends VariableWidthNode {
+    private static final int MAX_LITERAL_BYTES = 32;
+
     private final TextPattern pattern;
+
+    /// A substring of all matches, or empty if rows are to be matched one by one.
+    private final byte[] literal;
+
+    /// Whether all values that contain `literal` match.
+    private final boolean isLiteralSufficient;
 
     public Matches(int slot, TextPattern pattern) {
       super(slot);
       this.pattern = pattern;
+      // A prefix rejects most rows sooner than a search could.
+      LikePattern like = pattern instanceof LikePattern p && p.prefix().length == 0 ? p : null;
+      this.literal = like == null ? new byte[0] : like.searchedLiteral(MAX_LITERAL_BYTES);
+      this.isLiteralSufficient =
+          like != null && like.isSubstring() && literal.length < MAX_LITERAL_BYTES;
+    }
+
+    @Override
+    public void fill(ChunkCursor chunk, long[] mask, long[] out) {
+      if (literal.length == 0) {
+        super.fill(chunk, mask, out);
+        return;
+      }
+      VariableWidthReader reader = chunk.reader(slot);
+      for (int w = 0; w < chunk.words(); w++) {
+        chunk.checkCancelled();
+        out[w] = containingLiteral(reader, w << 6, mask[w]);
+      }
+      if (!isLiteralSufficient) {
+        super.fill(chunk, out, out); // Reads each word before it writes it.
+      }
+    }
+
+    /// Returns those of `rows`, a bit for each row from `firstRow` on, that contain the literal.
+    private long containingLiteral(VariableWidthReader reader, int firstRow, long rows) {
+      long found = 0;
+      // Adding the lowest bit clears the first run of consecutive rows.
+      for (long rest = rows; rest != 0; rest &= rest + Long.lowestOneBit(rest)) {
+        int row = firstRow + Long.numberOfTrailingZeros(rest);
+        int end = firstRow + Long.numberOfTrailingZeros(rest + Long.lowestOneBit(rest));
+        for (; (row = reader.findRow(literal, row, end)) < end; row++) {
+          found |= 1L << row;
+        }
+      }
+      return found;
     }
 
     @Override

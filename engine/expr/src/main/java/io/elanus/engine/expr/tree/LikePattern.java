@@ -132,6 +132,22 @@ public final class LikePattern implements TextPattern {
     return literals;
   }
 
+  /// Returns whether the pattern has the form `%literal%`.
+  public boolean isSubstring() {
+    return openStart && openEnd && pieces.length == 1 && literal(pieces[0], 0).length == minBytes;
+  }
+
+  /// Returns up to `maxBytes` of the longest literal that begins a part after a `%` and before
+  /// another, for which [#matches] has to search. Empty if there is none.
+  public byte[] searchedLiteral(int maxBytes) {
+    byte[] longest = {};
+    for (int i = openStart ? 0 : 1; i < pieces.length - (openEnd ? 0 : 1); i++) {
+      byte[] literal = literal(pieces[i], 0);
+      longest = literal.length > longest.length ? literal : longest;
+    }
+    return Arrays.copyOf(longest, Math.min(maxBytes, longest.length));
+  }
+
   /// Returns the bytes of `piece` from `from` up to the next `_`.
   private static byte[] literal(int[] piece, int from) {
     int to = from;

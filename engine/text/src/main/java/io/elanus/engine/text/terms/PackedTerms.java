@@ -23,6 +23,10 @@ public record PackedTerms(MemorySegment terms, MemorySegment starts, PagedMemory
   /// analyzed again. Increment it whenever an analyzer's output changes.
   public static final int VERSION = 1;
 
+  /// Hashes are evenly distributed, so an interpolation search misses the CPU's caches less often
+  /// than a binary search, which takes over after this many probes.
+  private static final int INTERPOLATED_PROBES = 8;
+
   /// Returns the number of terms.
   public int count() {
     return (int) (terms.byteSize() / Long.BYTES);
@@ -43,8 +47,9 @@ public record PackedTerms(MemorySegment terms, MemorySegment starts, PagedMemory
   PositionPostings.@Nullable Reader find(long term) {
     int low = 0;
     int high = count() - 1;
-    while (low <= high) {
-      int middle = (low + high) >>> 1;
+    long guess = count() / 2 + Math.multiplyHigh(term, count());
+    for (int probes = 0; low <= high; probes++) {
+      int middle = probes < INTERPOLATED_PROBES ? Math.clamp(guess, low, high) : (low + high) >>> 1;
       long found = terms.getAtIndex(LONG, middle);
       if (found == term) {
         return read(middle);
@@ -53,6 +58,7 @@ public record PackedTerms(MemorySegment terms, MemorySegment starts, PagedMemory
       } else {
         high = middle - 1;
       }
+      guess = middle + Math.multiplyHigh((term >> 1) - (found >> 1), 2L * count());
     }
     return null;
   }

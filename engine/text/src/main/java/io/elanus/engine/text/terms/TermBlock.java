@@ -31,6 +31,15 @@ final class TermBlock {
   /// The heap size of a [PhrasePositions] with its reader, before it grows.
   private static final int PHRASE_TERM_BYTES = 128;
 
+  /// Advancing all terms to a row of the rarest costs as much as reading this many into masks.
+  private static final int DENSE_RATIO = 32;
+
+  /// Fewer postings do not repay the allocation of masks.
+  private static final int MIN_MASKED_BYTES = 48;
+
+  /// Bounds the copy of the postings. Larger ones come from values that are too long for masks.
+  private static final int MAX_MASKED_BYTES = 64 << 10;
+
   private final SegmentAllocator allocator;
 
   /// The flushed buffers. Each has all postings of its rows, so it can be matched on its own. One
@@ -175,64 +184,98 @@ final class TermBlock {
     }
     WorkScope.reserve((long) PHRASE_TERM_BYTES * n);
     PhrasePositions[] phraseTerms = new PhrasePositions[n];
+    int minBytes = Integer.MAX_VALUE;
+    long bytes = 0;
     for (int i = 0; i < n; i++) {
       PositionPostings.Reader postings = dictionary.find(query.terms()[i]);
       if (postings == null) {
         return;
       }
+      minBytes = Math.min(minBytes, postings.remainingBytes());
+      bytes += postings.remainingBytes();
       phraseTerms[i] = new PhrasePositions(postings, query.offsets()[i]);
+    }
+    boolean isDense = minBytes > bytes / DENSE_RATIO + MIN_MASKED_BYTES && bytes <= MAX_MASKED_BYTES;
+    if (query.slop() == 0 && isDense) {
+      WorkScope.reserve(Math.min(n - 1L, 2) * Long.BYTES * ROWS + bytes);
+      if (matchByMasks(dictionary, query, out)) {
+        return;
+      }
     }
     Cancellation cancellation = WorkScope.cancellation();
     int row = 0;
-    while (row < ROWS) {
-      int target = row;
-      for (PhrasePositions positions : phraseTerms) {
-        cancellation.check();
-        row = Math.max(row, positions.advance(target));
+    int agreeing = 0;
+    for (int i = 0; ; i = i + 1 == n ? 0 : i + 1) {
+      cancellation.check();
+      int next = phraseTerms[i].advance(row);
+      if (next == ROWS) {
+        return;
       }
-      if (row == target) {
-        if (row < ROWS && isWithinSlop(phraseTerms, query.slop())) {
+      agreeing = next == row ? agreeing + 1 : 1;
+      row = next;
+      if (agreeing == n) {
+        if (isWithinSlop(phraseTerms, query.slop(), cancellation)) {
           out[row >> 6] |= 1L << row;
         }
         row++;
+        agreeing = 0;
       }
     }
+  }
+
+  /// Matches an exact phrase term by term, with a bit mask per row of the positions at which it can
+  /// still end. Returns false, with only some of the matches set, if a position exceeds 63.
+  private static boolean matchByMasks(
+      TermDictionary dictionary, TermQuery.Phrase query, long[] out) {
+    int lastOffset = Arrays.stream(query.offsets()).max().orElseThrow();
+    long[] ends = null;
+    for (int i = 0; i < query.terms().length; i++) {
+      WorkScope.checkCancelled();
+      boolean isLast = i == query.terms().length - 1;
+      long[] next = isLast ? out : new long[ROWS];
+      PositionPostings.Reader postings = Objects.requireNonNull(dictionary.find(query.terms()[i]));
+      if (!postings.readMasks(lastOffset - query.offsets()[i], ends, next, isLast)) {
+        return false;
+      }
+      ends = next;
+    }
+    return true;
   }
 
   /// Returns whether one phrase start per term can be chosen so that all are within `slop`.
   /// Repeatedly advances the term with the smallest start.
-  private static boolean isWithinSlop(PhrasePositions[] phraseTerms, long slop) {
-    Cancellation cancellation = WorkScope.cancellation();
-    int[] cursors = new int[phraseTerms.length];
+  private static boolean isWithinSlop(
+      PhrasePositions[] phraseTerms, long slop, Cancellation cancellation) {
+    int max = Integer.MIN_VALUE;
+    for (PhrasePositions positions : phraseTerms) {
+      positions.readStarts();
+      max = Math.max(max, positions.start());
+    }
     while (true) {
       cancellation.check();
-      int first = 0;
-      int max = Integer.MIN_VALUE;
-      for (int i = 0; i < phraseTerms.length; i++) {
-        max = Math.max(max, phraseTerms[i].starts[cursors[i]]);
-        first =
-            phraseTerms[i].starts[cursors[i]] < phraseTerms[first].starts[cursors[first]]
-                ? i
-                : first;
+      PhrasePositions first = phraseTerms[0];
+      for (PhrasePositions positions : phraseTerms) {
+        first = positions.start() < first.start() ? positions : first;
       }
-      if ((long) max - phraseTerms[first].starts[cursors[first]] <= slop) {
+      if ((long) max - first.start() <= slop) {
         return true;
       }
-      if (++cursors[first] == phraseTerms[first].count) {
+      if (++first.cursor == first.count) {
         return false;
       }
+      max = Math.max(max, first.start());
     }
   }
 
-  /// Iterates over the rows of one phrase term. For the current row, `starts` holds the term's
+  /// Iterates over the rows of one phrase term. After [#readStarts], `starts` holds the term's
   /// positions minus its offset in the phrase, in ascending order.
   private static final class PhrasePositions {
     private final PositionPostings.Reader postings;
     private final int offset;
     private boolean hasNext;
-    private int row = -1;
     private int[] starts = new int[4];
     private int count;
+    private int cursor;
 
     PhrasePositions(PositionPostings.Reader postings, int offset) {
       this.postings = postings;
@@ -242,25 +285,34 @@ final class TermBlock {
 
     /// Advances to the first row at or after `target` and returns it, or [#ROWS] if there is none.
     int advance(int target) {
-      while (row < target) {
-        if (!hasNext) {
-          row = ROWS;
-          return row;
+      hasNext = hasNext && (postings.row() >= target || postings.advance(target));
+      return hasNext ? postings.row() : ROWS;
+    }
+
+    /// Reads the starts of the current row, which leaves that row.
+    void readStarts() {
+      int row = postings.row();
+      boolean isSorted = true;
+      cursor = 0;
+      count = 0;
+      do {
+        if (count == starts.length) {
+          // A phrase can repeat a term that a row has thousands of times.
+          WorkScope.reserve((long) POSITION_BYTES * count);
+          starts = Arrays.copyOf(starts, 2 * count);
         }
-        row = postings.row();
-        count = 0;
-        while (hasNext && postings.row() == row) {
-          if (count == starts.length) {
-            // A phrase can repeat a term that a row has thousands of times.
-            WorkScope.reserve((long) POSITION_BYTES * count);
-            starts = Arrays.copyOf(starts, 2 * count);
-          }
-          starts[count++] = postings.position() - offset;
-          hasNext = postings.next();
-        }
+        starts[count] = postings.position() - offset;
+        isSorted &= count == 0 || starts[count - 1] <= starts[count];
+        count++;
+        hasNext = postings.next();
+      } while (hasNext && postings.row() == row);
+      if (!isSorted) {
         Arrays.sort(starts, 0, count);
       }
-      return row;
+    }
+
+    int start() {
+      return starts[cursor];
     }
   }
 }
