@@ -17,6 +17,7 @@ public final class RecordedSpan implements Span {
   private final String name;
   private final Clock clock;
   private final Span delegate;
+  private final FilterProfile filterProfile;
   private final long startNanos;
   private final Map<String, Object> attributes = new TreeMap<>();
   private final List<RecordedSpan> children = new ArrayList<>();
@@ -24,7 +25,8 @@ public final class RecordedSpan implements Span {
   private long endNanos;
   private boolean ended;
 
-  private RecordedSpan(String name, Clock clock, Span delegate) {
+  private RecordedSpan(String name, Clock clock, Span delegate, FilterProfile filterProfile) {
+    this.filterProfile = filterProfile;
     this.name = name;
     this.clock = clock;
     this.delegate = delegate;
@@ -33,7 +35,7 @@ public final class RecordedSpan implements Span {
 
   /// Starts recording in a new child of `parent`.
   public static RecordedSpan begin(String name, Clock clock, Span parent) {
-    return new RecordedSpan(name, clock, parent.child(name));
+    return new RecordedSpan(name, clock, parent.child(name), new FilterProfile());
   }
 
   /// An immutable snapshot of a span, which the response to `explain` calls a *step*.
@@ -70,7 +72,7 @@ public final class RecordedSpan implements Span {
 
   @Override
   public synchronized Span child(String childName) {
-    RecordedSpan child = new RecordedSpan(childName, clock, delegate.child(childName));
+    RecordedSpan child = new RecordedSpan(childName, clock, delegate.child(childName), filterProfile);
     children.add(child);
     return child;
   }
@@ -99,6 +101,11 @@ public final class RecordedSpan implements Span {
     failure = ErrorText.abbreviate(cause.getMessage());
     delegate.failed(cause);
     return this;
+  }
+
+  @Override
+  public FilterProfile filterProfile() {
+    return filterProfile;
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.elanus.base.trace;
 
 import io.elanus.base.loop.Futures;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /// A timed operation within a trace, as in OpenTelemetry. The code that starts a span must end it.
 ///
@@ -55,6 +56,11 @@ public interface Span {
 
   /// Adds to a numeric attribute. Only a [RecordedSpan] keeps such sums.
   default void add(String key, long value) {}
+
+  /// Returns the profile that all spans of an explained request share, or null for other requests.
+  default @Nullable FilterProfile filterProfile() {
+    return null;
+  }
 
   /// Marks this span as failed without ending it, and returns it.
   Span failed(Throwable cause);

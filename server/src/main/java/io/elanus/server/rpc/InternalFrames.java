@@ -7,6 +7,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.ErrorType;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
+import io.elanus.base.trace.FilterProfile;
 import io.elanus.base.trace.Span;
 import io.elanus.base.trace.Tracer;
 import io.elanus.wire.access.Caller;
@@ -14,12 +15,15 @@ import io.elanus.wire.access.Operation;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
+import io.grpc.Metadata;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,6 +44,9 @@ import org.slf4j.LoggerFactory;
 ///          varint  number of name bindings (only DDL requests have any), each:
 ///            string database, u8 has collection, [string collection], i64 id
 /// success: u8 0, body
+/// explained success: u8 2, varint number of entries, each:
+///            string condition, string method, i64 rows, i64 bytes
+///          body
 /// failure: u8 1, varint error code, u8 flags (1 input error, 2 retriable), string message
 /// ```
 final class InternalFrames {
@@ -50,10 +57,15 @@ final class InternalFrames {
   private static final int CHECKSUM_END = 1 + Integer.BYTES;
   private static final int SUCCESS = 0;
   private static final int FAILURE = 1;
+  private static final int EXPLAINED = 2;
   private static final int FLAG_INPUT_ERROR = 1;
   private static final int FLAG_RETRIABLE = 2;
   private static final int FLAG_OBJECT_KEY = 4;
   private static final long NO_DEADLINE = -1;
+
+  /// The gRPC header that asks for an explained success. Older nodes ignore it.
+  static final Metadata.Key<String> EXPLAIN =
+      Metadata.Key.of("elanus-explain", Metadata.ASCII_STRING_MARSHALLER);
 
   private InternalFrames() {}
 
@@ -136,6 +148,16 @@ final class InternalFrames {
     return InternalBody.encode(new ByteWriter(1).u8(SUCCESS), body, type);
   }
 
+  static ByteBuffer writeResponse(Object body, Class<?> type, @Nullable FilterProfile profile) {
+    if (profile == null) {
+      return writeResponse(body, type);
+    }
+    List<FilterProfile.Entry> entries = profile.entries();
+    ByteWriter out = new ByteWriter(256).u8(EXPLAINED).varint(entries.size());
+    entries.forEach(e -> out.string(e.condition()).string(e.method()).i64(e.rows()).i64(e.bytes()));
+    return InternalBody.encode(out, body, type);
+  }
+
   static ByteBuffer writeFailure(Throwable fault) {
     DbException error = WireStatus.classify(fault);
     if (error.isBug()) {
@@ -158,8 +180,20 @@ final class InternalFrames {
 
   /// Returns the body of a success frame, or throws the error of a failure frame.
   static InternalBody readResponse(ByteBuffer frame) {
+    return readResponse(frame, /* profile= */ null);
+  }
+
+  /// Also adds the conditions of an explained success to `profile`, if the request had one.
+  static InternalBody readResponse(ByteBuffer frame, @Nullable FilterProfile profile) {
     ByteReader in = reader(frame);
-    if (in.u8() == SUCCESS) {
+    int status = in.u8();
+    if (status == EXPLAINED && profile != null) {
+      for (int remaining = in.count(); remaining > 0; remaining--) {
+        profile.add(in.string(), in.string(), in.i64(), in.i64());
+      }
+      return new InternalBody(in);
+    }
+    if (status == SUCCESS) {
       return new InternalBody(in);
     }
     ErrorCode code = errorCodeOf(in.count());

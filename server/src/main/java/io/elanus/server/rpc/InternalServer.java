@@ -9,6 +9,9 @@ import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
+import io.elanus.base.trace.FilterProfile;
+import io.elanus.base.trace.RecordedSpan;
+import io.elanus.base.trace.Span;
 import io.elanus.base.trace.Tracer;
 import io.elanus.server.transport.EventLoops;
 import io.elanus.wire.service.CallContext;
@@ -69,9 +72,10 @@ public final class InternalServer {
 
   private <Q, R> ServerCallHandler<ByteBuffer, ByteBuffer> handler(
       Endpoint<Q, R> endpoint, Object service) {
-    return (call, _) -> {
+    return (call, headers) -> {
       call.request(1);
-      return new CallListener<>(endpoint, service, call);
+      boolean isExplained = endpoint.isRead() && headers.containsKey(InternalFrames.EXPLAIN);
+      return new CallListener<>(endpoint, service, call, isExplained);
     };
   }
 
@@ -80,6 +84,7 @@ public final class InternalServer {
     private final Endpoint<Q, R> endpoint;
     private final Object service;
     private final ServerCall<ByteBuffer, ByteBuffer> call;
+    private final boolean isExplained;
     private final Cancellation cancellation = new Cancellation();
     private final Reservation memory = requests.open("the request");
 
@@ -89,7 +94,11 @@ public final class InternalServer {
 
     private @Nullable ByteBuffer frame;
 
-    CallListener(Endpoint<Q, R> endpoint, Object service, ServerCall<ByteBuffer, ByteBuffer> call) {
+    /// The span that records an explained call.
+    private Span recorded = Span.NONE;
+
+    CallListener(Endpoint<Q, R> endpoint, Object service, ServerCall<ByteBuffer, ByteBuffer> call, boolean isExplained) {
+      this.isExplained = isExplained;
       this.endpoint = endpoint;
       this.service = service;
       this.call = call;
@@ -111,8 +120,9 @@ public final class InternalServer {
       invoke(received)
           .whenComplete((response, fault) -> {
             try {
+              recorded.end();
               if (!cancellation.isCancelled()) {
-                send(call, encodeResponse(endpoint, response, fault));
+                send(call, encodeResponse(endpoint, response, recorded.filterProfile(), fault));
               }
             } finally {
               closed.thenRun(memory::close);
@@ -146,7 +156,10 @@ public final class InternalServer {
         }
         Q body = request.body().decode(endpoint.request());
         CallContext context = request.context().withCancellation(cancellation).withMemory(memory);
-        CompletableFuture<R> result = endpoint.invoke(service, context, body);
+        if (isExplained) {
+          recorded = RecordedSpan.begin("Read", clock, context.span());
+        }
+        CompletableFuture<R> result = endpoint.invoke(service, isExplained ? context.withSpan(recorded) : context, body);
         if (!endpoint.isRead()) {
           return result;
         }
@@ -184,14 +197,14 @@ public final class InternalServer {
   /// Encodes the response or the failure. Never throws, because a caller without a deadline would
   /// then wait forever.
   private static <R> ByteBuffer encodeResponse(
-      Endpoint<?, R> endpoint, @Nullable R response, @Nullable Throwable fault) {
+      Endpoint<?, R> endpoint, @Nullable R response, @Nullable FilterProfile profile, @Nullable Throwable fault) {
     if (fault != null) {
       return InternalFrames.writeFailure(fault);
     }
     try {
       return InternalFrames.writeResponse(
           Objects.requireNonNull(response, () -> endpoint.name() + " returned null"),
-          endpoint.response());
+          endpoint.response(), profile);
     } catch (RuntimeException e) {
       return InternalFrames.writeFailure(
           DbException.unexpected(endpoint.name() + ": cannot serialize the response: " + e, e));

@@ -134,7 +134,7 @@ public final class RpcConnection implements AutoCloseable {
         return;
       }
       try {
-        InternalBody body = InternalFrames.readResponse(received);
+        InternalBody body = InternalFrames.readResponse(received, context.span().filterProfile());
         if (endpoint.isRead()) {
           reserveAndDecode(endpoint, context, received.limit(), body, decoded);
         } else {
@@ -145,7 +145,7 @@ public final class RpcConnection implements AutoCloseable {
       }
     });
     ClientCall<ByteBuffer, ByteBuffer> call = newCall(endpoint, options);
-    call.start(new ResponseListener(endpoint, tracker, responseFrame), new Metadata());
+    call.start(new ResponseListener(endpoint, tracker, responseFrame), headers(context));
     call.request(1);
     call.sendMessage(frame);
     call.halfClose();
@@ -161,6 +161,14 @@ public final class RpcConnection implements AutoCloseable {
       responseFrame.whenComplete((_, _) -> registration.close());
     }
     return decoded;
+  }
+
+  private static Metadata headers(CallContext context) {
+    Metadata headers = new Metadata();
+    if (context.span().filterProfile() != null) {
+      headers.put(InternalFrames.EXPLAIN, "1");
+    }
+    return headers;
   }
 
   /// gRPC's own backoff grows to two minutes, which would prolong a partition long after it has

@@ -351,6 +351,38 @@ class ClusterNodeIT {
     runClientScenario(() -> awaitHandoff(ROWS));
   }
 
+  @Test
+  void explainSumsConditionsOverShardsAndNodes() throws Exception {
+    create();
+    ok("entities/insert", rows(0, ROWS, 0));
+    ok("collections/flush", "{\"collectionName\":\"c\"}");
+    awaitIndexed(ROWS);
+    awaitHandoff(ROWS);
+    String search = "\"data\":[[1,0]]";
+    String count = "\"outputFields\":[\"count(*)\"]";
+    assertThat(conditions("search", search, "tag < 1")).containsExactly("tag < 1: scan 1500 12000");
+    assertThat(conditions("query", count, "tag < 2")).containsExactly("tag < 2: scan 1500 12000");
+    assertThat(conditions("query", "\"limit\":1", "tag < 3"))
+        .containsExactly("tag < 3: scan 1500 12000");
+    assertThat(conditions("query", count, "tag > 9")).containsExactly("tag > 9: zone skip 1500 0");
+  }
+
+  private List<String> conditions(String route, String member, String filter) throws Exception {
+    String body = "{\"collectionName\":\"c\",\"explain\":true,%s,\"filter\":\"%s\"}";
+    List<String> conditions = new ArrayList<>();
+    for (JsonNode each :
+        post("entities/" + route, body.formatted(member, filter)).at("/explain/filter.conditions")) {
+      conditions.add(
+          "%s: %s %s %s"
+              .formatted(
+                  each.get("condition").asString(),
+                  each.get("method").asString(),
+                  each.get("rows"),
+                  each.get("bytes")));
+    }
+    return conditions;
+  }
+
   private List<String> paths(String name) {
     return traces.named(name).stream().map(RecordedTraces.RecordedSpan::path).distinct().toList();
   }

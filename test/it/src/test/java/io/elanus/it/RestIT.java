@@ -123,6 +123,24 @@ class RestIT {
     }
   }
 
+  @Test
+  void explainReportsConditionsOnJson() throws Exception {
+    create("rest_conditions");
+    ok("entities/insert", "{'collectionName':'rest_conditions','data':[{'id':1,'vector':[1,0],'k':7}]}");
+    JsonObject response =
+        post(
+            "entities/query",
+            "{'collectionName':'rest_conditions','filter':'k > 1','explain':true,"
+                + "'consistencyLevel':'Strong'}");
+    JsonArray conditions = response.getAsJsonObject("explain").getAsJsonArray("filter.conditions");
+    assertThat(conditions).hasSize(1);
+    JsonObject condition = conditions.get(0).getAsJsonObject();
+    assertThat(condition.get("condition").getAsString()).isEqualTo("$meta[\"k\"] > 1");
+    assertThat(condition.get("method").getAsString()).isEqualTo("JSON documents");
+    assertThat(condition.get("rows").getAsInt()).isEqualTo(1);
+    assertThat(condition.get("bytes").getAsInt()).isPositive();
+  }
+
   /// Returns the child of an explain step that has the given name.
   private static JsonObject step(JsonObject within, String name) {
     for (JsonElement step : within.getAsJsonArray("steps")) {

@@ -39,6 +39,7 @@ public final class FilterResults {
   public @Nullable RowSet get(SegmentFilter filter) {
     for (Entry entry : entries()) {
       if (entry.filter.refersTo(filter)) {
+        filter.whole().report("cached", entry.rows.rows(), entry.rows.rows() / 8);
         return entry.rows;
       }
     }

@@ -101,6 +101,7 @@ public final class PrimaryKeyRows {
       }
     }
     rows = Arrays.copyOf(rows, n);
+    filter.keyCondition().report("key lookup", n, /* bytes= */ 0);
     CompiledFilter residual = filter.residual();
     if (residual == null || n == 0) {
       return Selection.ofList(bound, rows);

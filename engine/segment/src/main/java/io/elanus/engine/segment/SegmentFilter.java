@@ -9,6 +9,7 @@ import io.elanus.engine.expr.eval.FilterCompiler;
 import io.elanus.engine.expr.parse.FilterExpressions;
 import io.elanus.engine.expr.rewrite.FilterRewriter;
 import io.elanus.engine.expr.source.ColumnSource;
+import io.elanus.engine.expr.tree.Condition;
 import io.elanus.engine.expr.tree.Expr;
 import io.elanus.engine.expr.tree.ExprAnalysis;
 import io.elanus.engine.expr.tree.PrimaryKeyLookup;
@@ -17,6 +18,7 @@ import io.elanus.engine.segment.format.HashedKeys;
 import io.elanus.engine.segment.format.ZonePredicate;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +39,16 @@ public final class SegmentFilter {
   private final @Nullable HashedKeys lookup;
   private final @Nullable CompiledFilter residual;
   private final List<FieldSchema> residualFields;
-  private final List<ZonePredicate> zonePredicates;
+  private final List<ZonePredicate> zonePredicates = new ArrayList<>();
+
+  /// The condition from which each zone predicate is derived.
+  private final List<Condition> zoneConditions = new ArrayList<>();
+
+  private final Condition whole;
+
+  /// The condition that lists the keys of `lookup`, if there are any.
+  private final Condition keyCondition;
+
   private final @Nullable ElementFilter elementFilter;
 
   private SegmentFilter(Expr parsed, CollectionSchema schema) {
@@ -49,7 +60,13 @@ public final class SegmentFilter {
     Expr rest = byKey == null ? null : byKey.residual();
     this.residual = rest == null ? null : FilterCompiler.compile(rest);
     this.residualFields = rest == null ? List.of() : fieldsOf(rest, schema);
-    this.zonePredicates = ZonePredicate.of(expr);
+    this.whole = new Condition(expr);
+    this.keyCondition = byKey == null ? whole : new Condition(byKey.condition());
+    for (Expr conjunct : expr instanceof Expr.And(List<Expr> operands) ? operands : List.of(expr)) {
+      List<ZonePredicate> derived = ZonePredicate.of(conjunct);
+      zonePredicates.addAll(derived);
+      zoneConditions.addAll(Collections.nCopies(derived.size(), new Condition(conjunct)));
+    }
     Expr.Match filter = ExprAnalysis.elementFilter(parsed);
     this.elementFilter = filter == null ? null : FilterCompiler.compileElements(filter);
   }
@@ -127,8 +144,23 @@ public final class SegmentFilter {
     return elementFilter;
   }
 
-  /// Returns conditions that every matching row satisfies.
+  /// Returns conditions that every matching row satisfies. The list must not be modified.
   public List<ZonePredicate> zonePredicates() {
     return zonePredicates;
+  }
+
+  /// Returns the condition from which the zone predicate at `index` is derived.
+  public Condition zoneCondition(int index) {
+    return zoneConditions.get(index);
+  }
+
+  /// Returns the condition that lists the keys of [#lookup].
+  public Condition keyCondition() {
+    return keyCondition;
+  }
+
+  /// Returns the filter as one condition.
+  Condition whole() {
+    return whole;
   }
 }

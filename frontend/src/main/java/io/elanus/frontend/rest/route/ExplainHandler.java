@@ -3,6 +3,7 @@ package io.elanus.frontend.rest.route;
 import static io.elanus.frontend.rest.convert.RestJson.NODES;
 
 import io.elanus.base.time.Clock;
+import io.elanus.base.trace.FilterProfile;
 import io.elanus.base.trace.RecordedSpan;
 import io.elanus.frontend.rest.convert.RestCall;
 import java.util.concurrent.CompletableFuture;
@@ -21,7 +22,20 @@ record ExplainHandler(Clock clock, RouteHandler read) implements RouteHandler {
     }
     RecordedSpan root = RecordedSpan.begin("Read", clock, call.context().span());
     return root.endAfter(read.handle(call.withSpan(root)))
-        .thenApply(members -> members.set("explain", toJson(root.snapshot())));
+        .thenApply(members -> members.set("explain", toJson(root)));
+  }
+
+  private static ObjectNode toJson(RecordedSpan root) {
+    ObjectNode node = toJson(root.snapshot());
+    for (FilterProfile.Entry entry : root.filterProfile().entries()) {
+      node.withArrayProperty("filter.conditions")
+          .addObject()
+          .put("condition", entry.condition())
+          .put("method", entry.method())
+          .put("rows", entry.rows())
+          .put("bytes", entry.bytes());
+    }
+    return node;
   }
 
   /// Renders a span with its attributes (`facts`) and children (`steps`). `us` is its duration in

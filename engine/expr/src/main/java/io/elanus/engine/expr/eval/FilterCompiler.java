@@ -9,6 +9,7 @@ import io.elanus.engine.expr.json.JsonPathReader;
 import io.elanus.engine.expr.json.JsonPredicates;
 import io.elanus.engine.expr.node.ArrayNodes;
 import io.elanus.engine.expr.node.CompareFieldsNode;
+import io.elanus.engine.expr.node.ConditionNode;
 import io.elanus.engine.expr.node.FilterNode;
 import io.elanus.engine.expr.node.FuzzyMatchNode;
 import io.elanus.engine.expr.node.IsNullNode;
@@ -20,6 +21,7 @@ import io.elanus.engine.expr.node.StringNodes;
 import io.elanus.engine.expr.node.TextMatchNode;
 import io.elanus.engine.expr.node.TimestampNode;
 import io.elanus.engine.expr.rewrite.FilterRewriter;
+import io.elanus.engine.expr.tree.Condition;
 import io.elanus.engine.expr.tree.Expr;
 import io.elanus.engine.expr.tree.ExprAnalysis;
 import io.elanus.engine.expr.tree.FieldRef;
@@ -73,6 +75,13 @@ public final class FilterCompiler {
   }
 
   private FilterNode node(Expr expr) {
+    return switch (expr) {
+      case Expr.Constant _, Expr.And _, Expr.Or _, Expr.Not _ -> operator(expr);
+      default -> new ConditionNode(new Condition(expr), operator(expr));
+    };
+  }
+
+  private FilterNode operator(Expr expr) {
     return switch (expr) {
       case Expr.Constant(boolean value) -> new LogicNodes.Constant(value);
       case Expr.And(List<Expr> operands) ->

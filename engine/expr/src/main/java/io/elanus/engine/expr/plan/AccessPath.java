@@ -3,6 +3,7 @@ package io.elanus.engine.expr.plan;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.index.ScalarIndex;
 import io.elanus.engine.expr.index.ValueIndex;
+import io.elanus.engine.expr.tree.Condition;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.IdentityHashMap;
@@ -11,7 +12,7 @@ import java.util.List;
 /// A way to find the rows of a predicate in scalar indexes. No postings are read until [#addTo] is
 /// called.
 ///
-/// Immutable.
+/// Not modified once its plan is complete.
 public abstract sealed class AccessPath {
   /// The number of postings read, which is the cost of this path.
   final long postingCount;
@@ -22,6 +23,9 @@ public abstract sealed class AccessPath {
   /// True if the path finds exactly the matching rows, false if it finds a superset.
   final boolean isExact;
 
+  /// The conditions that this path evaluates as a whole.
+  final List<Condition> conditions = new ArrayList<>(0);
+
   private AccessPath(long postingCount, long maxRows, boolean isExact) {
     this.postingCount = postingCount;
     this.maxRows = maxRows;
@@ -29,7 +33,20 @@ public abstract sealed class AccessPath {
   }
 
   /// Reads the indexes and sets the bit of each row found.
-  abstract void addTo(long[] bits);
+  final void addTo(long[] bits) {
+    read(bits);
+    for (Condition condition : conditions) {
+      condition.report("scalar index", postingCount, Integer.BYTES * postingCount);
+    }
+  }
+
+  abstract void read(long[] bits);
+
+  /// Makes `explain` report the postings of this path under `condition`. Returns this path.
+  public AccessPath serving(Condition condition) {
+    conditions.add(condition);
+    return this;
+  }
 
   /// Appends a description for explain output.
   abstract void describe(StringBuilder out);
@@ -61,7 +78,7 @@ public abstract sealed class AccessPath {
     }
 
     @Override
-    void addTo(long[] bits) {
+    void read(long[] bits) {
       WorkScope.checkCancelled();
       for (int i = 0; i < ordinalRanges.length; i += 2) {
         index.values().addRows(ordinalRanges[i], ordinalRanges[i + 1], bits);
@@ -82,7 +99,10 @@ public abstract sealed class AccessPath {
     KeyRanges intersect(KeyRanges other) {
       int from = Math.max(ordinalRanges[0], other.ordinalRanges[0]);
       int to = Math.max(from, Math.min(ordinalRanges[1], other.ordinalRanges[1]));
-      return new KeyRanges(field, index, new int[] {from, to}, isExact && other.isExact);
+      KeyRanges both = new KeyRanges(field, index, new int[] {from, to}, isExact && other.isExact);
+      both.conditions.addAll(other.conditions);
+      both.conditions.addAll(conditions);
+      return both;
     }
   }
 
@@ -100,7 +120,7 @@ public abstract sealed class AccessPath {
     }
 
     @Override
-    void addTo(long[] bits) {
+    void read(long[] bits) {
       long[] excludedRows = new long[nonNullRows.length];
       excluded.addTo(excludedRows);
       for (int w = 0; w < excludedRows.length; w++) {
@@ -138,7 +158,7 @@ public abstract sealed class AccessPath {
     }
 
     @Override
-    void addTo(long[] bits) {
+    void read(long[] bits) {
       children.forEach(child -> child.addTo(bits));
     }
 
@@ -201,7 +221,7 @@ public abstract sealed class AccessPath {
     }
 
     @Override
-    void addTo(long[] bits) {
+    void read(long[] bits) {
       // Each level of a nested filter holds two bit sets.
       long scratchBytes = 2L * Long.BYTES * bits.length;
       WorkScope.reserve(scratchBytes);

@@ -8,18 +8,24 @@ import static io.elanus.base.bytes.LittleEndian.SHORT;
 
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
+import io.elanus.base.column.Columns;
 import io.elanus.base.column.DefaultColumns;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.trace.FilterProfile;
 import io.elanus.base.work.WorkScope;
+import io.elanus.engine.expr.tree.Condition;
 import io.elanus.engine.text.analyzer.Analyzer;
 import io.elanus.engine.text.terms.TermIndex;
 import io.elanus.engine.text.terms.TermQuery;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// Reads the columns of a [ColumnSource] one chunk at a time and owns the scratch memory of one
@@ -34,6 +40,12 @@ public final class ChunkCursor {
   public static final int CHUNK_ROWS = 4096;
 
   static final int CHUNK_WORDS = CHUNK_ROWS / 64;
+
+  private static final String SCAN = "scan";
+
+  /// By method, the bytes touched since the last [#report]. Null unless the request is explained.
+  private final @Nullable Map<String, Long> touched =
+      FilterProfile.current() == null ? null : new TreeMap<>();
 
   private final ColumnSource source;
   private final Cancellation cancellation = WorkScope.cancellation();
@@ -89,10 +101,35 @@ public final class ChunkCursor {
     checkCancelled();
     from = newFrom;
     rows = newRows;
+    invalidateReaders();
+  }
+
+  private void invalidateReaders() {
     for (VariableWidthReader reader : readers) {
       if (reader != null) {
         reader.invalidate();
       }
+    }
+  }
+
+  /// Tells `explain` that the condition being evaluated has read `bytes` by `method`. The methods
+  /// of this class that read values do so themselves.
+  public void touch(String method, long bytes) {
+    if (touched != null) {
+      touched.merge(method, bytes, Long::sum);
+    }
+  }
+
+  /// Reports what was touched since the last call as the work of `condition` on the rows of `mask`.
+  public void report(Condition condition, long[] mask) {
+    if (touched != null) {
+      long count = Arrays.stream(mask, 0, words()).map(Long::bitCount).sum();
+      if (touched.isEmpty()) {
+        touch(SCAN, 0);
+      }
+      touched.forEach((method, size) -> condition.report(method, count, size));
+      touched.clear();
+      invalidateReaders(); // The next condition must load, and thus count, its own bytes.
     }
   }
 
@@ -155,11 +192,13 @@ public final class ChunkCursor {
 
   /// Returns `length` bytes of a variable-width column, starting at the chunk's first value.
   public MemorySegment dataOf(int slot, int length) {
+    touch(SCAN, length);
     return columns[slot].data(columns[slot].offsetAt(start(slot)), length);
   }
 
   /// Returns the chunk's values in a fixed-width column.
   private MemorySegment values(int slot, long widthBytes) {
+    touch(SCAN, widthBytes * rows);
     return columns[slot].data(widthBytes * start(slot), widthBytes * rows);
   }
 
@@ -266,9 +305,10 @@ public final class ChunkCursor {
             ? null
             : source.terms(fields.get(slot).id());
     if (terms == null) {
+      touch(SCAN, Columns.dataBytes(columns[slot], start(slot), start(slot) + rows));
       TermIndex.matchUnindexed(query, columns[slot], start(slot), rows, analyzer, mask, out);
     } else {
-      terms.match(query, columns[slot], from, rows, analyzer, out);
+      touch("term index", terms.match(query, columns[slot], from, rows, analyzer, out));
     }
   }
 
@@ -276,7 +316,8 @@ public final class ChunkCursor {
   public VariableWidthReader reader(int slot) {
     VariableWidthReader reader = readers[slot];
     if (reader == null) {
-      reader = new VariableWidthReader(columns[slot]);
+      String method = type(slot) == DataType.JSON ? "JSON documents" : SCAN;
+      reader = new VariableWidthReader(columns[slot], size -> touch(method, size));
       readers[slot] = reader;
     }
     reader.position(start(slot), rows);

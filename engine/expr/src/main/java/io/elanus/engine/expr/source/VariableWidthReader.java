@@ -8,6 +8,7 @@ import io.elanus.base.work.WorkScope;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.Objects;
+import java.util.function.IntConsumer;
 
 /// Reads the variable-width values of a chunk without allocating per row, by copying a window of
 /// the column into a reusable array. Rows are relative to the chunk.
@@ -22,6 +23,7 @@ public final class VariableWidthReader {
   private static final long LOW_BITS = 0x0101_0101_0101_0101L;
 
   private final Column column;
+  private final IntConsumer onLoad;
   private final MemorySegment offsetData;
   private final int[] offsets = new int[ChunkCursor.CHUNK_ROWS + 1];
   private byte[] window = new byte[READ_AHEAD_BYTES + PADDING_BYTES];
@@ -33,7 +35,9 @@ public final class VariableWidthReader {
   private int windowTo;
   private boolean positioned;
 
-  VariableWidthReader(Column column) {
+  /// Creates a reader that passes the size of each copy from `column` to `onLoad`.
+  VariableWidthReader(Column column, IntConsumer onLoad) {
+    this.onLoad = onLoad;
     this.column = column;
     this.offsetData = Objects.requireNonNull(column.offsets());
   }
@@ -48,6 +52,7 @@ public final class VariableWidthReader {
     if (!positioned) {
       rows = newRows;
       MemorySegment.copy(offsetData, INT, 4L * from, offsets, 0, newRows + 1);
+      onLoad.accept(Integer.BYTES * newRows);
       windowFrom = 0;
       windowTo = 0;
       positioned = true;
@@ -132,6 +137,7 @@ public final class VariableWidthReader {
     }
     MemorySegment.copy(
         column.data(start, byteCount), ValueLayout.JAVA_BYTE, 0, window, 0, byteCount);
+    onLoad.accept(byteCount);
     windowFrom = start;
     windowTo = start + byteCount;
   }

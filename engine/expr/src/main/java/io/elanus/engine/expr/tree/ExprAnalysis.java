@@ -100,7 +100,7 @@ public final class ExprAnalysis {
   public static @Nullable PrimaryKeyLookup primaryKeyLookup(Expr expr) {
     PrimaryKeys exactKeys = keysOf(expr);
     if (exactKeys != null) {
-      return new PrimaryKeyLookup(exactKeys, null);
+      return new PrimaryKeyLookup(exactKeys, expr, null);
     }
     if (!(expr instanceof Expr.And(List<Expr> operands))) {
       return null;
@@ -119,7 +119,7 @@ public final class ExprAnalysis {
     }
     List<Expr> rest = new ArrayList<>(operands);
     rest.remove(bestIndex);
-    return new PrimaryKeyLookup(best, rest.size() == 1 ? rest.get(0) : new Expr.And(rest));
+    return new PrimaryKeyLookup(best, operands.get(bestIndex), rest.size() == 1 ? rest.get(0) : new Expr.And(rest));
   }
 
   private static @Nullable PrimaryKeys keysOf(Expr expr) {

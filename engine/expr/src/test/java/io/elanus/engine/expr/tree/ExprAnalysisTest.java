@@ -57,8 +57,9 @@ final class ExprAnalysisTest {
   void findsVarcharKeys() {
     TestTable stringKeyed = new TestTable().key("name", DataType.VARCHAR);
 
-    assertThat(ExprAnalysis.primaryKeyLookup(stringKeyed.parse("name in ['b', 'a']")))
-        .isEqualTo(new PrimaryKeyLookup(PrimaryKeys.of("b", "a"), null));
+    Expr filter = stringKeyed.parse("name in ['b', 'a']");
+    assertThat(ExprAnalysis.primaryKeyLookup(filter))
+        .isEqualTo(new PrimaryKeyLookup(PrimaryKeys.of("b", "a"), filter, null));
   }
 
   @Test

@@ -75,13 +75,12 @@ public sealed interface ZonePredicate {
     }
   }
 
-  /// Derives zone predicates from the top-level conjuncts of a filter. A comparison has no lower
+  /// Derives zone predicates from a top-level conjunct of a filter. A comparison has no lower
   /// bound if it accepts smaller values (`holds(-1)`), and no upper bound if it accepts larger
   /// ones.
-  static List<ZonePredicate> of(Expr expr) {
+  static List<ZonePredicate> of(Expr conjunct) {
     List<ZonePredicate> predicates = new ArrayList<>();
-    for (Expr operand : expr instanceof Expr.And(List<Expr> operands) ? operands : List.of(expr)) {
-      switch (operand) {
+      switch (conjunct) {
         case Expr.IsNull e when hasZoneMap(e.field()) ->
             predicates.add(e.negated() ? notNull(e.field()) : new IsNull(e.field().id()));
         case Expr.Compare e when hasZoneMap(e.field()) && e.op() != CompareOp.NE -> {
@@ -99,7 +98,6 @@ public sealed interface ZonePredicate {
             addPrefix(e.field().id(), e.pattern().prefix(), predicates);
         default -> {}
       }
-    }
     return List.copyOf(predicates);
   }
 

@@ -2,6 +2,7 @@ package io.elanus.engine.segment.sealed;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.id.FieldId;
+import io.elanus.base.trace.FilterProfile;
 import io.elanus.engine.expr.index.ScalarIndex;
 import io.elanus.engine.expr.plan.IndexPlan;
 import io.elanus.engine.expr.source.ColumnSource;
@@ -87,6 +88,7 @@ final class SealedFilterEvaluator {
     int rows = columns.rows();
     long[] words = new long[(rows + 63) >> 6];
     int zoneCount = columns.zoneCount();
+    reportSkippedZones(filter);
     int zone = 0;
     while (zone < zoneCount) {
       if (!mayMatch(filter, zone)) {
@@ -113,17 +115,34 @@ final class SealedFilterEvaluator {
         return true;
       }
     }
+    reportSkippedZones(filter);
     return false;
   }
 
   private boolean mayMatch(SegmentFilter filter, int zone) {
-    for (ZonePredicate test : filter.zonePredicates()) {
-      ZoneMap zones = columns.zonesOf(test.field());
-      if (zones != null && !test.mayMatch(zones, zone)) {
-        return false;
+    return firstExcluding(filter, zone) < 0;
+  }
+
+  private void reportSkippedZones(SegmentFilter filter) {
+    for (int zone = 0; FilterProfile.current() != null && zone < columns.zoneCount(); zone++) {
+      int index = firstExcluding(filter, zone);
+      if (index >= 0) {
+        int rows = Math.min(SegmentFormat.ZONE_ROWS, columns.rows() - zone * SegmentFormat.ZONE_ROWS);
+        filter.zoneCondition(index).report("zone skip", rows, /* bytes= */ 0);
       }
     }
-    return true;
+  }
+
+  /// Returns the index of the first zone predicate that excludes the zone, or -1.
+  private int firstExcluding(SegmentFilter filter, int zone) {
+    for (int i = 0; i < filter.zonePredicates().size(); i++) {
+      ZonePredicate test = filter.zonePredicates().get(i);
+      ZoneMap zones = columns.zonesOf(test.field());
+      if (zones != null && !test.mayMatch(zones, zone)) {
+        return i;
+      }
+    }
+    return -1;
   }
 
   private final class Source implements ColumnSource {

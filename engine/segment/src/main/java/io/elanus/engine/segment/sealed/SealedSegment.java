@@ -480,7 +480,11 @@ public final class SealedSegment implements Segment {
   }
 
   private boolean mayHaveKeys(@Nullable SegmentFilter filter) {
-    return filter == null || filter.lookup() == null || !keyFilter.excludesAll(filter.lookup());
+    if (filter == null || filter.lookup() == null || !keyFilter.excludesAll(filter.lookup())) {
+      return true;
+    }
+    filter.keyCondition().report("Bloom filter skip", rows(), /* bytes= */ 0);
+    return false;
   }
 
   @Override

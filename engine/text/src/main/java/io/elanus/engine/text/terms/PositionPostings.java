@@ -126,7 +126,7 @@ final class PositionPostings {
     }
 
     /// Copies and reads all occurrences. Each stands for bit `position + shift` in a mask of its row.
-    /// Gives up and returns false at a bit number above 63. The reader must be at its start.
+    /// Gives up and returns false at a bit number above 63. The reader must be at its start, and stays there.
     ///
     /// @param allowed by row, the mask of the occurrences to report, or null for all
     /// @param out receives a mask per row, or a bit per row if `isRowSet`

@@ -138,33 +138,34 @@ final class TermBlock {
     return postings == null ? null : postings.read();
   }
 
-  /// Sets the bits of the rows that match.
-  void match(TermQuery query, long[] out) {
+  /// Sets the bits of the rows that match, and returns the bytes of the postings that it opened.
+  long match(TermQuery query, long[] out) {
+    long bytes = 0;
     for (PackedTerms run : runs) {
-      match(run::find, query, out);
+      bytes += match(run::find, query, out);
     }
-    if (!buffer.isEmpty()) {
-      match(this::findBuffered, query, out);
-    }
+    return buffer.isEmpty() ? bytes : bytes + match(this::findBuffered, query, out);
   }
 
-  private static void match(TermDictionary dictionary, TermQuery query, long[] out) {
-    switch (query) {
+  private static long match(TermDictionary dictionary, TermQuery query, long[] out) {
+    return switch (query) {
       case TermQuery.AtLeast atLeast -> matchAtLeast(dictionary, atLeast, out);
       case TermQuery.Phrase phrase -> {
         try (var _ = WorkScope.temporary()) {
-          matchPhrase(dictionary, phrase, out);
+          yield matchPhrase(dictionary, phrase, out);
         }
       }
-    }
+    };
   }
 
-  private static void matchAtLeast(TermDictionary dictionary, TermQuery.AtLeast query, long[] out) {
+  private static long matchAtLeast(TermDictionary dictionary, TermQuery.AtLeast query, long[] out) {
     short[] matchCounts = query.minimum() > 1 ? new short[ROWS] : null;
     Cancellation cancellation = WorkScope.cancellation();
+    long bytes = 0;
     for (long term : query.terms()) {
       cancellation.check();
       PositionPostings.Reader postings = dictionary.find(term);
+      bytes += postings == null ? 0 : postings.remainingBytes();
       int last = -1;
       while (postings != null && postings.next()) {
         int row = postings.row();
@@ -174,33 +175,38 @@ final class TermBlock {
         last = row;
       }
     }
+    return bytes;
   }
 
-  /// Advances all terms until they agree on a row, and then checks their positions in it.
-  private static void matchPhrase(TermDictionary dictionary, TermQuery.Phrase query, long[] out) {
+  private static long matchPhrase(TermDictionary dictionary, TermQuery.Phrase query, long[] out) {
     int n = query.terms().length;
-    if (n == 0) {
-      return;
-    }
     WorkScope.reserve((long) PHRASE_TERM_BYTES * n);
-    PhrasePositions[] phraseTerms = new PhrasePositions[n];
+    PositionPostings.Reader[] postings = new PositionPostings.Reader[n];
     int minBytes = Integer.MAX_VALUE;
     long bytes = 0;
     for (int i = 0; i < n; i++) {
-      PositionPostings.Reader postings = dictionary.find(query.terms()[i]);
-      if (postings == null) {
-        return;
+      PositionPostings.Reader found = dictionary.find(query.terms()[i]);
+      if (found == null) {
+        return bytes;
       }
-      minBytes = Math.min(minBytes, postings.remainingBytes());
-      bytes += postings.remainingBytes();
-      phraseTerms[i] = new PhrasePositions(postings, query.offsets()[i]);
+      postings[i] = found;
+      minBytes = Math.min(minBytes, found.remainingBytes());
+      bytes += found.remainingBytes();
     }
     boolean isDense = minBytes > bytes / DENSE_RATIO + MIN_MASKED_BYTES && bytes <= MAX_MASKED_BYTES;
-    if (query.slop() == 0 && isDense) {
-      WorkScope.reserve(Math.min(n - 1L, 2) * Long.BYTES * ROWS + bytes);
-      if (matchByMasks(dictionary, query, out)) {
-        return;
-      }
+    if (n > 0 && !(query.slop() == 0 && isDense && matchByMasks(postings, query.offsets(), out))) {
+      matchByRows(postings, query, out);
+    }
+    return bytes;
+  }
+
+  /// Advances the terms in turn until they agree on a row, and only then decodes its positions.
+  private static void matchByRows(
+      PositionPostings.Reader[] postings, TermQuery.Phrase query, long[] out) {
+    int n = postings.length;
+    PhrasePositions[] phraseTerms = new PhrasePositions[n];
+    for (int i = 0; i < n; i++) {
+      phraseTerms[i] = new PhrasePositions(postings[i], query.offsets()[i]);
     }
     Cancellation cancellation = WorkScope.cancellation();
     int row = 0;
@@ -225,16 +231,14 @@ final class TermBlock {
 
   /// Matches an exact phrase term by term, with a bit mask per row of the positions at which it can
   /// still end. Returns false, with only some of the matches set, if a position exceeds 63.
-  private static boolean matchByMasks(
-      TermDictionary dictionary, TermQuery.Phrase query, long[] out) {
-    int lastOffset = Arrays.stream(query.offsets()).max().orElseThrow();
+  private static boolean matchByMasks(PositionPostings.Reader[] postings, int[] offsets, long[] out) {
+    WorkScope.reserve(2L * Long.BYTES * ROWS + MAX_MASKED_BYTES);
+    int lastOffset = Arrays.stream(offsets).max().orElseThrow();
     long[] ends = null;
-    for (int i = 0; i < query.terms().length; i++) {
-      WorkScope.checkCancelled();
-      boolean isLast = i == query.terms().length - 1;
+    for (int i = 0; i < postings.length; i++) {
+      boolean isLast = i == postings.length - 1;
       long[] next = isLast ? out : new long[ROWS];
-      PositionPostings.Reader postings = Objects.requireNonNull(dictionary.find(query.terms()[i]));
-      if (!postings.readMasks(lastOffset - query.offsets()[i], ends, next, isLast)) {
+      if (!postings[i].readMasks(lastOffset - offsets[i], ends, next, isLast)) {
         return false;
       }
       ends = next;

@@ -76,10 +76,9 @@ public final class TermIndex {
 
     /// Analyzes those of the block's first `upTo` rows that are not yet indexed, and then runs the
     /// query.
-    void match(TermQuery query, Column column, int upTo, Analyzer analyzer, long[] out) {
+    long match(TermQuery query, Column column, int upTo, Analyzer analyzer, long[] out) {
       if (full) {
-        block.match(query, out);
-        return;
+        return block.match(query, out);
       }
       synchronized (this) {
         boolean grows = rows < upTo;
@@ -99,7 +98,7 @@ public final class TermIndex {
           block.trim();
           sizeBytes = block.sizeBytes();
         }
-        block.match(query, out);
+        return block.match(query, out);
       }
     }
   }
@@ -110,7 +109,8 @@ public final class TermIndex {
   /// @param rows the row count, at most [#BLOCK_ROWS]
   /// @param analyzer must be equivalent in all calls
   /// @param out a bit set of [#BLOCK_ROWS] bits that receives the matches, with row `from` at bit 0
-  public void match(
+  /// @return the bytes of the postings of the query's terms that were opened
+  public long match(
       TermQuery query, Column column, int from, int rows, Analyzer analyzer, long[] out) {
     int blockIndex = from / BLOCK_ROWS;
     LazyBlock lazyBlock = blocks.get(blockIndex);
@@ -124,7 +124,7 @@ public final class TermIndex {
       lazyBlock = Objects.requireNonNull(blocks.get(blockIndex));
     }
     Arrays.fill(out, 0, (rows + 63) >>> 6, 0);
-    lazyBlock.match(query, column, rows, analyzer, out);
+    return lazyBlock.match(query, column, rows, analyzer, out);
   }
 
   /// Like [#match], but analyzes only the rows set in `mask` and retains nothing. `from` need not

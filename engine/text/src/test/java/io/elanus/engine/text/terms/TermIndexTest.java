@@ -17,6 +17,8 @@ import java.util.Random;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests term and phrase queries on lazily built and stored postings.
 class TermIndexTest {
@@ -127,6 +129,77 @@ class TermIndexTest {
         }
       }
     }
+  }
+
+  /// Covers frequent and rare terms, and positions and row distances of one and of two bytes.
+  @ParameterizedTest
+  @ValueSource(ints = {12, 62, 66, 300})
+  void phrasesAgreeWithBruteForceForAnyFrequencyAndLength(int maxWords) {
+    List<List<String>> rows = new ArrayList<>();
+    TermBlock block = new TermBlock(Columns.HEAP);
+    for (int row = 0; row < TermBlock.ROWS; row++) {
+      boolean isInGap = row % 1000 > 800;
+      rows.add(skewedWords(isInGap ? 0 : random.nextInt(row % 16 == 0 ? maxWords : 8)));
+      block.add(row, String.join(" ", rows.getLast()), ANALYZER);
+    }
+    block.pack();
+    for (int round = 0; round < 150; round++) {
+      List<String> phrase = skewedWords(1 + random.nextInt(3));
+      int slop = round % 3 == 0 ? random.nextInt(4) : 0;
+      long[] expected = new long[TermBlock.ROWS / 64];
+      for (int row = 0; row < rows.size(); row++) {
+        expected[row >> 6] |= hasPhrase(rows.get(row), phrase, slop) ? 1L << row : 0;
+      }
+      long[] found = new long[expected.length];
+      block.match(TermQuery.phrase(ANALYZER, String.join(" ", phrase), slop), found);
+      assertThat(found).as("%s within %d", phrase, slop).isEqualTo(expected);
+    }
+  }
+
+  private List<String> skewedWords(int count) {
+    return IntStream.range(0, count)
+        .mapToObj(_ -> "é" + random.nextInt(1 << random.nextInt(9)))
+        .toList();
+  }
+
+  /// Synonyms can make positions descend.
+  @Test
+  void advancingAgreesWithReadingEachOccurrence() {
+    for (int round = 0; round < 300; round++) {
+      PositionPostings postings = new PositionPostings();
+      int maxDistance = 1 + random.nextInt(100);
+      for (int row = 0; row < TermBlock.ROWS; row += random.nextInt(maxDistance + 1)) {
+        postings.add(row, random.nextInt(round % 2 == 0 ? 20 : 140));
+      }
+      PositionPostings.Reader skipping = postings.read();
+      PositionPostings.Reader plain = postings.read();
+      for (boolean hasNext = true; hasNext; ) {
+        int target = plain.row() + 1 + random.nextInt(500);
+        do {
+          hasNext = plain.next();
+        } while (hasNext && plain.row() < target);
+        assertThat(skipping.advance(target)).isEqualTo(hasNext);
+        if (hasNext) {
+          assertThat(skipping.row()).isEqualTo(plain.row());
+          assertThat(skipping.position()).isEqualTo(plain.position());
+        }
+      }
+    }
+  }
+
+  @Test
+  void findsUnevenlyDistributedTerms() {
+    long[] terms =
+        random.longs(2000).map(term -> term >> random.nextInt(64)).distinct().sorted().toArray();
+    PackedTerms.Builder builder = new PackedTerms.Builder(terms.length, 0, Columns.HEAP);
+    Arrays.stream(terms).forEach(builder::endTerm);
+    PackedTerms packed = builder.build();
+    for (long term : terms) {
+      assertThat(packed.find(term)).isNotNull();
+      assertThat(packed.find(term + 1) != null).isEqualTo(Arrays.binarySearch(terms, term + 1) >= 0);
+    }
+    assertThat(packed.find(Long.MIN_VALUE)).isNull();
+    assertThat(packed.find(Long.MAX_VALUE)).isNull();
   }
 
   @Test

@@ -11,6 +11,7 @@ import io.elanus.base.loop.Tasks;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
+import io.elanus.base.trace.FilterProfile;
 import io.elanus.base.trace.Span;
 import io.elanus.base.work.Execution;
 import io.elanus.base.work.WorkCounts;
@@ -226,7 +227,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
       filter =
           RowExpiry.excludeExpired(request.filter(), schema.schema(), schema.expiryField(), readTs);
       SegmentFilter compiled = compile(filter);
-      List<SegmentTarget> targets = targets(compiled);
+      List<SegmentTarget> targets = FilterProfile.bind(context.span(), () -> targets(compiled));
       segmentPins = new SegmentPins(targets.stream().map(SegmentTarget::segment));
       SegmentWork prepared = prepare(targets, compiled);
 

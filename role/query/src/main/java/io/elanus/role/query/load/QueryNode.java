@@ -11,6 +11,8 @@ import io.elanus.base.loop.Threads;
 import io.elanus.base.merge.RowPartitions;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.trace.FilterProfile;
+import io.elanus.base.trace.Span;
 import io.elanus.base.work.Execution;
 import io.elanus.base.work.FairPool;
 import io.elanus.base.work.WorkCounts;
@@ -122,9 +124,9 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
 
   /// Releases the segments that cannot match the filter and returns the rest.
   private static List<LoadedSegment> keepMatching(
-      List<LoadedSegment> acquired, @Nullable SegmentFilter filter) {
+      List<LoadedSegment> acquired, @Nullable SegmentFilter filter, Span span) {
     Map<Boolean, List<LoadedSegment>> parts =
-        acquired.stream().collect(Collectors.partitioningBy(s -> s.segment().mayMatch(filter)));
+        FilterProfile.bind(span, () -> acquired.stream().collect(Collectors.partitioningBy(s -> s.segment().mayMatch(filter))));
     LoadedSegment.releaseAll(parts.getOrDefault(false, List.of()));
     return parts.getOrDefault(true, List.of());
   }
@@ -248,7 +250,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
       var compiler = filters(context, acquired, request.snapshot());
       SearchStrategy strategy = SearchStrategy.of(search, compiler, windows);
       SegmentFilter filter = compiler.apply(search.filter());
-      acquired = keepMatching(acquired, filter);
+      acquired = keepMatching(acquired, filter, context.span());
       List<SegmentTarget> targets =
           RowSlice.restrict(search, targets(acquired, request.snapshot()));
       SegmentSearch.checkBackfilled(request.snapshot().schema(), spec.field(), targets);
@@ -331,7 +333,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
       List<PartitionId> partitions = request.partitionIds().stream().map(PartitionId::new).toList();
       acquired = segments.acquireAll(request.segments(), partitions);
       SegmentFilter filter = filters(context, acquired, request.snapshot()).apply(request.filter());
-      acquired = keepMatching(acquired, filter);
+      acquired = keepMatching(acquired, filter, context.span());
       SegmentScan work =
           new SegmentScan(
               filter,

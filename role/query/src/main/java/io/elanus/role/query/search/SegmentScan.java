@@ -81,7 +81,7 @@ public final class SegmentScan implements SegmentWork {
     try {
       Selection selection;
       try (var _ = WorkScope.temporary()) {
-        selection = segment.select(targets.get(unit).readPoint(), filter);
+        selection = targets.get(unit).select(filter, span);
       }
       counts[unit] = selection.cardinality();
       segmentSpan.with("rows.passed", counts[unit]);

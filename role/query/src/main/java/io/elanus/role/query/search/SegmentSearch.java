@@ -112,7 +112,7 @@ public final class SegmentSearch implements SegmentWork {
         WorkScope.reserve(4L * nq);
         topKs = new TopK[nq];
         try (var _ = WorkScope.temporary()) {
-          existing = target.select(filter);
+          existing = target.select(filter, span);
         }
         if (target.segment() instanceof SealedSegment sealed
             && schema.needsBackfillOf(/* rowVersion= */ 0, spec.field())) {

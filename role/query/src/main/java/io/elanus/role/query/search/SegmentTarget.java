@@ -1,6 +1,7 @@
 package io.elanus.role.query.search;
 
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.trace.FilterProfile;
 import io.elanus.base.trace.Span;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.segment.ReadPoint;
@@ -18,9 +19,9 @@ public record SegmentTarget(SegmentId id, Segment segment, ReadPoint readPoint, 
     this(id, segment, readPoint, RowSlice.ALL);
   }
 
-  /// Returns the visible rows of the slice that match `filter`.
-  Selection select(@Nullable SegmentFilter filter) {
-    return slice.select(this, filter);
+  /// Returns the visible rows of the slice that match `filter`, and profiles it if `span` asks.
+  Selection select(@Nullable SegmentFilter filter, Span span) {
+    return FilterProfile.bind(span, () -> slice.select(this, filter));
   }
 
   /// Records on `span` whether the filter is served by indexes or by a scan.

@@ -28,7 +28,7 @@ function stepName(step) {
   }
 }
 
-function stepDetails({step, startUs, us, steps, failure, 'candidates.scanned': scanned, 'rows.rescored': rescored, 'bytes.read': read, ...facts}) {
+function stepDetails({step, startUs, us, steps, failure, 'candidates.scanned': scanned, 'rows.rescored': rescored, 'bytes.read': read, 'filter.conditions': conditions = [], ...facts}) {
   const work = [scanned && `${number(scanned)} candidates scanned`, rescored && `${number(rescored)} rows rescored`, read && `${bytes(read)} read from disk`];
   const has = (name, text) => facts[name] !== undefined && facts[name] !== '' && text(facts[name]);
   const parts = step.startsWith('Segment-') ? [
@@ -40,7 +40,8 @@ function stepDetails({step, startUs, us, steps, failure, 'candidates.scanned': s
   ] : step === 'Delegator-waitTSafe' ? [
     has('guarantee.timetick', tick => `until a time tick advanced it by ${duration(physicalMs(tick) - physicalMs(facts['service.timetick']))} or more`),
   ] : facts['message.vchannel'] ? [facts['message.vchannel'], ...work] : [...Object.entries(facts).filter(([, value]) => value !== '').map(([name, value]) => `${name.replace('message.', '')} ${value}`), ...work];
-  return [...parts, failure && `failed: ${failure}`].filter(Boolean).join(' · ');
+  const filter = conditions.map(each => `${each.condition}: ${each.method}, ${number(each.rows)} rows, ${bytes(each.bytes)}`);
+  return [...parts, ...filter, failure && `failed: ${failure}`].filter(Boolean).join(' · ');
 }
 
 // A count of terms has no hits to merge.
