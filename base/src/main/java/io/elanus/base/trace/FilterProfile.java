@@ -44,7 +44,9 @@ public final class FilterProfile {
   public synchronized void add(String condition, String method, long rows, long bytes) {
     boolean isListed = entries.size() < MAX_CONDITIONS || entries.containsKey(condition);
     Entry entry = new Entry(isListed ? condition : OTHERS, method, rows, bytes);
-    entries.computeIfAbsent(entry.condition, _ -> new TreeMap<>()).merge(method, entry, Entry::plus);
+    entries
+        .computeIfAbsent(entry.condition, _ -> new TreeMap<>())
+        .merge(method, entry, Entry::plus);
   }
 
   /// Returns the sums so far, grouped by condition.

@@ -72,7 +72,8 @@ public final class RecordedSpan implements Span {
 
   @Override
   public synchronized Span child(String childName) {
-    RecordedSpan child = new RecordedSpan(childName, clock, delegate.child(childName), filterProfile);
+    RecordedSpan child =
+        new RecordedSpan(childName, clock, delegate.child(childName), filterProfile);
     children.add(child);
     return child;
   }

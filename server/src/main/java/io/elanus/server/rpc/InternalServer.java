@@ -97,7 +97,11 @@ public final class InternalServer {
     /// The span that records an explained call.
     private Span recorded = Span.NONE;
 
-    CallListener(Endpoint<Q, R> endpoint, Object service, ServerCall<ByteBuffer, ByteBuffer> call, boolean isExplained) {
+    CallListener(
+        Endpoint<Q, R> endpoint,
+        Object service,
+        ServerCall<ByteBuffer, ByteBuffer> call,
+        boolean isExplained) {
       this.isExplained = isExplained;
       this.endpoint = endpoint;
       this.service = service;
@@ -159,7 +163,8 @@ public final class InternalServer {
         if (isExplained) {
           recorded = RecordedSpan.begin("Read", clock, context.span());
         }
-        CompletableFuture<R> result = endpoint.invoke(service, isExplained ? context.withSpan(recorded) : context, body);
+        CompletableFuture<R> result =
+            endpoint.invoke(service, isExplained ? context.withSpan(recorded) : context, body);
         if (!endpoint.isRead()) {
           return result;
         }
@@ -197,14 +202,18 @@ public final class InternalServer {
   /// Encodes the response or the failure. Never throws, because a caller without a deadline would
   /// then wait forever.
   private static <R> ByteBuffer encodeResponse(
-      Endpoint<?, R> endpoint, @Nullable R response, @Nullable FilterProfile profile, @Nullable Throwable fault) {
+      Endpoint<?, R> endpoint,
+      @Nullable R response,
+      @Nullable FilterProfile profile,
+      @Nullable Throwable fault) {
     if (fault != null) {
       return InternalFrames.writeFailure(fault);
     }
     try {
       return InternalFrames.writeResponse(
           Objects.requireNonNull(response, () -> endpoint.name() + " returned null"),
-          endpoint.response(), profile);
+          endpoint.response(),
+          profile);
     } catch (RuntimeException e) {
       return InternalFrames.writeFailure(
           DbException.unexpected(endpoint.name() + ": cannot serialize the response: " + e, e));

@@ -371,7 +371,8 @@ class ClusterNodeIT {
     String body = "{\"collectionName\":\"c\",\"explain\":true,%s,\"filter\":\"%s\"}";
     List<String> conditions = new ArrayList<>();
     for (JsonNode each :
-        post("entities/" + route, body.formatted(member, filter)).at("/explain/filter.conditions")) {
+        post("entities/" + route, body.formatted(member, filter))
+            .at("/explain/filter.conditions")) {
       conditions.add(
           "%s: %s %s %s"
               .formatted(

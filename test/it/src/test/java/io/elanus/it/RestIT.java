@@ -126,7 +126,9 @@ class RestIT {
   @Test
   void explainReportsConditionsOnJson() throws Exception {
     create("rest_conditions");
-    ok("entities/insert", "{'collectionName':'rest_conditions','data':[{'id':1,'vector':[1,0],'k':7}]}");
+    ok(
+        "entities/insert",
+        "{'collectionName':'rest_conditions','data':[{'id':1,'vector':[1,0],'k':7}]}");
     JsonObject response =
         post(
             "entities/query",

@@ -1,6 +1,7 @@
 package io.elanus.engine.segment;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.time.HybridTs;
@@ -25,7 +26,6 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-
 /// Tests what a sealed segment of three zones skips, and what it reports to `explain`.
 class FilterProfileTest {
   private static final int ZONE = SegmentFormat.ZONE_ROWS;
@@ -42,7 +42,8 @@ class FilterProfileTest {
     float[] vector = new float[SegmentFixtures.DIM];
     List<SegmentFixtures.Row> rows =
         IntStream.range(0, ROWS)
-            .mapToObj(i -> new SegmentFixtures.Row(2L * i, vector, (long) i, TEXTS.get(i / ZONE), 0, null))
+            .mapToObj(i ->
+                new SegmentFixtures.Row(2L * i, vector, (long) i, TEXTS.get(i / ZONE), 0, null))
             .toList();
     MemoryObjectStore store = new MemoryObjectStore();
     SegmentWriter writer = new SegmentWriter(store, "s", SCHEMA);
@@ -78,7 +79,10 @@ class FilterProfileTest {
           String prefix = text.substring(0, length) + last;
           assertThat((long) count(SegmentFilter.compile("text like '" + prefix + "%'", SCHEMA)))
               .as(prefix)
-              .isEqualTo(IntStream.range(0, ROWS).filter(i -> TEXTS.get(i / ZONE).startsWith(prefix)).count());
+              .isEqualTo(
+                  IntStream.range(0, ROWS)
+                      .filter(i -> TEXTS.get(i / ZONE).startsWith(prefix))
+                      .count());
         }
       }
     }
@@ -124,14 +128,17 @@ class FilterProfileTest {
     assertThat(explain("pk in [2, 3, 4] and real != 1"))
         .containsExactly(
             new Entry("pk in [2,3,4]", "key lookup", 2, 0), new Entry("real != 1.0", "scan", 2, 8));
-    List<Entry> many = explain("pk in " + IntStream.range(0, 2000).map(i -> 3 * i).boxed().toList());
+    List<Entry> many =
+        explain("pk in " + IntStream.range(0, 2000).map(i -> 3 * i).boxed().toList());
     assertThat(many.getFirst().condition()).hasSizeLessThan(250);
-    assertThat(explain("pk == 3")).containsExactly(new Entry("pk == 3", "Bloom filter skip", ROWS, 0));
+    assertThat(explain("pk == 3"))
+        .containsExactly(new Entry("pk == 3", "Bloom filter skip", ROWS, 0));
   }
 
   @Test
   void sumsConditionsBeyondTheLimit() {
-    List<String> conditions = IntStream.range(0, 150).mapToObj(i -> "text like '%" + i + "'").toList();
+    List<String> conditions =
+        IntStream.range(0, 150).mapToObj(i -> "text like '%" + i + "'").toList();
     List<Entry> entries = explain(String.join(" or ", conditions));
     assertThat(entries).hasSize(FilterProfile.MAX_CONDITIONS + 1);
     assertThat(entries.getLast().condition()).isEqualTo(FilterProfile.OTHERS);

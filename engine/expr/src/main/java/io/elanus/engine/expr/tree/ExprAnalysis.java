@@ -119,7 +119,8 @@ public final class ExprAnalysis {
     }
     List<Expr> rest = new ArrayList<>(operands);
     rest.remove(bestIndex);
-    return new PrimaryKeyLookup(best, operands.get(bestIndex), rest.size() == 1 ? rest.get(0) : new Expr.And(rest));
+    return new PrimaryKeyLookup(
+        best, operands.get(bestIndex), rest.size() == 1 ? rest.get(0) : new Expr.And(rest));
   }
 
   private static @Nullable PrimaryKeys keysOf(Expr expr) {

@@ -1,6 +1,7 @@
 package io.elanus.engine.expr.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.DataType;
 import io.elanus.engine.expr.TestTable;
@@ -17,7 +18,6 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-
 
 /// Compares LIKE on the concatenated values of a column with matching each value.
 class SubstringSearchTest {

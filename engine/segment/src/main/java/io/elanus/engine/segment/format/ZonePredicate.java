@@ -75,29 +75,28 @@ public sealed interface ZonePredicate {
     }
   }
 
-  /// Derives zone predicates from a top-level conjunct of a filter. A comparison has no lower
-  /// bound if it accepts smaller values (`holds(-1)`), and no upper bound if it accepts larger
-  /// ones.
+  /// Derives zone predicates from a top-level conjunct of a filter. A comparison has no lower bound
+  /// if it accepts smaller values (`holds(-1)`), and no upper bound if it accepts larger ones.
   static List<ZonePredicate> of(Expr conjunct) {
     List<ZonePredicate> predicates = new ArrayList<>();
-      switch (conjunct) {
-        case Expr.IsNull e when hasZoneMap(e.field()) ->
-            predicates.add(e.negated() ? notNull(e.field()) : new IsNull(e.field().id()));
-        case Expr.Compare e when hasZoneMap(e.field()) && e.op() != CompareOp.NE -> {
-          List<Value> value = List.of(e.value());
-          List<Value> lows = e.op().holds(-1) ? List.of() : value;
-          addBetween(e.field(), lows, e.op().holds(1) ? List.of() : value, predicates);
-        }
-        case Expr.Range e when hasZoneMap(e.field()) ->
-            addBetween(e.field(), List.of(e.lower()), List.of(e.upper()), predicates);
-        case Expr.In e when hasZoneMap(e.field()) && !e.values().isEmpty() -> {
-          addBetween(e.field(), e.values(), e.values(), predicates);
-          addLongSet(e, predicates);
-        }
-        case Expr.Like e when hasZoneMap(e.field()) && e.pattern().prefix().length > 0 ->
-            addPrefix(e.field().id(), e.pattern().prefix(), predicates);
-        default -> {}
+    switch (conjunct) {
+      case Expr.IsNull e when hasZoneMap(e.field()) ->
+          predicates.add(e.negated() ? notNull(e.field()) : new IsNull(e.field().id()));
+      case Expr.Compare e when hasZoneMap(e.field()) && e.op() != CompareOp.NE -> {
+        List<Value> value = List.of(e.value());
+        List<Value> lows = e.op().holds(-1) ? List.of() : value;
+        addBetween(e.field(), lows, e.op().holds(1) ? List.of() : value, predicates);
       }
+      case Expr.Range e when hasZoneMap(e.field()) ->
+          addBetween(e.field(), List.of(e.lower()), List.of(e.upper()), predicates);
+      case Expr.In e when hasZoneMap(e.field()) && !e.values().isEmpty() -> {
+        addBetween(e.field(), e.values(), e.values(), predicates);
+        addLongSet(e, predicates);
+      }
+      case Expr.Like e when hasZoneMap(e.field()) && e.pattern().prefix().length > 0 ->
+          addPrefix(e.field().id(), e.pattern().prefix(), predicates);
+      default -> {}
+    }
     return List.copyOf(predicates);
   }
 

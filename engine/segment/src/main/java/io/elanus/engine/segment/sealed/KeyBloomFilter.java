@@ -105,7 +105,8 @@ final class KeyBloomFilter {
   /// Returns the index of the first hash from `from` on that passes, or the number of hashes.
   private static int nextPassing(long[] words, long[] hashes, int from) {
     int i = from;
-    while (i < hashes.length && (bitsOf(hashes[i]) & ~words[wordOf(hashes[i], words.length)]) != 0) {
+    while (i < hashes.length
+        && (bitsOf(hashes[i]) & ~words[wordOf(hashes[i], words.length)]) != 0) {
       i++;
     }
     return i;

@@ -127,7 +127,8 @@ final class SealedFilterEvaluator {
     for (int zone = 0; FilterProfile.current() != null && zone < columns.zoneCount(); zone++) {
       int index = firstExcluding(filter, zone);
       if (index >= 0) {
-        int rows = Math.min(SegmentFormat.ZONE_ROWS, columns.rows() - zone * SegmentFormat.ZONE_ROWS);
+        int rows =
+            Math.min(SegmentFormat.ZONE_ROWS, columns.rows() - zone * SegmentFormat.ZONE_ROWS);
         filter.zoneCondition(index).report("zone skip", rows, /* bytes= */ 0);
       }
     }

@@ -417,7 +417,8 @@ public final class SealedSegment implements Segment {
         KeyVersions versions = versions();
         int[] candidates = keyFilter.candidates(versions.index(), keys);
         versions.delete(
-            keys.keys().take(candidates), Arrays.stream(candidates).mapToLong(i -> ticks[i]).toArray());
+            keys.keys().take(candidates),
+            Arrays.stream(candidates).mapToLong(i -> ticks[i]).toArray());
       }
     } catch (InternalError | IndexOutOfBoundsException e) {
       onUnreadable();

@@ -1,6 +1,7 @@
 package io.elanus.engine.segment.sealed;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.memory.MemoryBudget;
@@ -28,7 +29,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-
 
 /// Tests when the filter is built, what it passes, and that lookups and deletes stay exact.
 class KeyBloomFilterTest {
@@ -73,7 +73,8 @@ class KeyBloomFilterTest {
   void isBuiltOnlyAfterManySearchesAndFreedWithTheSegment() {
     SegmentArena arena = new SegmentArena(memory.budget);
     KeyBloomFilter filter = new KeyBloomFilter(arena, memory);
-    assertThat(filter.candidates(index, new HashedKeys(PrimaryKeys.of(every(1, 2 * ROWS))))).isEmpty();
+    assertThat(filter.candidates(index, new HashedKeys(PrimaryKeys.of(every(1, 2 * ROWS)))))
+        .isEmpty();
     for (int i = 0; i < ROWS / 20; i++) {
       assertThat(filter.candidates(index, oneAbsent)).containsExactly(0);
     }
@@ -110,7 +111,9 @@ class KeyBloomFilterTest {
     Rng rng = new Rng(1);
     CollectionSchema schema = SegmentFixtures.schema(stringKeys);
     List<SegmentFixtures.Row> rows =
-        IntStream.range(0, 2000).mapToObj(_ -> SegmentFixtures.row(rng, rng.nextInt(6000))).toList();
+        IntStream.range(0, 2000)
+            .mapToObj(_ -> SegmentFixtures.row(rng, rng.nextInt(6000)))
+            .toList();
     MemoryObjectStore store = new MemoryObjectStore();
     SegmentWriter writer = new SegmentWriter(store, "s", schema);
     writer.add(SegmentFixtures.batch(rows, stringKeys), new HybridTs(5));

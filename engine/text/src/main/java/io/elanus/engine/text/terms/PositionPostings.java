@@ -125,8 +125,9 @@ final class PositionPostings {
       return true;
     }
 
-    /// Copies and reads all occurrences. Each stands for bit `position + shift` in a mask of its row.
-    /// Gives up and returns false at a bit number above 63. The reader must be at its start, and stays there.
+    /// Copies and reads all occurrences. Each stands for bit `position + shift` in a mask of its
+    /// row. Gives up and returns false at a bit number above 63. The reader must be at its start,
+    /// and stays there.
     ///
     /// @param allowed by row, the mask of the occurrences to report, or null for all
     /// @param out receives a mask per row, or a bit per row if `isRowSet`
@@ -151,8 +152,9 @@ final class PositionPostings {
         if ((code | at) < 0 || bit >= Long.SIZE) { // A longer varint reads as negative.
           return false;
         }
-        long found = allowed == null ? 1 : (allowed[inRow] >>> bit) & 1;
-        out[isRowSet ? inRow >> 6 : inRow] |= found << (isRowSet ? inRow : bit);
+        if (allowed == null || ((allowed[inRow] >>> bit) & 1) != 0) {
+          out[isRowSet ? inRow >> 6 : inRow] |= 1L << (isRowSet ? inRow : bit);
+        }
       }
       return true;
     }

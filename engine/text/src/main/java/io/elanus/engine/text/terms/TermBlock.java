@@ -193,7 +193,8 @@ final class TermBlock {
       minBytes = Math.min(minBytes, found.remainingBytes());
       bytes += found.remainingBytes();
     }
-    boolean isDense = minBytes > bytes / DENSE_RATIO + MIN_MASKED_BYTES && bytes <= MAX_MASKED_BYTES;
+    boolean isDense =
+        minBytes > bytes / DENSE_RATIO + MIN_MASKED_BYTES && bytes <= MAX_MASKED_BYTES;
     if (n > 0 && !(query.slop() == 0 && isDense && matchByMasks(postings, query.offsets(), out))) {
       matchByRows(postings, query, out);
     }
@@ -231,12 +232,17 @@ final class TermBlock {
 
   /// Matches an exact phrase term by term, with a bit mask per row of the positions at which it can
   /// still end. Returns false, with only some of the matches set, if a position exceeds 63.
-  private static boolean matchByMasks(PositionPostings.Reader[] postings, int[] offsets, long[] out) {
+  private static boolean matchByMasks(
+      PositionPostings.Reader[] postings, int[] offsets, long[] out) {
     WorkScope.reserve(2L * Long.BYTES * ROWS + MAX_MASKED_BYTES);
     int lastOffset = Arrays.stream(offsets).max().orElseThrow();
     long[] ends = null;
-    for (int i = 0; i < postings.length; i++) {
-      boolean isLast = i == postings.length - 1;
+    // The first term writes a mask for every occurrence, so it should not be the more frequent.
+    int last = postings.length - 1;
+    boolean isReversed = postings[last].remainingBytes() < postings[0].remainingBytes();
+    for (int step = 0; step <= last; step++) {
+      int i = isReversed ? last - step : step;
+      boolean isLast = step == last;
       long[] next = isLast ? out : new long[ROWS];
       if (!postings[i].readMasks(lastOffset - offsets[i], ends, next, isLast)) {
         return false;

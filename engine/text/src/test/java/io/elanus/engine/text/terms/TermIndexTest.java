@@ -196,7 +196,8 @@ class TermIndexTest {
     PackedTerms packed = builder.build();
     for (long term : terms) {
       assertThat(packed.find(term)).isNotNull();
-      assertThat(packed.find(term + 1) != null).isEqualTo(Arrays.binarySearch(terms, term + 1) >= 0);
+      assertThat(packed.find(term + 1) != null)
+          .isEqualTo(Arrays.binarySearch(terms, term + 1) >= 0);
     }
     assertThat(packed.find(Long.MIN_VALUE)).isNull();
     assertThat(packed.find(Long.MAX_VALUE)).isNull();

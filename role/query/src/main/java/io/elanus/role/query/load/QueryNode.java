@@ -126,7 +126,11 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
   private static List<LoadedSegment> keepMatching(
       List<LoadedSegment> acquired, @Nullable SegmentFilter filter, Span span) {
     Map<Boolean, List<LoadedSegment>> parts =
-        FilterProfile.bind(span, () -> acquired.stream().collect(Collectors.partitioningBy(s -> s.segment().mayMatch(filter))));
+        FilterProfile.bind(
+            span,
+            () ->
+                acquired.stream()
+                    .collect(Collectors.partitioningBy(s -> s.segment().mayMatch(filter))));
     LoadedSegment.releaseAll(parts.getOrDefault(false, List.of()));
     return parts.getOrDefault(true, List.of());
   }
