@@ -368,11 +368,11 @@ class ClusterNodeIT {
   }
 
   private List<String> conditions(String route, String member, String filter) throws Exception {
-    String body = "{\"collectionName\":\"c\",\"explain\":true,%s,\"filter\":\"%s\"}";
+    String body =
+        "{\"collectionName\":\"c\",\"explain\":true,%s,\"filter\":\"%s\"}"
+            .formatted(member, filter);
     List<String> conditions = new ArrayList<>();
-    for (JsonNode each :
-        post("entities/" + route, body.formatted(member, filter))
-            .at("/explain/filter.conditions")) {
+    for (JsonNode each : post("entities/" + route, body).at("/explain/filter.conditions")) {
       conditions.add(
           "%s: %s %s %s"
               .formatted(

@@ -67,7 +67,8 @@ class SubstringSearchTest {
       values.add(value(maxLength));
       table.row(new @Nullable Object[] {values.getLast()});
     }
-    int[] all = values.stream().filter(Objects::nonNull).flatMapToInt(String::codePoints).toArray();
+    int[] all =
+        values.stream().flatMapToInt(value -> Objects.toString(value, "").codePoints()).toArray();
     ColumnSource source = ColumnSource.of(table.batch());
     FieldRef field = new FieldRef(table.schema().fields().getFirst());
     for (int round = 0; round < 150; round++) {

@@ -26,6 +26,10 @@ import org.jspecify.annotations.Nullable;
 final class KeyBloomFilter {
   private static final int ROWS_PER_WORD = 4;
 
+  /// Up to this many rows get two words each, at most 4 KB. Visiting a small segment costs more
+  /// than searching it, and with so few false positives even a large batch of keys skips it.
+  private static final int SMALL_ROWS = 256;
+
   /// The rows that a build hashes in the time of one binary search.
   private static final int ROWS_PER_SEARCH = 16;
 
@@ -84,7 +88,7 @@ final class KeyBloomFilter {
 
   /// Builds and caches the filter. Returns null if there is no memory for it.
   private long @Nullable [] build(SortedKeyIndex index) {
-    int count = 1 + index.size / ROWS_PER_WORD;
+    int count = 1 + Math.max(index.size / ROWS_PER_WORD, 2 * Math.min(index.size, SMALL_ROWS));
     long bytes = (long) Long.BYTES * count;
     try (Reservation heap = memory.budget().pool(MemoryUse.METADATA).open("a key filter")) {
       if (bytes > cache.capacityBytes() / 4 || !heap.tryGrow(bytes)) {
