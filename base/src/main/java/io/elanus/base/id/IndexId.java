@@ -2,13 +2,14 @@ package io.elanus.base.id;
 
 /// Identifies an index definition. Ids are never reused.
 public record IndexId(long value) implements Comparable<IndexId> {
-  /// Returns the id of the implicit term index of a field. Allocated ids are positive.
-  public static IndexId ofTerms(FieldId field) {
+  /// Returns the id of a field's implicit index: its terms or its shredded JSON. Allocated ids are
+  /// positive.
+  public static IndexId implicit(FieldId field) {
     return new IndexId(-field.value());
   }
 
-  /// Returns whether this id is a result of [#ofTerms].
-  public boolean isTermIndex() {
+  /// Returns whether this id is a result of [#implicit].
+  public boolean isImplicit() {
     return value < 0;
   }
 

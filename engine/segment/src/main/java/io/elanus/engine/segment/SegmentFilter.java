@@ -1,5 +1,6 @@
 package io.elanus.engine.segment;
 
+import io.elanus.base.schema.DataType;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
@@ -33,6 +34,9 @@ public final class SegmentFilter {
   /// Candidates are fetched individually if at most one in this many rows is a candidate. Otherwise
   /// they are tested in place.
   private static final int SPARSE_CANDIDATE_RATIO = 64;
+
+  /// The same for JSON, because fetched documents are parsed, while those in place are shredded.
+  private static final int SPARSE_JSON_CANDIDATE_RATIO = 2048;
 
   private final CompiledFilter predicate;
   private final List<FieldSchema> fields;
@@ -103,7 +107,9 @@ public final class SegmentFilter {
   /// @param source the rows of `segment` from `firstRow` on, which `words` refers to
   public void retainMatching(Segment segment, ColumnSource source, int firstRow, long[] words) {
     RowSet found = RowSet.of(words, source.rows());
-    if (found.cardinality() > source.rows() / SPARSE_CANDIDATE_RATIO) {
+    boolean readsJson = fields.stream().anyMatch(field -> field.type() == DataType.JSON);
+    int ratio = readsJson ? SPARSE_JSON_CANDIDATE_RATIO : SPARSE_CANDIDATE_RATIO;
+    if (found.cardinality() > source.rows() / ratio) {
       predicate.retainMatching(source, words);
       return;
     }

@@ -20,6 +20,9 @@ public final class IndexVersions {
 
   /// Returns the version of the file that is built for `index` on `field` in a segment of `rows`.
   public static int current(IndexMeta index, FieldSchema field, int rows) {
+    if (index.id().isImplicit() && field.type() == DataType.JSON) {
+      return 1; // A release without shredding writes a term file instead, which nothing reads.
+    }
     if (!isClustered(index, field)) {
       return 0;
     }

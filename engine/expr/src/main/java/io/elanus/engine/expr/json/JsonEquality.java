@@ -1,5 +1,6 @@
 package io.elanus.engine.expr.json;
 
+import java.util.Arrays;
 import io.elanus.engine.expr.tree.CompareOp;
 import io.elanus.engine.expr.tree.Value;
 import java.util.ArrayList;
@@ -68,6 +69,9 @@ final class JsonEquality {
     /// The nesting depth of the deepest list constant. A deeper array cannot match.
     private final int maxDepth;
 
+    /// The hash codes of the strings, in ascending order.
+    private final int[] stringHashes;
+
     ConstantSet(List<Value> values) {
       int depth = 0;
       for (Value value : values) {
@@ -75,10 +79,29 @@ final class JsonEquality {
         depth = Math.max(depth, depth(value));
       }
       maxDepth = depth;
+      stringHashes =
+          indexes.keySet().stream()
+              .filter(String.class::isInstance)
+              .mapToInt(Object::hashCode)
+              .sorted()
+              .toArray();
     }
 
     int size() {
       return indexes.size();
+    }
+
+    /// Returns whether a constant has this [#key].
+    boolean contains(Object key) {
+      return indexes.containsKey(key);
+    }
+
+    boolean hasLists() {
+      return maxDepth > 0;
+    }
+
+    boolean hasStringWithHash(int hash) {
+      return Arrays.binarySearch(stringHashes, hash) >= 0;
     }
 
     private static int depth(Value value) {
@@ -104,7 +127,7 @@ final class JsonEquality {
     }
 
     /// Returns a `Long` if `real` is an integer in the int64 range, and otherwise a `Double`.
-    private static Object realKey(double real) {
+    static Object realKey(double real) {
       if (real == Math.rint(real) && real >= -0x1p63 && real < 0x1p63) {
         return (long) real;
       }

@@ -127,7 +127,7 @@ public final class JsonPathReader {
 
   /// Parses a path step as an array index: at most nine digits, so that it fits an int, without
   /// leading zeros. Returns -1 if it is not one.
-  private static int index(String key) {
+  static int index(String key) {
     int length = key.length();
     if (length == 0 || length > 9 || (length > 1 && key.charAt(0) == '0')) {
       return -1;

@@ -38,8 +38,8 @@ public final class JsonPredicates {
 
   /// Evaluates `value op constant`. Arrays support only `==` and `!=`.
   public static final class Compare extends WithDefault {
-    private final CompareOp op;
-    private final Value constant;
+    final CompareOp op;
+    final Value constant;
 
     public Compare(CompareOp op, Value constant) {
       super(op == CompareOp.NE && !(constant instanceof Value.ListOf));
@@ -106,8 +106,8 @@ public final class JsonPredicates {
 
   /// Evaluates `low < value < high`, with each bound inclusive or exclusive.
   public static final class Range extends WithDefault {
-    private final Compare lower;
-    private final Compare upper;
+    final Compare lower;
+    final Compare upper;
 
     public Range(Value low, boolean lowIncluded, Value high, boolean highIncluded) {
       super(/* defaultResult= */ false);
@@ -145,8 +145,8 @@ public final class JsonPredicates {
 
   /// Evaluates `value in [...]`. The constants may have different types.
   public static final class In extends WithDefault {
-    private final List<Value> values;
-    private final JsonEquality.ConstantSet set;
+    final List<Value> values;
+    final JsonEquality.ConstantSet set;
 
     public In(List<Value> values) {
       super(/* defaultResult= */ false);
@@ -226,6 +226,11 @@ public final class JsonPredicates {
 
   /// Evaluates `json_contains` and its variants. False if the value is not an array.
   public static final class Contains extends WithDefault {
+    private static final int MAX_ELEMENT_TESTS = 16;
+
+    /// Each of these holds for some element of a matching array.
+    final List<In> elementTests;
+
     private final ContainsMode mode;
     private final List<Value> values;
     private final JsonEquality.ConstantSet expected;
@@ -234,7 +239,17 @@ public final class JsonPredicates {
       super(/* defaultResult= */ false);
       this.mode = mode;
       this.values = values;
-      this.expected = new JsonEquality.ConstantSet(values);
+      In any = new In(values);
+      this.expected = any.set;
+      this.elementTests =
+          mode == ContainsMode.ALL
+              ? values.stream().limit(MAX_ELEMENT_TESTS).map(each -> new In(List.of(each))).toList()
+              : List.of(any);
+    }
+
+    /// Returns whether every array that passes the [#elementTests] matches.
+    boolean areElementTestsExact() {
+      return mode != ContainsMode.ALL || values.size() <= MAX_ELEMENT_TESTS;
     }
 
     @Override
@@ -295,7 +310,11 @@ public final class JsonPredicates {
 
     @Override
     public boolean whenMissing() {
-      return op.holds(Long.compare(0, expected));
+      return test(0);
+    }
+
+    boolean test(long length) {
+      return op.holds(Long.compare(length, expected));
     }
 
     @Override
@@ -307,7 +326,7 @@ public final class JsonPredicates {
       while (true) {
         JsonToken element = parser.nextToken();
         if (element == null || element == JsonToken.END_ARRAY) {
-          return op.holds(Long.compare(length, expected));
+          return test(length);
         }
         length++;
         parser.skipChildren();
@@ -335,15 +354,21 @@ public final class JsonPredicates {
       if (!isNumber(token)) {
         return whenMissing();
       }
-      if (isLong(parser, token)
-          && operand instanceof Value.Int(long k)
-          && value instanceof Value.Int(long v)) {
-        return op.holds(NumericOps.compareResult(arith, parser.getLongValue(), k, v));
-      }
+      return isLong(parser, token)
+          ? testInteger(parser.getLongValue())
+          : testReal(parser.getDoubleValue());
+    }
+
+    boolean testInteger(long x) {
+      return operand instanceof Value.Int(long k) && value instanceof Value.Int(long v)
+          ? op.holds(NumericOps.compareResult(arith, x, k, v))
+          : testReal((double) x);
+    }
+
+    boolean testReal(double x) {
       if (arith.isBitwise()) {
         return whenMissing();
       }
-      double x = parser.getDoubleValue();
       return NumericOps.holds(op, NumericOps.apply(arith, x, operand.asDouble()), value.asDouble());
     }
   }

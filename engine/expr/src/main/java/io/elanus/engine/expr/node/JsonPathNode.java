@@ -1,5 +1,7 @@
 package io.elanus.engine.expr.node;
 
+import io.elanus.engine.expr.json.ShreddedScan;
+import io.elanus.engine.expr.json.ShreddedJson;
 import io.elanus.engine.expr.json.JsonIndexKeys;
 import io.elanus.engine.expr.json.JsonPathReader;
 import io.elanus.engine.expr.json.JsonPredicates;
@@ -12,7 +14,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Evaluates a predicate on one path of a JSON column. The result is unknown only for null rows,
-/// except that `exists` is false for them.
+/// except that `exists` is false for them. Documents are parsed only for the rows that
+/// [ShreddedJson] does not decide.
 ///
 /// Immutable.
 public final class JsonPathNode extends StringNodes.VariableWidthNode {
@@ -31,6 +34,37 @@ public final class JsonPathNode extends StringNodes.VariableWidthNode {
     if (predicate instanceof JsonPredicates.Exists) {
       System.arraycopy(trueRows, 0, trueOrUnknown, 0, chunk.words());
     }
+  }
+
+  @Override
+  public void fill(ChunkCursor chunk, long[] mask, long[] out) {
+    int words = chunk.words();
+    int wantedRows = 0;
+    for (int w = 0; w < words; w++) {
+      wantedRows += Long.bitCount(mask[w]);
+    }
+    ShreddedJson shredded = chunk.shredded(slot, path, wantedRows);
+    if (shredded == null) {
+      super.fill(chunk, mask, out);
+      return;
+    }
+    long[] undecided = chunk.borrowBitSet();
+    ShreddedScan scan = new ShreddedScan(shredded, path, predicate, wantedRows);
+    scan.evaluate(chunk.firstRow(), words, out, undecided);
+    int parsedRows = 0;
+    for (int w = 0; w < words; w++) {
+      undecided[w] &= mask[w];
+      parsedRows += Long.bitCount(undecided[w]);
+    }
+    if (parsedRows > 0) {
+      long[] parsed = chunk.borrowBitSet();
+      super.fill(chunk, undecided, parsed);
+      for (int w = 0; w < words; w++) {
+        out[w] |= parsed[w] & undecided[w];
+      }
+      chunk.recycle(parsed);
+    }
+    chunk.recycle(undecided);
   }
 
   /// Plans only the true case. The false case includes missing paths, which are not indexed.
@@ -72,6 +106,7 @@ public final class JsonPathNode extends StringNodes.VariableWidthNode {
 
   @Override
   public int cost() {
-    return 40;
+    // Patterns often apply to long strings, which are not shredded.
+    return predicate instanceof JsonPredicates.Matches ? 40 : 5;
   }
 }

@@ -6,6 +6,7 @@ import static io.elanus.base.bytes.LittleEndian.INT;
 import static io.elanus.base.bytes.LittleEndian.LONG;
 import static io.elanus.base.bytes.LittleEndian.SHORT;
 
+import io.elanus.engine.expr.json.ShreddedJson;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.Columns;
@@ -310,6 +311,16 @@ public final class ChunkCursor {
     } else {
       touch("term index", terms.match(query, columns[slot], from, rows, analyzer, out));
     }
+  }
+
+  /// Returns the chunk's first row in the source.
+  public int firstRow() {
+    return from;
+  }
+
+  /// Returns [ColumnSource#shredded] for the current chunk.
+  public @Nullable ShreddedJson shredded(int slot, List<String> path, int wantedRows) {
+    return usesDefault[slot] ? null : source.shredded(fields.get(slot).id(), path, from, wantedRows);
   }
 
   /// Returns a reader for a variable-width column, positioned on the current chunk.

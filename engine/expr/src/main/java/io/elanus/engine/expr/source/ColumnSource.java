@@ -1,5 +1,6 @@
 package io.elanus.engine.expr.source;
 
+import io.elanus.engine.expr.json.ShreddedJson;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.id.FieldId;
@@ -22,6 +23,14 @@ public interface ColumnSource {
   /// Returns the text match index of a string field, or null if values must be analyzed on each
   /// read.
   default @Nullable TermIndex terms(FieldId id) {
+    return null;
+  }
+
+  /// Returns shredded JSON that starts at or before `row` and has the values at `path`, or null if
+  /// the documents must be parsed.
+  ///
+  /// @param wantedRows how many rows of the chunk at `row` the caller would parse otherwise
+  default @Nullable ShreddedJson shredded(FieldId id, List<String> path, int row, int wantedRows) {
     return null;
   }
 

@@ -62,17 +62,22 @@ public final class TermFile {
       }
     }
     List<PackedTerms> blocks = writer.finish();
+    return put(store, key, field.id(), PackedTerms.VERSION, column.rows(), task, out -> writeSections(blocks, out));
+  }
+
+  /// Writes an object with any sections, and returns the size of its file in bytes.
+  static long put(ObjectStore store, String key, FieldId field, int version, int rows, Workspace task, SegmentWriter.SectionWriter sections) {
     AtomicLong sizeBytes = new AtomicLong();
     store.put(
         key,
         channel ->
             sizeBytes.set(
                 writeObject(
-                    new BlockSink(task.cancellable(channel)), field.id(), column.rows(), blocks)));
+                    new BlockSink(task.cancellable(channel)), field, version, rows, sections)));
     return sizeBytes.get();
   }
 
-  private static long writeObject(BlockSink sink, FieldId field, int rows, List<PackedTerms> blocks)
+  private static long writeObject(BlockSink sink, FieldId field, int version, int rows, SegmentWriter.SectionWriter sections)
       throws IOException {
     FileEntry file =
         SegmentWriter.writeFile(
@@ -80,9 +85,9 @@ public final class TermFile {
             SegmentFormat.termsName(field),
             field,
             /* type= */ 0,
-            PackedTerms.VERSION,
+            version,
             rows,
-            sections -> writeSections(blocks, sections));
+            sections);
     byte[] manifest =
         new SegmentManifest(
                 rows,

@@ -1,5 +1,7 @@
 package io.elanus.engine.segment.growing;
 
+import io.elanus.engine.segment.memory.ShreddedPaths;
+import io.elanus.engine.expr.json.ShreddedJson;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.DefaultColumns;
@@ -52,6 +54,7 @@ final class GrowingChunk {
   private volatile @Nullable MemorySegment sourceTimes;
 
   private final Map<FieldId, TermIndex> terms = new ConcurrentHashMap<>();
+  private final Map<FieldId, ShreddedPaths> shreddedPaths = new ConcurrentHashMap<>();
 
   GrowingChunk(
       List<FieldSchema> fields, int firstRow, int capacity, SegmentArena arena, ReadEpochs epochs) {
@@ -221,6 +224,13 @@ final class GrowingChunk {
       @Override
       public List<ScalarIndex> indexes(FieldId id) {
         return indexes.getOrDefault(id, List.of());
+      }
+
+      @Override
+      public @Nullable ShreddedJson shredded(FieldId id, List<String> path, int row, int wantedRows) {
+        return shreddedPaths
+            .computeIfAbsent(id, _ -> new ShreddedPaths(arena))
+            .get(columns[columnIndexOf(id)].view(rows), path, row, wantedRows);
       }
 
       @Override

@@ -1,5 +1,9 @@
 package io.elanus.engine.segment.sealed;
 
+import io.elanus.engine.segment.memory.OnDemandIndexes;
+import io.elanus.engine.segment.format.ShreddedFile;
+import io.elanus.engine.segment.memory.ShreddedPaths;
+import io.elanus.engine.expr.json.ShreddedJson;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.error.Invariant;
@@ -46,6 +50,8 @@ final class SealedColumns {
   private final Map<FieldId, ZoneMap> zones = new ConcurrentHashMap<>();
   private final Map<FieldId, TermIndex> terms = new ConcurrentHashMap<>();
   private final Map<FieldId, MappedFile> termFiles = new ConcurrentHashMap<>();
+  private final Map<FieldId, ShreddedJson> shreddedFiles = new ConcurrentHashMap<>();
+  private final Map<FieldId, ShreddedPaths> shreddedPaths = new ConcurrentHashMap<>();
   private volatile @Nullable SortedKeyIndex keyIndex;
   private volatile @Nullable Column timestamps;
 
@@ -95,6 +101,9 @@ final class SealedColumns {
     for (TermIndex index : terms.values()) {
       total += index.sizeBytes();
     }
+    for (ShreddedJson shredded : shreddedFiles.values()) {
+      total += shredded.sizeBytes();
+    }
     return total;
   }
 
@@ -115,7 +124,23 @@ final class SealedColumns {
         : new TermIndex(rows(), block -> TermFile.read(file, block));
   }
 
+  /// Implements [io.elanus.engine.expr.source.ColumnSource#shredded]. If no file is attached, paths
+  /// are shredded in memory on demand.
+  @Nullable ShreddedJson shredded(FieldId id, List<String> path, int row, int wantedRows) {
+    ShreddedJson stored = shreddedFiles.get(id);
+    return stored != null || rows() < OnDemandIndexes.MIN_SEGMENT_ROWS
+        ? stored
+        : shreddedPaths
+            .computeIfAbsent(id, _ -> new ShreddedPaths(arena))
+            .get(columnOrFail(id), path, row, wantedRows);
+  }
+
   void attachTerms(MappedFile file) {
+    ShreddedJson shredded = ShreddedFile.read(file, rows());
+    if (shredded != null) {
+      shreddedFiles.put(file.entry().field(), shredded);
+      shreddedPaths.values().forEach(ShreddedPaths::clear);
+    }
     // Term files keep the analyzer version in the dimension field.
     if (file.entry().dim() == PackedTerms.VERSION) {
       termFiles.put(file.entry().field(), file);
@@ -124,6 +149,7 @@ final class SealedColumns {
   }
 
   void detachTerms(FieldId field) {
+    shreddedFiles.remove(field);
     termFiles.remove(field);
     terms.remove(field);
   }
@@ -131,6 +157,7 @@ final class SealedColumns {
   /// Forgets what reads have computed from the files. Its memory is freed by [#close].
   void discardDerived() {
     terms.clear();
+    shreddedPaths.values().forEach(ShreddedPaths::clear);
     backfill.discard();
     minSourceTimeMs = 0;
   }

@@ -1,5 +1,6 @@
 package io.elanus.engine.segment.sealed;
 
+import io.elanus.engine.expr.json.ShreddedJson;
 import io.elanus.base.column.Column;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.trace.FilterProfile;
@@ -160,6 +161,11 @@ final class SealedFilterEvaluator {
     @Override
     public List<ScalarIndex> indexes(FieldId id) {
       return indexes.scalarIndexes(id);
+    }
+
+    @Override
+    public @Nullable ShreddedJson shredded(FieldId id, List<String> path, int row, int wantedRows) {
+      return columns.shredded(id, path, row, wantedRows);
     }
 
     @Override

@@ -352,13 +352,13 @@ public final class SealedSegment implements Segment {
     interimIndexes = new InterimIndexes(indexedFields, columns.allocator(), executor);
   }
 
-  /// Lets text matches read a term file instead of analyzing its column. The file must stay valid
-  /// until the segment is closed.
+  /// Lets filters read a term file or a shredded file instead of analyzing or parsing its column.
+  /// The file must stay valid until the segment is closed.
   public void attachTerms(MappedFile file) {
     columns.attachTerms(file);
   }
 
-  /// Lets later text matches analyze the column again.
+  /// Lets later filters analyze or parse the column again.
   public void detachTerms(FieldId field) {
     columns.detachTerms(field);
   }

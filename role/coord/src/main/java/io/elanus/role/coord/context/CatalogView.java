@@ -1,5 +1,7 @@
 package io.elanus.role.coord.context;
 
+import io.elanus.base.schema.DataType;
+import java.util.function.Predicate;
 import io.elanus.base.config.Booleans;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.IndexId;
@@ -13,7 +15,6 @@ import io.elanus.wire.meta.LoadMeta;
 import io.elanus.wire.meta.ReplicationState;
 import io.elanus.wire.meta.SnapshotMeta;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -47,31 +48,39 @@ public interface CatalogView {
   /// Returns [#indexes] and the implicit term index of each field with `enable_match`, which is
   /// built and loaded like the others but is invisible to clients.
   default List<IndexMeta> indexesToLoad(CollectionId id) {
-    CollectionMeta collection = collection(id);
-    if (collection == null) {
-      return List.of();
-    }
-    List<IndexMeta> all = new ArrayList<>(indexes(id));
-    for (FieldSchema field : collection.schema().fields()) {
-      if (field.type().isString()
-          && Booleans.isTrue(field.typeParams().get(TypeParamKeys.ENABLE_MATCH))) {
-        all.add(
+    Predicate<FieldSchema> hasTerms =
+        field ->
+            field.type().isString()
+                && Booleans.isTrue(field.typeParams().get(TypeParamKeys.ENABLE_MATCH));
+    return collection(id) == null
+        ? List.of()
+        : Stream.concat(indexes(id).stream(), implicitIndexes(id, hasTerms)).toList();
+  }
+
+  /// Returns the implicit index of each JSON field, which holds its shredded documents. Nothing
+  /// waits for it, because a segment without the file shreds in memory.
+  default Stream<IndexMeta> shreddedIndexes(CollectionId id) {
+    return implicitIndexes(id, field -> field.type() == DataType.JSON);
+  }
+
+  private Stream<IndexMeta> implicitIndexes(CollectionId id, Predicate<FieldSchema> hasIndex) {
+    return Stream.ofNullable(collection(id))
+        .flatMap(collection -> collection.schema().fields().stream())
+        .filter(hasIndex)
+        .map(field ->
             new IndexMeta(
-                IndexId.ofTerms(field.id()),
+                IndexId.implicit(field.id()),
                 id,
                 field.id(),
                 field.name(),
                 Map.of(),
                 Map.of(),
                 HybridTs.ZERO));
-      }
-    }
-    return all;
   }
 
-  /// Returns [#indexesToLoad] and their replacements, which no load waits for.
+  /// Returns [#shreddedIndexes], [#indexesToLoad] and their replacements, which no load waits for.
   default List<IndexMeta> indexesToBuild(CollectionId id) {
-    return indexesToLoad(id).stream()
+    return Stream.concat(shreddedIndexes(id), indexesToLoad(id).stream())
         .flatMap(index -> Stream.concat(Stream.of(index), index.successor().stream()))
         .toList();
   }

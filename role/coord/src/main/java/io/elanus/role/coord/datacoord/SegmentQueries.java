@@ -1,5 +1,6 @@
 package io.elanus.role.coord.datacoord;
 
+import java.util.stream.Stream;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
@@ -187,7 +188,7 @@ record SegmentQueries(
     return collection == null
         ? record.meta().withIndexes(List.of())
         : IndexFilePolicy.withFinishedIndexes(
-            record.meta(), catalog.indexesToLoad(id), collection, minIndexedRows);
+            record.meta(), Stream.concat(catalog.indexesToLoad(id).stream(), catalog.shreddedIndexes(id)).toList(), collection, minIndexedRows);
   }
 
   /// Returns whether every index of the segment is built, needs no file, or has failed and is not

@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 public final class IndexFilePolicy {
-  /// The time to analyze a segment depends on its bytes, so one of this size gets term files
-  /// however few rows it has.
-  private static final long MIN_TERM_FILE_SEGMENT_BYTES = 1 << 20;
+  /// The time to analyze or parse a segment depends on its bytes, so one of this size gets its
+  /// implicit indexes however few rows it has.
+  private static final long MIN_IMPLICIT_INDEX_SEGMENT_BYTES = 1 << 20;
 
   private IndexFilePolicy() {}
 
@@ -53,8 +53,8 @@ public final class IndexFilePolicy {
       SegmentMeta segment, IndexMeta index, CollectionMeta collection, int minRows) {
     boolean isLarge =
         segment.stats().rows() >= minRows
-            || (index.id().isTermIndex()
-                && segment.stats().sizeBytes() >= MIN_TERM_FILE_SEGMENT_BYTES);
+            || (index.id().isImplicit()
+                && segment.stats().sizeBytes() >= MIN_IMPLICIT_INDEX_SEGMENT_BYTES);
     return isLarge && hasFile(index, collection) && builtIndex(segment, index) == null;
   }
 

@@ -1,5 +1,6 @@
 package io.elanus.role.data.indexbuild;
 
+import io.elanus.engine.segment.format.ShreddedFile;
 import io.elanus.base.column.Column;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -56,23 +57,32 @@ public final class IndexBuildTask {
   ///   DATA_INTEGRITY for a missing or corrupt segment
   public SegmentIndexMeta run(BuildIndex request) {
     FieldSchema field = request.collection().schema().field(request.index().fieldId());
-    if (field != null && request.index().id().isTermIndex()) {
-      return buildTermIndex(request, field);
+    if (field != null && request.index().id().isImplicit()) {
+      return buildImplicitIndex(request, field);
     }
     return field == null || field.type().isVector()
         ? buildVectorIndex(request, field)
         : buildScalarIndex(request, field);
   }
 
-  private SegmentIndexMeta buildTermIndex(BuildIndex request, FieldSchema field) {
+  private SegmentIndexMeta buildImplicitIndex(BuildIndex request, FieldSchema field) {
     SealedSegment segment =
         SealedSegment.open(store, request.segment().path(), SegmentMemory.mapped(store, workspace));
     try {
       Column column = segment.column(field.id());
-      String path = column == null ? "" : request.path();
-      long sizeBytes = column == null ? 0 : TermFile.write(store, path, field, column, workspace);
+      IndexMeta index = request.index();
+      boolean isJson = field.type() == DataType.JSON;
+      if (column == null || (isJson && !ShreddedFile.isNeeded(column))) {
+        return new SegmentIndexMeta(
+            index.id(), field.id(), /* path= */ "", /* sizeBytes= */ 0, segment.rows());
+      }
+      long sizeBytes =
+          isJson
+              ? ShreddedFile.write(store, request.path(), field.id(), column, workspace)
+              : TermFile.write(store, request.path(), field, column, workspace);
+      int version = IndexVersions.current(index, field, segment.rows());
       return new SegmentIndexMeta(
-          request.index().id(), field.id(), path, sizeBytes, segment.rows());
+          index.id(), field.id(), request.path(), sizeBytes, segment.rows(), version);
     } finally {
       segment.release();
     }

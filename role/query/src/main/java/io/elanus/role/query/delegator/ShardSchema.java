@@ -118,7 +118,7 @@ record ShardSchema(
   /// Returns the indexes for growing segments, which index the terms of text matches by themselves.
   List<IndexDefinition> indexDefinitions() {
     return indexes.stream()
-        .filter(index -> !index.id().isTermIndex())
+        .filter(index -> !index.id().isImplicit())
         .map(index -> new IndexDefinition(index.fieldId(), index.buildParams()))
         .toList();
   }

@@ -199,7 +199,7 @@ public final class SegmentLoader {
         boolean isShared = loaded.files.hasIndex(index.path());
         try {
           loaded.files.restoreColumns();
-          if (index.indexId().isTermIndex()) {
+          if (index.indexId().isImplicit()) {
             attachTerms(loaded, index.path(), request.modes().of(index.fieldId()));
           } else {
             attach(loaded, index, request.modes().of(index.indexId()));
@@ -221,7 +221,7 @@ public final class SegmentLoader {
       if (!requestedPaths.contains(path)
           && loaded.termFiles.contains(path)
           && request.segment().indexes().stream()
-              .noneMatch(index -> index.indexId().equals(IndexId.ofTerms(field)))) {
+              .noneMatch(index -> index.indexId().equals(IndexId.implicit(field)))) {
         loaded.segment().detachTerms(field);
       }
 

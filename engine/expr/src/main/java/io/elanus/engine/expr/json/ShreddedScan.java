@@ -1,0 +1,180 @@
+package io.elanus.engine.expr.json;
+
+import static io.elanus.base.bytes.LittleEndian.INT;
+import static io.elanus.engine.expr.json.DictionaryFilter.UNDECIDED;
+import static io.elanus.engine.expr.json.ShreddedPath.MAX_ELEMENTS;
+
+import io.elanus.base.work.WorkScope;
+import java.lang.foreign.MemorySegment;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Evaluates one of the [JsonPredicates] on [ShreddedJson]. Each row either gets the result that
+/// [JsonPathReader#evaluate] has for its document, or is reported as undecided.
+///
+/// Not thread-safe.
+public final class ShreddedScan {
+  private static final VarHandle EIGHT_ROWS =
+      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
+
+  private final ShreddedJson shredded;
+  private final List<String> steps;
+  private final JsonPathReader.ValuePredicate predicate;
+  private final int wantedRows;
+  private final int blockRows;
+  private int block;
+
+  /// The overflow list of `block`, or null if it is empty.
+  private @Nullable MemorySegment overflow;
+
+  private long bytesRead;
+
+  /// Creates a scan of `path`, which starts with the path that was shredded.
+  ///
+  /// @param wantedRows how many rows of a block the caller needs, which bounds the effort
+  public ShreddedScan(
+      ShreddedJson shredded, List<String> path, JsonPathReader.ValuePredicate predicate, int wantedRows) {
+    this.wantedRows = wantedRows;
+    this.shredded = shredded;
+    this.steps = path.subList(shredded.depth(), path.size());
+    this.predicate = predicate;
+    this.blockRows = shredded.blockRows();
+  }
+
+  /// Returns the size of the subcolumns and overflow lists that were read so far.
+  public long bytesRead() {
+    return bytesRead;
+  }
+
+  /// Evaluates `64 × words` rows of the column into two bit sets, whose bit 0 is the row `from`.
+  /// Rows beyond the last shredded one are undecided, and null rows count as missing values.
+  ///
+  /// @param from a multiple of 64 that is not below [ShreddedJson#firstRow]
+  /// @param matches receives the rows that are known to match
+  public void evaluate(int from, int words, long[] matches, long[] undecided) {
+    Arrays.fill(matches, 0, words, 0);
+    Arrays.fill(undecided, 0, words, -1L);
+    int row = from - shredded.firstRow();
+    for (int w = 0; w < words && row < shredded.rows(); ) {
+      block = row / blockRows;
+      int rows = Math.min(blockRows, shredded.rows() - block * blockRows);
+      byte[] results = new byte[Math.ceilDiv(rows, Long.SIZE) * Long.SIZE];
+      evaluateBlock(results);
+      Arrays.fill(results, rows, results.length, UNDECIDED);
+      for (int i = row % blockRows; i < rows && w < words; i += Long.SIZE, row += Long.SIZE, w++) {
+        matches[w] = gather(results, i, /* bit= */ 0);
+        undecided[w] = gather(results, i, /* bit= */ 1) & ~matches[w];
+      }
+    }
+  }
+
+  /// Collects one bit of each of 64 results. The multiplication moves eight of them to the top
+  /// byte.
+  private static long gather(byte[] results, int from, int bit) {
+    long word = 0;
+    for (int i = 0; i < Long.SIZE; i += Long.BYTES) {
+      long eight = (long) EIGHT_ROWS.get(results, from + i) >>> bit & 0x0101010101010101L;
+      word |= (eight * 0x0102040810204080L >>> 56) << i;
+    }
+    return word;
+  }
+
+  private void evaluateBlock(byte[] results) {
+    overflow = read(ShreddedPath.OVERFLOW);
+    ShreddedPath path = ShreddedPath.ROOT;
+    for (String step : steps) {
+      path = path.child(step);
+    }
+    Subcolumn values = evaluate(path, predicate, results);
+    if (values != null && predicate instanceof JsonPredicates.Contains contains) {
+      retainContaining(path, values, contains, results);
+    }
+    if (overflow != null) {
+      ShreddedPath prefix = ShreddedPath.ROOT;
+      for (String step : steps) {
+        markOverflow(prefix.hash(), results);
+        if (JsonPathReader.index(step) >= MAX_ELEMENTS) {
+          markOverflow(prefix.hashOfChild(ShreddedPath.step(MAX_ELEMENTS)), results);
+        }
+        prefix = prefix.child(step);
+      }
+      markOverflow(path.hash(), results);
+    }
+  }
+
+  /// Evaluates a path as if the overflow list were empty, and returns its subcolumn, if it has one.
+  private @Nullable Subcolumn evaluate(
+      ShreddedPath path, JsonPathReader.ValuePredicate test, byte[] results) {
+    MemorySegment stored = read(path);
+    if (stored == null) {
+      Arrays.fill(results, DictionaryFilter.of(test.whenMissing()));
+      return null;
+    }
+    Subcolumn values = new Subcolumn(stored);
+    values.translate(DictionaryFilter.evaluate(test, values, wantedRows), results);
+    return values;
+  }
+
+  private @Nullable MemorySegment read(ShreddedPath path) {
+    MemorySegment stored = shredded.find(path, block);
+    bytesRead += stored == null ? 0 : stored.byteSize();
+    return stored;
+  }
+
+  /// Narrows `results`, which marks the arrays, by testing the elements one position at a time.
+  private void retainContaining(
+      ShreddedPath path, Subcolumn arrays, JsonPredicates.Contains contains, byte[] results) {
+    int end = arrays.end(Subcolumn.ARRAY);
+    if (end == arrays.start(Subcolumn.ARRAY)) {
+      return;
+    }
+    long longest = arrays.value(Subcolumn.ARRAY, end - 1) / 2;
+    byte[] element = new byte[results.length];
+    byte[] found = new byte[results.length];
+    for (JsonPredicates.In wanted : contains.elementTests) {
+      WorkScope.checkCancelled();
+      Arrays.fill(found, DictionaryFilter.NO);
+      for (int i = 0; i < longest && i <= MAX_ELEMENTS; i++) {
+        ShreddedPath position = path.child(ShreddedPath.step(i));
+        evaluate(position, wanted, element);
+        markOverflow(position.hash(), element);
+        or(found, element);
+      }
+      and(results, found);
+    }
+  }
+
+  private void markOverflow(int hash, byte[] results) {
+    MemorySegment entries = overflow;
+    if (entries == null) {
+      return;
+    }
+    int count = (int) (entries.byteSize() / Integer.BYTES);
+    int first = ShreddedPath.overflowEntry(hash, /* row= */ 0);
+    for (int i = Subcolumn.search(0, count, at -> entries.getAtIndex(INT, at) >= first);
+        i < count;
+        i++) {
+      long row = (long) entries.getAtIndex(INT, i) - first;
+      if (row >= results.length) {
+        break;
+      }
+      results[(int) row] = UNDECIDED;
+    }
+  }
+
+  static void and(byte[] results, byte[] other) {
+    for (int i = 0; i < results.length; i++) {
+      results[i] &= other[i];
+    }
+  }
+
+  private static void or(byte[] results, byte[] other) {
+    for (int i = 0; i < results.length; i++) {
+      results[i] |= other[i];
+    }
+  }
+}
