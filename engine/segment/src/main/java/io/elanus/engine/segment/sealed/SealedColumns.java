@@ -1,6 +1,5 @@
 package io.elanus.engine.segment.sealed;
 
-import io.elanus.engine.segment.memory.OnDemandIndexes;
 import io.elanus.engine.segment.format.ShreddedFile;
 import io.elanus.engine.segment.memory.ShreddedPaths;
 import io.elanus.engine.expr.json.ShreddedJson;
@@ -128,7 +127,7 @@ final class SealedColumns {
   /// are shredded in memory on demand.
   @Nullable ShreddedJson shredded(FieldId id, List<String> path, int row, int wantedRows) {
     ShreddedJson stored = shreddedFiles.get(id);
-    return stored != null || rows() < OnDemandIndexes.MIN_SEGMENT_ROWS
+    return stored != null
         ? stored
         : shreddedPaths
             .computeIfAbsent(id, _ -> new ShreddedPaths(arena))
