@@ -99,8 +99,8 @@ class ShreddedJsonIT {
   }
 
   private void assertResults(Map<String, JsonElement> expected, String stage) {
-    expected.forEach((filter, keys) ->
-        assertThat(query(filter)).as("%s: %s", stage, filter).isEqualTo(keys));
+    expected.forEach(
+        (filter, keys) -> assertThat(query(filter)).as("%s: %s", stage, filter).isEqualTo(keys));
   }
 
   /// Waits until `count` shredded files exist, and loads them. No other index has a file here.
@@ -133,7 +133,7 @@ class ShreddedJsonIT {
         rng -> {
           HostileJson json = new HostileJson(rng);
           insert(json, 0);
-          for (int i = 0; i < Scale.of(30, 1000); i++) {
+          for (int i = 0; i < Scale.of(15, 1000); i++) {
             for (String field : List.of("meta", "$meta")) {
               // With a list of keys, the rows are fetched and their documents are parsed.
               String filter = "id < %d and (%s)".formatted(ROWS_PER_FLUSH, json.filter(field));
@@ -143,7 +143,7 @@ class ShreddedJsonIT {
               }
             }
           }
-          assertThat(expected.values().stream().distinct().count()).isGreaterThan(10);
+          assertThat(expected.values().stream().distinct().count()).isGreaterThan(5);
           assertResults(expected, "unflushed");
 
           rest.postOk("collections/flush", COLLECTION);

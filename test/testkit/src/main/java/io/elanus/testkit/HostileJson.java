@@ -31,7 +31,9 @@ public final class HostileJson {
               + " \"\\ud83d\\ude00\" \"a\\u0000\"")
           .split(" ");
 
-  private static final String[] KEYS = {"a", "a", "b", "b", "c", "0", "1", "64", "é", "?", "Aa", "BB"};
+  private static final String[] KEYS = {
+    "a", "a", "b", "b", "c", "0", "1", "64", "é", "?", "Aa", "BB"
+  };
   private static final String[] COMPARISONS = {"==", "==", "!=", "<", "<=", ">", ">="};
 
   private final Rng rng;
@@ -164,7 +166,10 @@ public final class HostileJson {
 
   private String stringCondition(String path, Supplier<String> constant) {
     String text = constant.get();
-    String start = text.matches("\"[^\\\\😀]+\"") ? text.substring(1, 1 + rng.nextInt(text.length() - 1)) : "a";
+    String start =
+        text.matches("\"[^\\\\😀]+\"")
+            ? text.substring(1, 1 + rng.nextInt(text.length() - 1))
+            : "a";
     return switch (rng.nextInt(8)) {
       case 0, 1 -> path + " like " + quote(start + pick("%", "%", "_%", "%a", ""));
       case 2 -> path + " like " + quote(pick("%b%", "%Aa", "_", "%", ""));

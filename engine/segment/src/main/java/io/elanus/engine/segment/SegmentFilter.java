@@ -1,8 +1,8 @@
 package io.elanus.engine.segment;
 
-import io.elanus.base.schema.DataType;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.expr.eval.CompiledFilter;
 import io.elanus.engine.expr.eval.ElementFilter;

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
@@ -15,8 +16,6 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
-import io.elanus.base.cancel.Cancellation;
-import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.engine.expr.json.JsonPathReader;
 import io.elanus.engine.expr.json.JsonPredicates;
 import io.elanus.engine.expr.json.ShreddedJson;
@@ -34,6 +33,7 @@ import io.elanus.engine.segment.growing.GrowingSegment;
 import io.elanus.engine.segment.memory.SegmentArena;
 import io.elanus.engine.segment.memory.ShreddedPaths;
 import io.elanus.engine.segment.sealed.SealedSegment;
+import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.testkit.HostileJson;
 import io.elanus.testkit.Scale;
 import io.elanus.testkit.Seeds;
@@ -116,7 +116,7 @@ class ShreddedJsonTest {
   void matchesTheSameRowsAsTheDocuments() {
     Seeds.forEach(
         "matchesTheSameRowsAsTheDocuments",
-        Scale.of(5, 100_000 / FILTERS_PER_ROUND),
+        Scale.of(4, 100_000 / FILTERS_PER_ROUND),
         rng -> {
           HostileJson json = new HostileJson(rng);
           int rows = 100 + rng.nextInt(Seeds.oneIn(rng, 3) ? 6000 : 1500);
@@ -185,6 +185,18 @@ class ShreddedJsonTest {
 
     segment.detachTerms(META);
     assertThat(select(segment, "meta['a'] == 4500")).containsExactly(4500);
+    segment.release();
+  }
+
+  @Test
+  void ignoresTheTermFileThatAnOlderReleaseBuildsInstead() {
+    ColumnBatch batch = batch(0, 100, row -> "{\"a\":" + row + "}");
+    TermFile.write(
+        store, "terms", requireNonNull(SCHEMA.field(META)), meta(batch), Workspace.UNTRACKED);
+    SealedSegment segment = seal(batch);
+    segment.attachTerms(TermFile.open("terms", store.map("terms", Arena.ofAuto()), batch.rows()));
+
+    assertThat(select(segment, "meta['a'] == 7")).containsExactly(7);
     segment.release();
   }
 

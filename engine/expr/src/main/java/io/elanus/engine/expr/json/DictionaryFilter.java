@@ -1,5 +1,9 @@
 package io.elanus.engine.expr.json;
 
+import static io.elanus.engine.expr.json.RowResults.NO;
+import static io.elanus.engine.expr.json.RowResults.UNDECIDED;
+import static io.elanus.engine.expr.json.RowResults.YES;
+import static io.elanus.engine.expr.json.RowResults.of;
 import static io.elanus.engine.expr.json.Subcolumn.ARRAY;
 import static io.elanus.engine.expr.json.Subcolumn.INTEGER;
 import static io.elanus.engine.expr.json.Subcolumn.REAL;
@@ -18,17 +22,10 @@ import java.util.function.IntUnaryOperator;
 import java.util.function.LongPredicate;
 
 /// Evaluates one of the [JsonPredicates] on the dictionary of a [Subcolumn], by binary search where
-/// it can. The result for a code is [#YES], [#NO] or [#UNDECIDED], which `&` and `|` combine.
+/// it can. Codes get the same results as rows; see [RowResults].
 ///
 /// Not thread-safe.
 final class DictionaryFilter {
-  static final byte NO = 0;
-
-  /// The document has to be parsed.
-  static final byte UNDECIDED = 2;
-
-  static final byte YES = 3;
-
   /// A binary search costs about as much as looking up this many entries in a hash set.
   private static final int ENTRIES_PER_SEARCH = 8;
 
@@ -46,22 +43,19 @@ final class DictionaryFilter {
     Arrays.fill(results, of(initial));
   }
 
-  static byte of(boolean result) {
-    return result ? YES : NO;
-  }
-
   /// Returns the result for each code. For [JsonPredicates.Contains], it only tells the arrays from
   /// the other values.
   ///
   /// @param wantedRows the number of documents that would be parsed instead; codes stay undecided
   ///   if that is cheaper
-  static byte[] evaluate(JsonPathReader.ValuePredicate predicate, Subcolumn values, int wantedRows) {
+  static byte[] evaluate(
+      JsonPathReader.ValuePredicate predicate, Subcolumn values, int wantedRows) {
     DictionaryFilter filter = new DictionaryFilter(values, wantedRows, predicate.whenMissing());
     switch (predicate) {
       case JsonPredicates.Compare compare -> filter.compare(compare.op, compare.constant);
       case JsonPredicates.Range range -> {
         filter.compare(range.lower.op, range.lower.constant);
-        ShreddedScan.and(filter.results, evaluate(range.upper, values, wantedRows));
+        RowResults.and(filter.results, evaluate(range.upper, values, wantedRows));
       }
       case JsonPredicates.In in -> filter.in(in);
       case JsonPredicates.Matches matches -> filter.match(matches.pattern);
@@ -95,7 +89,7 @@ final class DictionaryFilter {
   }
 
   /// Sets the results of the values that can be compared with `constant`. For `==`, it sets no
-  /// result to [#NO], so several calls evaluate `in`.
+  /// result to [RowResults#NO], so several calls evaluate `in`.
   private void compare(CompareOp op, Value constant) {
     switch (constant) {
       case Value.Bool(boolean expected) -> {

@@ -1,9 +1,9 @@
 package io.elanus.engine.expr.json;
 
-import java.util.Arrays;
 import io.elanus.engine.expr.tree.CompareOp;
 import io.elanus.engine.expr.tree.Value;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

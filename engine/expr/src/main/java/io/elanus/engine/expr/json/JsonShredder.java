@@ -5,8 +5,8 @@ import static io.elanus.engine.expr.json.ShreddedJson.ENTRY_BYTES;
 
 import io.elanus.base.bytes.ByteWriter;
 import io.elanus.base.column.Column;
-import io.elanus.base.work.WorkScope;
 import io.elanus.base.memory.PagedMemory;
+import io.elanus.base.work.WorkScope;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -19,7 +19,7 @@ import java.util.function.LongFunction;
 /// Thread-safe.
 public final class JsonShredder {
   /// Blocks have fewer rows if their documents would exceed this size.
-  private static final int MAX_BLOCK_BYTES = 4 << 20;
+  private static final int MAX_BLOCK_BYTES = 5 << 20;
 
   private static final int PIECE_BYTES = 32;
 

@@ -1,10 +1,9 @@
 package io.elanus.engine.expr.json;
 
-import static io.elanus.base.bytes.LittleEndian.LONG;
-import static io.elanus.base.bytes.LittleEndian.SHORT;
-
 import io.elanus.base.memory.PagedMemory;
 import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
 /// The documents of consecutive rows, split by path into subcolumns, which filters read instead of
@@ -38,34 +37,42 @@ public record ShreddedJson(
     return (long) path.hash() << 32 | block;
   }
 
-  int blockRows() {
-    MemorySegment entries = directory.verifyAll();
-    return (int) entries.get(LONG, entries.byteSize() - ENTRY_BYTES);
+  /// Loads and returns the directory.
+  ByteBuffer entries() {
+    return bufferOf(directory.verifyAll());
+  }
+
+  /// Small reads from a buffer stay fast for any mix of heap and mapped memory.
+  private static ByteBuffer bufferOf(MemorySegment bytes) {
+    return bytes.asByteBuffer().order(ByteOrder.LITTLE_ENDIAN);
+  }
+
+  static int blockRows(ByteBuffer entries) {
+    return (int) entries.getLong(entries.limit() - ENTRY_BYTES);
   }
 
   /// Loads and returns what a block stores for a path, or returns null if it stores nothing.
-  @Nullable MemorySegment find(ShreddedPath path, int block) {
-    MemorySegment entries = directory.verifyAll();
-    int count = (int) (entries.byteSize() / ENTRY_BYTES) - 1;
+  @Nullable ByteBuffer find(ByteBuffer entries, ShreddedPath path, int block) {
+    int count = entries.limit() / ENTRY_BYTES - 1;
     long key = keyOf(path, block);
-    int first = Subcolumn.search(0, count, i -> entries.get(LONG, (long) ENTRY_BYTES * i) >= key);
+    int first = Subcolumn.search(0, count, i -> entries.getLong(ENTRY_BYTES * i) >= key);
     // Several paths can have the same hash.
-    for (long i = first; i < count && entries.get(LONG, ENTRY_BYTES * i) == key; i++) {
-      long from = entries.get(LONG, ENTRY_BYTES * i + Long.BYTES);
-      long length = entries.get(LONG, ENTRY_BYTES * (i + 1) + Long.BYTES) - from;
+    for (int i = first; i < count && entries.getLong(ENTRY_BYTES * i) == key; i++) {
+      long from = entries.getLong(ENTRY_BYTES * i + Long.BYTES);
+      long length = entries.getLong(ENTRY_BYTES * (i + 1) + Long.BYTES) - from;
       data.load(from, length);
-      MemorySegment stored = data.unverified().asSlice(from, length);
-      if (hasName(stored, path.name())) {
-        return stored.asSlice(2L * (1 + path.name().length()));
+      ByteBuffer stored = bufferOf(data.unverified().asSlice(from, length));
+      if (skipName(stored, path.name())) {
+        return stored.slice().order(ByteOrder.LITTLE_ENDIAN);
       }
     }
     return null;
   }
 
-  private static boolean hasName(MemorySegment stored, String name) {
-    boolean isEqual = stored.get(SHORT, 0) == name.length();
+  private static boolean skipName(ByteBuffer stored, String name) {
+    boolean isEqual = stored.getChar() == name.length();
     for (int i = 0; isEqual && i < name.length(); i++) {
-      isEqual = (char) stored.get(SHORT, 2L * (1 + i)) == name.charAt(i);
+      isEqual = stored.getChar() == name.charAt(i);
     }
     return isEqual;
   }

@@ -1,14 +1,10 @@
 package io.elanus.engine.expr.json;
 
-import static io.elanus.base.bytes.LittleEndian.INT;
-import static io.elanus.engine.expr.json.DictionaryFilter.UNDECIDED;
+import static io.elanus.engine.expr.json.RowResults.UNDECIDED;
 import static io.elanus.engine.expr.json.ShreddedPath.MAX_ELEMENTS;
 
 import io.elanus.base.work.WorkScope;
-import java.lang.foreign.MemorySegment;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
-import java.nio.ByteOrder;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -18,18 +14,16 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Not thread-safe.
 public final class ShreddedScan {
-  private static final VarHandle EIGHT_ROWS =
-      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
-
   private final ShreddedJson shredded;
   private final List<String> steps;
   private final JsonPathReader.ValuePredicate predicate;
   private final int wantedRows;
+  private final ByteBuffer directory;
   private final int blockRows;
   private int block;
 
   /// The overflow list of `block`, or null if it is empty.
-  private @Nullable MemorySegment overflow;
+  private @Nullable ByteBuffer overflow;
 
   private long bytesRead;
 
@@ -37,12 +31,16 @@ public final class ShreddedScan {
   ///
   /// @param wantedRows how many rows of a block the caller needs, which bounds the effort
   public ShreddedScan(
-      ShreddedJson shredded, List<String> path, JsonPathReader.ValuePredicate predicate, int wantedRows) {
+      ShreddedJson shredded,
+      List<String> path,
+      JsonPathReader.ValuePredicate predicate,
+      int wantedRows) {
     this.wantedRows = wantedRows;
     this.shredded = shredded;
     this.steps = path.subList(shredded.depth(), path.size());
     this.predicate = predicate;
-    this.blockRows = shredded.blockRows();
+    this.directory = shredded.entries();
+    this.blockRows = ShreddedJson.blockRows(directory);
   }
 
   /// Returns the size of the subcolumns and overflow lists that were read so far.
@@ -66,21 +64,9 @@ public final class ShreddedScan {
       evaluateBlock(results);
       Arrays.fill(results, rows, results.length, UNDECIDED);
       for (int i = row % blockRows; i < rows && w < words; i += Long.SIZE, row += Long.SIZE, w++) {
-        matches[w] = gather(results, i, /* bit= */ 0);
-        undecided[w] = gather(results, i, /* bit= */ 1) & ~matches[w];
+        RowResults.toBits(results, i, w, matches, undecided);
       }
     }
-  }
-
-  /// Collects one bit of each of 64 results. The multiplication moves eight of them to the top
-  /// byte.
-  private static long gather(byte[] results, int from, int bit) {
-    long word = 0;
-    for (int i = 0; i < Long.SIZE; i += Long.BYTES) {
-      long eight = (long) EIGHT_ROWS.get(results, from + i) >>> bit & 0x0101010101010101L;
-      word |= (eight * 0x0102040810204080L >>> 56) << i;
-    }
-    return word;
   }
 
   private void evaluateBlock(byte[] results) {
@@ -109,9 +95,9 @@ public final class ShreddedScan {
   /// Evaluates a path as if the overflow list were empty, and returns its subcolumn, if it has one.
   private @Nullable Subcolumn evaluate(
       ShreddedPath path, JsonPathReader.ValuePredicate test, byte[] results) {
-    MemorySegment stored = read(path);
+    ByteBuffer stored = read(path);
     if (stored == null) {
-      Arrays.fill(results, DictionaryFilter.of(test.whenMissing()));
+      Arrays.fill(results, RowResults.of(test.whenMissing()));
       return null;
     }
     Subcolumn values = new Subcolumn(stored);
@@ -119,9 +105,9 @@ public final class ShreddedScan {
     return values;
   }
 
-  private @Nullable MemorySegment read(ShreddedPath path) {
-    MemorySegment stored = shredded.find(path, block);
-    bytesRead += stored == null ? 0 : stored.byteSize();
+  private @Nullable ByteBuffer read(ShreddedPath path) {
+    ByteBuffer stored = shredded.find(directory, path, block);
+    bytesRead += stored == null ? 0 : stored.limit();
     return stored;
   }
 
@@ -137,44 +123,32 @@ public final class ShreddedScan {
     byte[] found = new byte[results.length];
     for (JsonPredicates.In wanted : contains.elementTests) {
       WorkScope.checkCancelled();
-      Arrays.fill(found, DictionaryFilter.NO);
+      Arrays.fill(found, RowResults.NO);
       for (int i = 0; i < longest && i <= MAX_ELEMENTS; i++) {
         ShreddedPath position = path.child(ShreddedPath.step(i));
         evaluate(position, wanted, element);
         markOverflow(position.hash(), element);
-        or(found, element);
+        RowResults.or(found, element);
       }
-      and(results, found);
+      RowResults.and(results, found);
     }
   }
 
   private void markOverflow(int hash, byte[] results) {
-    MemorySegment entries = overflow;
+    ByteBuffer entries = overflow;
     if (entries == null) {
       return;
     }
-    int count = (int) (entries.byteSize() / Integer.BYTES);
+    int count = entries.limit() / Integer.BYTES;
     int first = ShreddedPath.overflowEntry(hash, /* row= */ 0);
-    for (int i = Subcolumn.search(0, count, at -> entries.getAtIndex(INT, at) >= first);
+    for (int i = Subcolumn.search(0, count, at -> entries.getInt(Integer.BYTES * at) >= first);
         i < count;
         i++) {
-      long row = (long) entries.getAtIndex(INT, i) - first;
+      long row = (long) entries.getInt(Integer.BYTES * i) - first;
       if (row >= results.length) {
         break;
       }
       results[(int) row] = UNDECIDED;
-    }
-  }
-
-  static void and(byte[] results, byte[] other) {
-    for (int i = 0; i < results.length; i++) {
-      results[i] &= other[i];
-    }
-  }
-
-  private static void or(byte[] results, byte[] other) {
-    for (int i = 0; i < results.length; i++) {
-      results[i] |= other[i];
     }
   }
 }

@@ -1,11 +1,6 @@
 package io.elanus.engine.expr.json;
 
-import static io.elanus.base.bytes.LittleEndian.INT;
-import static io.elanus.base.bytes.LittleEndian.LONG;
-import static io.elanus.base.bytes.LittleEndian.SHORT;
-import static java.lang.foreign.ValueLayout.JAVA_BYTE;
-
-import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.function.IntPredicate;
 
@@ -44,13 +39,13 @@ final class Subcolumn {
   /// The length of the zeros at the end, which let an int64 be read at any value.
   static final int PADDING = 8;
 
-  private final MemorySegment bytes;
+  private final ByteBuffer bytes;
 
   /// The first code of each kind, and the number of codes.
   private final int[] starts = new int[KINDS + 1];
 
   // By kind: the offset of the values, what is added to them, and their width in bytes.
-  private final long[] offsets = new long[KINDS];
+  private final int[] offsets = new int[KINDS];
   private final long[] bases = new long[STRING];
   private final int[] widths = new int[STRING];
 
@@ -59,22 +54,22 @@ final class Subcolumn {
   private final int stringLimit;
   private byte[] text = new byte[64];
 
-  Subcolumn(MemorySegment bytes) {
+  Subcolumn(ByteBuffer bytes) {
     this.bytes = bytes;
-    defaultCode = u16(0);
-    storedCodes = u16(2);
-    stringLimit = u16(4);
+    defaultCode = bytes.getChar(0);
+    storedCodes = bytes.getChar(2);
+    stringLimit = bytes.getChar(4);
     starts[0] = 1;
-    long offset = 6 + 2 * KINDS;
+    int offset = 6 + 2 * KINDS;
     for (int kind = 0; kind < KINDS; kind++) {
-      int count = u16(6 + 2 * kind);
+      int count = bytes.getChar(6 + 2 * kind);
       starts[kind + 1] = starts[kind] + count;
       offsets[kind] = offset;
       if (kind != STRING && count > 0) {
-        bases[kind] = bytes.get(LONG, offset);
-        widths[kind] = bytes.get(JAVA_BYTE, offset + Long.BYTES);
+        bases[kind] = bytes.getLong(offset);
+        widths[kind] = bytes.get(offset + Long.BYTES);
         offsets[kind] += Long.BYTES + 1;
-        offset = offsets[kind] + (long) widths[kind] * count;
+        offset = offsets[kind] + widths[kind] * count;
       }
     }
   }
@@ -99,12 +94,8 @@ final class Subcolumn {
     return low;
   }
 
-  static int codeBytes(int codes) {
-    return codes <= 256 ? 1 : 2;
-  }
-
-  private int u16(long offset) {
-    return Short.toUnsignedInt(bytes.get(SHORT, offset));
+  static boolean hasHighDigits(int codes) {
+    return codes > 1 << RowResults.DIGIT_BITS;
   }
 
   int start(int kind) {
@@ -121,7 +112,7 @@ final class Subcolumn {
   }
 
   long value(int kind, int code) {
-    long packed = bytes.get(LONG, offsets[kind] + (long) widths[kind] * (code - starts[kind]));
+    long packed = bytes.getLong(offsets[kind] + widths[kind] * (code - starts[kind]));
     return bases[kind] + (packed & -1L >>> (Long.SIZE - Byte.SIZE * widths[kind]));
   }
 
@@ -137,12 +128,12 @@ final class Subcolumn {
 
   /// Copies a string or its stored prefix to the start of [#text], and returns its length.
   int loadString(int code) {
-    long from = stringOffset(code);
-    int length = (int) Math.min(stringOffset(code + 1) - from, stringLimit());
+    int from = stringOffset(code);
+    int length = Math.min(stringOffset(code + 1) - from, stringLimit());
     if (length > text.length) {
       text = new byte[2 * length];
     }
-    MemorySegment.copy(bytes, JAVA_BYTE, from, text, 0, length);
+    bytes.get(from, text, 0, length);
     return length;
   }
 
@@ -151,49 +142,33 @@ final class Subcolumn {
   }
 
   int hashOfTruncated(int code) {
-    return bytes.get(INT, stringOffset(code) + stringLimit);
+    return bytes.getInt(stringOffset(code) + stringLimit);
   }
 
-  private long stringOffset(int code) {
-    return offsets[STRING] + bytes.get(INT, offsets[STRING] + 4L * (code - starts[STRING]));
+  private int stringOffset(int code) {
+    return offsets[STRING]
+        + bytes.getInt(offsets[STRING] + Integer.BYTES * (code - starts[STRING]));
   }
 
-  /// Sets each element of `byRow` to the element of `byCode` for the code of that row.
+  /// Sets each element of `byRow`, whose length is a multiple of 8, to the element of `byCode` for
+  /// the code of that row.
   void translate(byte[] byCode, byte[] byRow) {
-    int width = codeBytes(codes());
-    long from = bytes.byteSize() - PADDING - (long) width * storedCodes;
-    byte[] out = defaultCode == DENSE ? byRow : new byte[storedCodes];
-    if (width == 1) {
-      MemorySegment.copy(bytes, JAVA_BYTE, from, out, 0, storedCodes);
-      lookUp(Arrays.copyOf(byCode, 256), out, storedCodes);
-    } else {
-      lookUp(byCode, shorts(from), out);
+    boolean isDense = defaultCode == DENSE;
+    byte[] out = isDense ? byRow : new byte[Math.ceilDiv(storedCodes, Long.BYTES) * Long.BYTES];
+    byte[] low = new byte[out.length];
+    byte[] high = new byte[out.length];
+    int from = bytes.limit() - PADDING - storedCodes;
+    bytes.get(from, low, 0, storedCodes);
+    if (hasHighDigits(codes())) {
+      from -= storedCodes;
+      bytes.get(from, high, 0, storedCodes);
     }
-    if (defaultCode != DENSE) {
+    RowResults.lookUp(byCode, high, low, out);
+    if (!isDense) {
       Arrays.fill(byRow, byCode[defaultCode]);
-      short[] rows = shorts(from - 2L * storedCodes);
-      for (int i = 0; i < rows.length; i++) {
-        byRow[rows[i]] = out[i];
+      for (int i = 0; i < storedCodes; i++) {
+        byRow[bytes.getChar(from - Character.BYTES * (storedCodes - i))] = out[i];
       }
-    }
-  }
-
-  private short[] shorts(long offset) {
-    short[] values = new short[storedCodes];
-    MemorySegment.copy(bytes, SHORT, offset, values, 0, storedCodes);
-    return values;
-  }
-
-  private static void lookUp(byte[] table, byte[] codes, int count) {
-    for (int i = 0; i < count; i++) {
-      // Masking with the length spares the bounds check.
-      codes[i] = table[codes[i] & (table.length - 1)];
-    }
-  }
-
-  private static void lookUp(byte[] table, short[] codes, byte[] out) {
-    for (int i = 0; i < codes.length; i++) {
-      out[i] = table[codes[i]];
     }
   }
 }

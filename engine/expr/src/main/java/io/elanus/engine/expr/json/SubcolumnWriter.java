@@ -138,11 +138,19 @@ final class SubcolumnWriter {
     for (int i = 0; !isDense && i < stored.length; i++) {
       unsigned(out, stored[i], 2);
     }
-    int width = Subcolumn.codeBytes(starts[KINDS]);
-    for (int i = 0; i < (isDense ? blockRows : stored.length); i++) {
-      unsigned(out, codes[isDense ? i : stored[i]], width);
+    int[] storedCodes = isDense ? codes : Arrays.stream(stored).map(row -> codes[row]).toArray();
+    if (Subcolumn.hasHighDigits(starts[KINDS])) {
+      writeDigits(out, storedCodes, RowResults.DIGIT_BITS);
     }
+    writeDigits(out, storedCodes, /* shift= */ 0);
     unsigned(out, 0, Subcolumn.PADDING);
+  }
+
+  private static void writeDigits(ByteWriter out, int[] codes, int shift) {
+    int start = out.skip(codes.length);
+    for (int i = 0; i < codes.length; i++) {
+      out.buffer()[start + i] = (byte) (codes[i] >>> shift & RowResults.DIGIT_MASK);
+    }
   }
 
   private static int[] rowsWithout(int code, int[] codes) {
@@ -200,8 +208,9 @@ final class SubcolumnWriter {
 
   /// Writes the low `width` bytes of `value`.
   static void unsigned(ByteWriter out, long value, int width) {
+    int start = out.skip(width);
     for (int i = 0; i < width; i++) {
-      out.u8((int) (value >>> Byte.SIZE * i));
+      out.buffer()[start + i] = (byte) (value >>> (Byte.SIZE * i));
     }
   }
 }

@@ -1,10 +1,10 @@
 package io.elanus.engine.expr.node;
 
-import io.elanus.engine.expr.json.ShreddedScan;
-import io.elanus.engine.expr.json.ShreddedJson;
 import io.elanus.engine.expr.json.JsonIndexKeys;
 import io.elanus.engine.expr.json.JsonPathReader;
 import io.elanus.engine.expr.json.JsonPredicates;
+import io.elanus.engine.expr.json.ShreddedJson;
+import io.elanus.engine.expr.json.ShreddedScan;
 import io.elanus.engine.expr.plan.AccessPath;
 import io.elanus.engine.expr.plan.IndexPlanner;
 import io.elanus.engine.expr.source.ChunkCursor;

@@ -6,7 +6,6 @@ import static io.elanus.base.bytes.LittleEndian.INT;
 import static io.elanus.base.bytes.LittleEndian.LONG;
 import static io.elanus.base.bytes.LittleEndian.SHORT;
 
-import io.elanus.engine.expr.json.ShreddedJson;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.Columns;
@@ -17,6 +16,8 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.trace.FilterProfile;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.tree.Condition;
+
+import io.elanus.engine.expr.json.ShreddedJson;
 import io.elanus.engine.text.analyzer.Analyzer;
 import io.elanus.engine.text.terms.TermIndex;
 import io.elanus.engine.text.terms.TermQuery;
@@ -320,7 +321,9 @@ public final class ChunkCursor {
 
   /// Returns [ColumnSource#shredded] for the current chunk.
   public @Nullable ShreddedJson shredded(int slot, List<String> path, int wantedRows) {
-    return usesDefault[slot] ? null : source.shredded(fields.get(slot).id(), path, from, wantedRows);
+    return usesDefault[slot]
+        ? null
+        : source.shredded(fields.get(slot).id(), path, from, wantedRows);
   }
 
   /// Returns a reader for a variable-width column, positioned on the current chunk.

@@ -1,10 +1,10 @@
 package io.elanus.engine.expr.source;
 
-import io.elanus.engine.expr.json.ShreddedJson;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.id.FieldId;
 import io.elanus.engine.expr.index.ScalarIndex;
+import io.elanus.engine.expr.json.ShreddedJson;
 import io.elanus.engine.text.terms.TermIndex;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,10 +1,10 @@
 package io.elanus.engine.segment.format;
 
 import io.elanus.base.column.Column;
-import io.elanus.base.work.WorkScope;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.memory.PagedMemory;
 import io.elanus.base.memory.Workspace;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.json.JsonShredder;
 import io.elanus.engine.expr.json.ShreddedJson;
 import io.elanus.engine.storage.object.ObjectStore;

@@ -62,11 +62,25 @@ public final class TermFile {
       }
     }
     List<PackedTerms> blocks = writer.finish();
-    return put(store, key, field.id(), PackedTerms.VERSION, column.rows(), task, out -> writeSections(blocks, out));
+    return put(
+        store,
+        key,
+        field.id(),
+        PackedTerms.VERSION,
+        column.rows(),
+        task,
+        out -> writeSections(blocks, out));
   }
 
   /// Writes an object with any sections, and returns the size of its file in bytes.
-  static long put(ObjectStore store, String key, FieldId field, int version, int rows, Workspace task, SegmentWriter.SectionWriter sections) {
+  static long put(
+      ObjectStore store,
+      String key,
+      FieldId field,
+      int version,
+      int rows,
+      Workspace task,
+      SegmentWriter.SectionWriter sections) {
     AtomicLong sizeBytes = new AtomicLong();
     store.put(
         key,
@@ -77,17 +91,12 @@ public final class TermFile {
     return sizeBytes.get();
   }
 
-  private static long writeObject(BlockSink sink, FieldId field, int version, int rows, SegmentWriter.SectionWriter sections)
+  private static long writeObject(
+      BlockSink sink, FieldId field, int version, int rows, SegmentWriter.SectionWriter sections)
       throws IOException {
     FileEntry file =
         SegmentWriter.writeFile(
-            sink,
-            SegmentFormat.termsName(field),
-            field,
-            /* type= */ 0,
-            version,
-            rows,
-            sections);
+            sink, SegmentFormat.termsName(field), field, /* type= */ 0, version, rows, sections);
     byte[] manifest =
         new SegmentManifest(
                 rows,

@@ -1,7 +1,5 @@
 package io.elanus.engine.segment.growing;
 
-import io.elanus.engine.segment.memory.ShreddedPaths;
-import io.elanus.engine.expr.json.ShreddedJson;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.DefaultColumns;
@@ -11,11 +9,13 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.expr.index.ScalarIndex;
+import io.elanus.engine.expr.json.ShreddedJson;
 import io.elanus.engine.expr.source.ColumnSource;
 import io.elanus.engine.segment.memory.GrowingColumn;
 import io.elanus.engine.segment.memory.GrowingColumn.Capacity;
 import io.elanus.engine.segment.memory.ReadEpochs;
 import io.elanus.engine.segment.memory.SegmentArena;
+import io.elanus.engine.segment.memory.ShreddedPaths;
 import io.elanus.engine.text.terms.TermIndex;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -227,7 +227,8 @@ final class GrowingChunk {
       }
 
       @Override
-      public @Nullable ShreddedJson shredded(FieldId id, List<String> path, int row, int wantedRows) {
+      public @Nullable ShreddedJson shredded(
+          FieldId id, List<String> path, int row, int wantedRows) {
         return shreddedPaths
             .computeIfAbsent(id, _ -> new ShreddedPaths(arena))
             .get(columns[columnIndexOf(id)].view(rows), path, row, wantedRows);

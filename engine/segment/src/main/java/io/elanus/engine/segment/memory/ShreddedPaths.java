@@ -4,8 +4,8 @@ import static io.elanus.engine.expr.json.ShreddedJson.MAX_BLOCK_ROWS;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.error.DbException;
-import io.elanus.base.work.WorkScope;
 import io.elanus.base.memory.SharedCache;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.json.JsonShredder;
 import io.elanus.engine.expr.json.ShreddedJson;
 import java.lang.foreign.MemorySegment;

@@ -1,8 +1,5 @@
 package io.elanus.engine.segment.sealed;
 
-import io.elanus.engine.segment.format.ShreddedFile;
-import io.elanus.engine.segment.memory.ShreddedPaths;
-import io.elanus.engine.expr.json.ShreddedJson;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.error.Invariant;
@@ -11,16 +8,19 @@ import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.engine.expr.json.ShreddedJson;
 import io.elanus.engine.segment.format.MappedFile;
 import io.elanus.engine.segment.format.SegmentFormat;
 import io.elanus.engine.segment.format.SegmentManifest;
 import io.elanus.engine.segment.format.SegmentMemory;
+import io.elanus.engine.segment.format.ShreddedFile;
 import io.elanus.engine.segment.format.SortedKeyIndex;
 import io.elanus.engine.segment.format.TermFile;
 import io.elanus.engine.segment.format.ZoneMap;
 import io.elanus.engine.segment.memory.FunctionBackfill;
 import io.elanus.engine.segment.memory.GrowingColumn;
 import io.elanus.engine.segment.memory.SegmentArena;
+import io.elanus.engine.segment.memory.ShreddedPaths;
 import io.elanus.engine.text.function.TextFunction;
 import io.elanus.engine.text.terms.PackedTerms;
 import io.elanus.engine.text.terms.TermIndex;

@@ -1,10 +1,10 @@
 package io.elanus.engine.segment.sealed;
 
-import io.elanus.engine.expr.json.ShreddedJson;
 import io.elanus.base.column.Column;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.trace.FilterProfile;
 import io.elanus.engine.expr.index.ScalarIndex;
+import io.elanus.engine.expr.json.ShreddedJson;
 import io.elanus.engine.expr.plan.IndexPlan;
 import io.elanus.engine.expr.source.ColumnSource;
 import io.elanus.engine.index.vector.RowSet;

@@ -1,10 +1,9 @@
 package io.elanus.role.coord.context;
 
-import io.elanus.base.schema.DataType;
-import java.util.function.Predicate;
 import io.elanus.base.config.Booleans;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.IndexId;
+import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.TypeParamKeys;
 import io.elanus.base.time.HybridTs;
@@ -17,6 +16,7 @@ import io.elanus.wire.meta.SnapshotMeta;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,5 @@
 package io.elanus.role.coord.datacoord;
 
-import java.util.stream.Stream;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
@@ -39,6 +38,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Read-only queries over the segment catalog: flush state, row counts, sizes, index progress and
@@ -188,7 +188,10 @@ record SegmentQueries(
     return collection == null
         ? record.meta().withIndexes(List.of())
         : IndexFilePolicy.withFinishedIndexes(
-            record.meta(), Stream.concat(catalog.indexesToLoad(id).stream(), catalog.shreddedIndexes(id)).toList(), collection, minIndexedRows);
+            record.meta(),
+            Stream.concat(catalog.indexesToLoad(id).stream(), catalog.shreddedIndexes(id)).toList(),
+            collection,
+            minIndexedRows);
   }
 
   /// Returns whether every index of the segment is built, needs no file, or has failed and is not

@@ -1,6 +1,5 @@
 package io.elanus.role.data.indexbuild;
 
-import io.elanus.engine.segment.format.ShreddedFile;
 import io.elanus.base.column.Column;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -20,6 +19,7 @@ import io.elanus.engine.index.vector.BuildParams;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.segment.format.SegmentMemory;
+import io.elanus.engine.segment.format.ShreddedFile;
 import io.elanus.engine.segment.format.TermFile;
 import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.engine.storage.object.ObjectStore;
