@@ -277,7 +277,7 @@ class ShreddedJsonTest {
             scan(shredded, new JsonPredicates.Exists(), "absent"));
 
     assertThat(scans).extracting(Scanned::matches).containsExactly(320, 704, 640, rows, 320, 0);
-    assertThat(scans).allMatch(each -> each.undecided == 0 && each.bytesRead < 3 * rows);
+    assertThat(scans).allMatch(each -> each.undecided == 0 && each.bytesRead < 3L * rows);
     assertThat(scan(shredded, equalTo(Value.of(17 + text)), "text").undecided).isOne();
     assertThat(shredded.sizeBytes()).isLessThan(70L * rows);
   }

@@ -151,7 +151,7 @@ final class BlockShredder implements JsonPathReader.ValuePredicate {
       addOverflow(parent.path.hashOfChild(step), row);
     }
     // The first of duplicate keys wins.
-    return child == null || child.lastRow == row
+    return (child == null || child.lastRow == row)
         ? skip(parser, token)
         : visit(child, parser, token);
   }

@@ -3,7 +3,6 @@ package io.elanus.engine.expr.json;
 import static io.elanus.engine.expr.json.RowResults.NO;
 import static io.elanus.engine.expr.json.RowResults.UNDECIDED;
 import static io.elanus.engine.expr.json.RowResults.YES;
-import static io.elanus.engine.expr.json.RowResults.of;
 import static io.elanus.engine.expr.json.Subcolumn.ARRAY;
 import static io.elanus.engine.expr.json.Subcolumn.INTEGER;
 import static io.elanus.engine.expr.json.Subcolumn.REAL;
@@ -40,7 +39,7 @@ final class DictionaryFilter {
     this.maxEntries = ENTRIES_PER_DOCUMENT * wantedRows;
     this.values = values;
     this.results = new byte[values.codes()];
-    Arrays.fill(results, of(initial));
+    Arrays.fill(results, RowResults.of(initial));
   }
 
   /// Returns the result for each code. For [JsonPredicates.Contains], it only tells the arrays from
@@ -84,7 +83,7 @@ final class DictionaryFilter {
 
   private void test(int kind, LongPredicate predicate) {
     for (int code = values.start(kind); code < values.end(kind); code++) {
-      results[code] = of(predicate.test(values.value(kind, code)));
+      results[code] = RowResults.of(predicate.test(values.value(kind, code)));
     }
   }
 
@@ -96,7 +95,10 @@ final class DictionaryFilter {
         for (int code = values.start(SIMPLE); code < values.end(SIMPLE); code++) {
           long value = values.value(SIMPLE, code);
           if (value >= Subcolumn.FALSE) {
-            set(op, code, of(op.holds(Boolean.compare(value == Subcolumn.TRUE, expected))));
+            set(
+                op,
+                code,
+                RowResults.of(op.holds(Boolean.compare(value == Subcolumn.TRUE, expected))));
           }
         }
       }
@@ -121,7 +123,7 @@ final class DictionaryFilter {
 
   private void compare(CompareOp op, int kind, IntUnaryOperator order) {
     Codes equal = compareUnequal(op, kind, order);
-    Arrays.fill(results, equal.from, equal.to, of(op.holds(0)));
+    Arrays.fill(results, equal.from, equal.to, RowResults.of(op.holds(0)));
   }
 
   private record Codes(int from, int to) {}
@@ -135,8 +137,8 @@ final class DictionaryFilter {
             ? from
             : Subcolumn.search(from + 1, end, code -> order.applyAsInt(code) > 0);
     if (op != CompareOp.EQ) {
-      Arrays.fill(results, values.start(kind), from, of(op.holds(-1)));
-      Arrays.fill(results, to, end, of(op.holds(1)));
+      Arrays.fill(results, values.start(kind), from, RowResults.of(op.holds(-1)));
+      Arrays.fill(results, to, end, RowResults.of(op.holds(1)));
     }
     return new Codes(from, to);
   }
@@ -179,12 +181,13 @@ final class DictionaryFilter {
     fill(ARRAY, set.hasLists() ? UNDECIDED : NO);
     test(INTEGER, set::contains);
     for (int code = values.start(REAL); code < values.end(REAL); code++) {
-      results[code] = of(set.contains(JsonEquality.ConstantSet.realKey(values.real(code))));
+      results[code] =
+          RowResults.of(set.contains(JsonEquality.ConstantSet.realKey(values.real(code))));
     }
     for (int code = values.start(STRING); code < values.end(STRING); code++) {
       int length = values.loadString(code);
       if (length < values.stringLimit()) {
-        results[code] = of(set.contains(new String(values.text(), 0, length, UTF_8)));
+        results[code] = RowResults.of(set.contains(new String(values.text(), 0, length, UTF_8)));
       } else if (set.hasStringWithHash(values.hashOfTruncated(code))) {
         results[code] = UNDECIDED;
       }
@@ -209,7 +212,9 @@ final class DictionaryFilter {
       WorkScope.checkCancelled();
       int length = values.loadString(code);
       results[code] =
-          length < values.stringLimit() ? of(pattern.matches(values.text(), 0, length)) : UNDECIDED;
+          length < values.stringLimit()
+              ? RowResults.of(pattern.matches(values.text(), 0, length))
+              : UNDECIDED;
     }
   }
 }

@@ -360,7 +360,7 @@ public final class JsonPredicates {
     }
 
     boolean testInteger(long x) {
-      return operand instanceof Value.Int(long k) && value instanceof Value.Int(long v)
+      return (operand instanceof Value.Int(long k) && value instanceof Value.Int(long v))
           ? op.holds(NumericOps.compareResult(arith, x, k, v))
           : testReal((double) x);
     }

@@ -64,8 +64,9 @@ public interface CatalogView {
   }
 
   private Stream<IndexMeta> implicitIndexes(CollectionId id, Predicate<FieldSchema> hasIndex) {
-    return Stream.ofNullable(collection(id))
-        .flatMap(collection -> collection.schema().fields().stream())
+    CollectionMeta collection = collection(id);
+    List<FieldSchema> fields = collection == null ? List.of() : collection.schema().fields();
+    return fields.stream()
         .filter(hasIndex)
         .map(field ->
             new IndexMeta(
