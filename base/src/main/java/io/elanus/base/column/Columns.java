@@ -6,6 +6,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.SegmentAllocator;
 import java.lang.foreign.ValueLayout;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /// Slices and concatenates columns in bulk, without decoding values.
 public final class Columns {
@@ -21,6 +22,19 @@ public final class Columns {
   /// Returns the size of the values of rows `[from, to)`, without offsets and validity.
   public static long dataBytes(Column column, int from, int to) {
     return column.dataOffsetAt(to) - column.dataOffsetAt(from);
+  }
+
+  /// Returns the total size of the buffers of `columns`.
+  public static long sizeBytes(List<Column> columns) {
+    return columns.stream().mapToLong(Column::sizeBytes).sum();
+  }
+
+  /// Returns whether two columns of one type have the same nulls and bytes in all rows.
+  public static boolean isSame(Column a, Column b) {
+    return a.rows() == b.rows()
+        && a.data().mismatch(b.data()) < 0
+        && IntStream.range(0, a.rows())
+            .allMatch(row -> a.isNull(row) == b.isNull(row) && a.dataBytesAt(row) == b.dataBytesAt(row));
   }
 
   /// Returns rows `[from, to)`, sharing their values with `column`.

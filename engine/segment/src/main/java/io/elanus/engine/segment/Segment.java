@@ -16,6 +16,7 @@ import io.elanus.engine.segment.format.HashedKeys;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.IntPredicate;
 import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -86,6 +87,16 @@ public interface Segment {
 
   /// Returns the primary key of each of `rows`.
   PrimaryKeys keysAt(int[] rows);
+
+  /// Returns the newest row with the key `keys[index]` that passes `test`, or -1. Deletes are
+  /// ignored. `test` may receive rows beyond [#rows].
+  int newestRow(PrimaryKeys keys, int index, IntPredicate test);
+
+  /// Returns what reads have cached about the segment's repeated keys.
+  ShadowedRows shadowedRows();
+
+  /// Returns all values of a field in consecutive columns, which stay valid like a [#reader].
+  List<Column> chunks(FieldSchema field);
 
   /// Returns the insert timestamp of a row as a [HybridTs] value.
   long rowTsAt(int row);

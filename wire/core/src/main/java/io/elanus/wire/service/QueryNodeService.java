@@ -1,10 +1,12 @@
 package io.elanus.wire.service;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.reduce.Reduction;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
@@ -172,13 +174,19 @@ public interface QueryNodeService {
   /// @param partitionIds the partitions to read; empty for all
   /// @param limit returns at most this many rows, those with the lowest keys; -1 for no limit
   /// @param countOnly whether to return only the count
+  /// @param reduction as in [ReadRequest.Count]; requires `countOnly`
   record QuerySegments(
       List<SegmentId> segments,
       @JsonProperty("moment") ReadSnapshot snapshot,
       String filter,
       List<Long> partitionIds,
       long limit,
-      boolean countOnly) {}
+      boolean countOnly,
+      @Nullable Reduction reduction) {
+    public QuerySegments withReduction(@Nullable Reduction wanted) {
+      return new QuerySegments(segments, snapshot, filter, partitionIds, limit, countOnly, wanted);
+    }
+  }
 
   /// The rows that a scan found.
   ///
@@ -187,7 +195,25 @@ public interface QueryNodeService {
   /// @param rows the address of each key, for [QueryNodeService#fetch]
   /// @param count the number of matching rows or, with a limit, of returned rows
   /// @param work the work that the node did
-  record SegmentRows(PrimaryKeys keys, long[] rowTs, RowRef[] rows, long count, WorkCounts work) {}
+  /// @param reduced null if no reduction was requested, if there are too many groups, or if the node
+  ///   predates reductions
+  record SegmentRows(
+      PrimaryKeys keys,
+      long[] rowTs,
+      RowRef[] rows,
+      long count,
+      WorkCounts work,
+      @Nullable ReducedRows reduced) {
+    public SegmentRows(PrimaryKeys keys, long[] rowTs, RowRef[] rows, long count, WorkCounts work) {
+      this(keys, rowTs, rows, count, work, /* reduced= */ null);
+    }
+  }
+
+  /// The reduction of a node's newest matching row of each primary key.
+  ///
+  /// @param columns as described by [Reduction]
+  /// @param keyRanges for groups, the lowest and the highest key of those rows in each segment
+  record ReducedRows(List<Column> columns, List<PrimaryKeys> keyRanges) {}
 
   /// Requests the BM25 statistics for `request` from `segments` as of `snapshot`.
   ///

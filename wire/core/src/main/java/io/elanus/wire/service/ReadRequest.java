@@ -7,6 +7,7 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.reduce.Reduction;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.MetricType;
@@ -51,7 +52,7 @@ public sealed interface ReadRequest {
               s.outputLimit);
       case Query q -> new Query(scope, q.guarantee, q.filter, q.outputs, q.limit, q.outputLimit);
       case CountTerms terms -> new CountTerms(scope, terms.guarantee, terms.field, terms.terms);
-      case Count count -> new Count(scope, count.guarantee, count.filter);
+      case Count count -> new Count(scope, count.guarantee, count.filter, count.reduction);
     };
   }
 
@@ -254,5 +255,13 @@ public sealed interface ReadRequest {
   }
 
   /// A count of the matching rows, which returns [ReadResponse.Counted].
-  record Count(Scope scope, Guarantee guarantee, String filter) implements ReadRequest {}
+  ///
+  /// @param reduction asks to also sort or group the newest matching row of each primary key. The
+  ///   shard may decline, as builds that predate this component always do.
+  record Count(Scope scope, Guarantee guarantee, String filter, @Nullable Reduction reduction)
+      implements ReadRequest {
+    public Count(Scope scope, Guarantee guarantee, String filter) {
+      this(scope, guarantee, filter, /* reduction= */ null);
+    }
+  }
 }

@@ -1,12 +1,16 @@
 package io.elanus.wire.service;
 
+import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.Columns;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.work.WorkCounts;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// The response of one shard to a [ReadRequest].
 ///
@@ -26,7 +30,8 @@ public sealed interface ReadResponse {
               + hits.keys.heapBytes()
               + hits.fields.sizeBytes();
       case Rows rows -> rows.keys.heapBytes() + rows.fields.sizeBytes();
-      case Counted _ -> 0;
+      case Counted counted ->
+          counted.reduced == null ? 0 : Columns.sizeBytes(counted.reduced.columns);
       case TermCounts counts -> 8L * counts.rowsWithTerm.length;
     };
   }
@@ -84,7 +89,19 @@ public sealed interface ReadResponse {
   ///
   /// @param rows the number of matching rows
   /// @param cost the execution statistics
-  record Counted(long rows, Cost cost) implements ReadResponse {}
+  /// @param reduced null if no reduction was requested or the shard has declined it
+  record Counted(long rows, Cost cost, @Nullable Reduced reduced) implements ReadResponse {
+    public Counted(long rows, Cost cost) {
+      this(rows, cost, /* reduced= */ null);
+    }
+  }
+
+  /// The sorted rows or the groups of a shard.
+  ///
+  /// @param columns as described by [io.elanus.base.reduce.Reduction]
+  /// @param mayRepeatKeys whether sorted rows may include some that a newer match of their primary
+  ///   key supersedes. Groups never do.
+  record Reduced(List<Column> columns, boolean mayRepeatKeys) {}
 
   /// The BM25 corpus statistics of a shard.
   ///

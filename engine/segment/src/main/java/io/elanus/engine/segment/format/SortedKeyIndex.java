@@ -4,14 +4,18 @@ import static io.elanus.base.bytes.LittleEndian.INT;
 import static io.elanus.base.bytes.LittleEndian.LONG;
 
 import io.elanus.base.bytes.ByteRanges;
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.memory.IntArray;
 import io.elanus.base.memory.Workspace;
+import io.elanus.base.work.WorkScope;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.SegmentAllocator;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.function.IntConsumer;
 import java.util.function.IntToLongFunction;
 import java.util.stream.IntStream;
 
@@ -69,6 +73,46 @@ public abstract sealed class SortedKeyIndex {
 
   /// Returns whether two positions hold the same key.
   public abstract boolean isSameKey(int a, int b);
+
+  /// Compares the key at `position` with one of another index that has the same key type.
+  abstract int compareKeys(int position, SortedKeyIndex other, int otherPosition);
+
+  /// Receives a row of each of two indexes.
+  public interface RowPairConsumer {
+    void accept(int row, int otherRow);
+  }
+
+  /// Passes all rows of each key except the last to `action`. Can be cancelled.
+  public void forEachOlderRow(IntConsumer action) {
+    Cancellation cancellation = WorkScope.cancellation();
+    for (int position = 1; position < size; position++) {
+      cancellation.check();
+      if (isSameKey(position - 1, position)) {
+        action.accept(rowAt(position - 1));
+      }
+    }
+  }
+
+  /// Passes the last rows of each key that both indexes have to `action`, and possibly pairs of its
+  /// earlier rows. Can be cancelled.
+  public void forEachCommonKey(SortedKeyIndex other, RowPairConsumer action) {
+    Cancellation cancellation = WorkScope.cancellation();
+    // Descending, the merge meets the last row of a key first. 
+    int a = size - 1;
+    int b = other.size - 1;
+    if (a < 0 || b < 0 || compareKeys(a, other, 0) < 0 || compareKeys(0, other, b) > 0) {
+      return;
+    }
+    while (a >= 0 && b >= 0) {
+      cancellation.check();
+      int order = compareKeys(a, other, b);
+      if (order == 0) {
+        action.accept(rowAt(a), other.rowAt(b));
+      }
+      a -= order >= 0 ? 1 : 0;
+      b -= order <= 0 ? 1 : 0;
+    }
+  }
 
   /// Returns an index with another order among the rows of equal keys.
   abstract SortedKeyIndex withRows(MemorySegment reordered);
@@ -183,6 +227,12 @@ public abstract sealed class SortedKeyIndex {
     public boolean isSameKey(int a, int b) {
       return sorted.get(LONG, 8L * a) == sorted.get(LONG, 8L * b);
     }
+
+    @Override
+    int compareKeys(int position, SortedKeyIndex other, int otherPosition) {
+      return Long.compare(
+          sorted.get(LONG, 8L * position), ((Longs) other).sorted.get(LONG, 8L * otherPosition));
+    }
   }
 
   private static final class Strings extends SortedKeyIndex {
@@ -239,6 +289,20 @@ public abstract sealed class SortedKeyIndex {
     public long hashAt(int i) {
       MemorySegment key = column.data().asSlice(column.offsetAt(i), column.lengthBytesAt(i));
       return HashedKeys.hash(key.toArray(ValueLayout.JAVA_BYTE));
+    }
+
+    @Override
+    int compareKeys(int position, SortedKeyIndex other, int otherPosition) {
+      Column keys = ((Strings) other).column;
+      int row = rowAt(position);
+      int otherRow = other.rowAt(otherPosition);
+      return ByteRanges.compare(
+          column.data(),
+          column.offsetAt(row),
+          column.lengthBytesAt(row),
+          keys.data(),
+          keys.offsetAt(otherRow),
+          keys.lengthBytesAt(otherRow));
     }
 
     private static MemorySegment bytesOf(PrimaryKeys keys, int index) {

@@ -3,6 +3,7 @@ package io.elanus.engine.segment.growing;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.DefaultColumns;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -29,6 +30,7 @@ import io.elanus.engine.segment.Segment;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.engine.segment.Selection;
 import io.elanus.engine.segment.format.HashedKeys;
+import io.elanus.engine.segment.ShadowedRows;
 import io.elanus.engine.segment.memory.DeletedRows;
 import io.elanus.engine.segment.memory.FunctionBackfill;
 import io.elanus.engine.segment.memory.GrowingColumn;
@@ -41,6 +43,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /// An appendable in-memory segment.
@@ -59,6 +62,7 @@ public final class GrowingSegment implements Segment {
   private static final int ENCODING_STEP_ROWS = 64;
 
   private final GroupOrdinals.Cache groups;
+  private final ShadowedRows.Cache shadowed;
   private final CollectionSchema schema;
 
   private final FieldSchema keyField;
@@ -116,6 +120,7 @@ public final class GrowingSegment implements Segment {
     this.indexes = new OnDemandIndexes(arena, content.store().epochs(), retired);
     this.filters = new GrowingFilterEvaluator(this, chunks, indexes, arena);
     this.groups = new GroupOrdinals.Cache(arena);
+    this.shadowed = new ShadowedRows.Cache(arena);
     this.searcher = new GrowingSearcher(schema, chunks, backfill, codes, indexes);
     this.keyField = schema.primaryKey();
     this.stringKeys = keyField.type() != DataType.INT64;
@@ -424,6 +429,32 @@ public final class GrowingSegment implements Segment {
       return FieldReader.ofDefault(field);
     }
     return chunks.cursor(field.id());
+  }
+
+  @Override
+  public List<Column> chunks(FieldSchema field) {
+    GrowingColumn computed = backfill.column(field.id());
+    if (computed != null) {
+      return List.of(computed.view(rows()));
+    }
+    return schema.field(field.id()) == null
+        ? DefaultColumns.chunks(field, rows())
+        : chunks.parts(field.id(), rows()).stream().map(GrowingChunks.Part::view).toList();
+  }
+
+  @Override
+  public int newestRow(PrimaryKeys wanted, int index, IntPredicate test) {
+    GrowingKeyIndex.Lookup lookup = keys.lookup(wanted, index);
+    int row = lookup.next();
+    while (row >= 0 && !test.test(row)) {
+      row = lookup.next();
+    }
+    return row;
+  }
+
+  @Override
+  public ShadowedRows shadowedRows() {
+    return shadowed.get();
   }
 
   @Override

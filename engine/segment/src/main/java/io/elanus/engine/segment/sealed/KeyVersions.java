@@ -51,6 +51,17 @@ record KeyVersions(SortedKeyIndex index, IntToLongFunction rowTs, DeletedRows de
     }
   }
 
+  /// See [SealedSegment#newestRow].
+  int newest(PrimaryKeys keys, int i, IntPredicate test) {
+    int first = index.lowerBound(keys, i);
+    for (int position = endOfVersions(first, keys, i, _ -> true) - 1; position >= first; position--) {
+      if (test.test(index.rowAt(position))) {
+        return index.rowAt(position);
+      }
+    }
+    return -1;
+  }
+
   /// See [SealedSegment#lastRepeats].
   int[] lastRepeats() {
     int[] last = new int[index.size];

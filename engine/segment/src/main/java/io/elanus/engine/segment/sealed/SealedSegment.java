@@ -4,6 +4,7 @@ import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.Columns;
 import io.elanus.base.column.ContentSummary;
+import io.elanus.base.column.DefaultColumns;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.column.VectorOrdinals;
 import io.elanus.base.error.DbException;
@@ -38,6 +39,7 @@ import io.elanus.engine.segment.Segment.FieldReader;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.engine.segment.Selection;
 import io.elanus.engine.segment.format.HashedKeys;
+import io.elanus.engine.segment.ShadowedRows;
 import io.elanus.engine.segment.format.MappedFile;
 import io.elanus.engine.segment.format.SegmentManifest;
 import io.elanus.engine.segment.format.SegmentMemory;
@@ -56,6 +58,7 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.function.IntPredicate;
 import java.util.function.IntToLongFunction;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -79,6 +82,7 @@ public final class SealedSegment implements Segment {
   private final KeyBloomFilter keyFilter;
   private final SegmentRefCount refCount;
   private final GroupOrdinals.Cache groups;
+  private final ShadowedRows.Cache shadowed;
   private volatile @Nullable InterimIndexes interimIndexes;
   private final AtomicBoolean isSuspect = new AtomicBoolean();
 
@@ -103,6 +107,7 @@ public final class SealedSegment implements Segment {
     this.filters = new SealedFilterEvaluator(columns, indexes);
     this.onDemand = new OnDemandIndexes(columns.allocator(), indexReads, memory.cancellation());
     this.groups = new GroupOrdinals.Cache(columns.allocator());
+    this.shadowed = new ShadowedRows.Cache(columns.allocator());
     this.deletes = new DeletedRows(columns.allocator());
     this.keyFilter = new KeyBloomFilter(columns.allocator(), memory);
     this.refCount = new SegmentRefCount(columns::close);
@@ -334,6 +339,7 @@ public final class SealedSegment implements Segment {
         columns.discardDerived();
         filters.discardResults();
         groups.clear();
+        shadowed.clear();
         onDemand.remove(_ -> true);
         indexes.discardBruteForce();
         interimIndexes = null;
@@ -705,6 +711,29 @@ public final class SealedSegment implements Segment {
     memory.restore();
     Column column = column(field.id());
     return column == null ? FieldReader.ofDefault(field) : FieldReader.of(column);
+  }
+
+  @Override
+  public List<Column> chunks(FieldSchema field) {
+    checkIntact();
+    memory.restore();
+    Column column = column(field.id());
+    return column == null ? DefaultColumns.chunks(field, rows()) : List.of(column);
+  }
+
+  /// Returns the primary key index, in which the rows of each key are in timestamp order.
+  public SortedKeyIndex keyIndex() {
+    return versions().index();
+  }
+
+  @Override
+  public int newestRow(PrimaryKeys keys, int index, IntPredicate test) {
+    return versions().newest(keys, index, test);
+  }
+
+  @Override
+  public ShadowedRows shadowedRows() {
+    return shadowed.get();
   }
 
   @Override

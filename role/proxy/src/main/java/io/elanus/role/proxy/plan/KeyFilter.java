@@ -13,6 +13,17 @@ public final class KeyFilter {
     return filter.isEmpty() ? keyFilter : keyFilter + " and (" + filter + ")";
   }
 
+  /// Returns `field > key`, for a `Long` or a `String`.
+  public static String after(FieldSchema field, Object key) {
+    StringBuilder out = new StringBuilder(field.name()).append(" > ");
+    if (key instanceof String text) {
+      FilterFormatter.appendQuoted(out, text);
+    } else {
+      out.append(key);
+    }
+    return out.toString();
+  }
+
   /// Returns `field in [keys]`, with string keys quoted and escaped.
   public static String expression(FieldSchema field, PrimaryKeys keys) {
     StringBuilder out = new StringBuilder(field.name()).append(" in [");

@@ -1,10 +1,14 @@
 package io.elanus.role.proxy.query;
 
 import io.elanus.base.column.Column;
+import io.elanus.base.column.Columns;
 import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.error.DbException;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.reduce.Reducer;
+import io.elanus.base.reduce.Reduction;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.common.ingest.NamedColumn;
@@ -23,6 +27,7 @@ import io.elanus.role.proxy.reduce.RankedRows;
 import io.elanus.role.proxy.reduce.RowOrder;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.OutputLimit;
+import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
 import java.util.ArrayList;
@@ -31,13 +36,15 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// Executes queries that sort or aggregate. The sort, group and aggregate columns of all matching
-/// rows are processed in the proxy and must fit the memory budget. Other output fields are fetched
-/// only for the returned rows.
+/// Executes queries that sort or aggregate. The shards reduce their rows, and the proxy merges the
+/// results. If that might differ from a [KeyOrderScan], it runs one instead. Other output fields
+/// are fetched only for the returned rows.
 ///
 /// Thread-safe.
 final class AggregationExecutor {
@@ -56,6 +63,11 @@ final class AggregationExecutor {
       ReadRequest.Guarantee guarantee,
       FilterPlan filter,
       QueryTask.Page page) {
+    ReadRequest.Scope scope(QueryCoordService.Shard shard) {
+      return new ReadRequest.Scope(
+          shard.vchannel(), collection.id(), partitions, page.ignoreGrowing());
+    }
+
     /// Selects the matching rows of `keys`, whose other rows may be newer. Does not sample again.
     String filterOf(PrimaryKeys keys) {
       String condition = filter.text();
@@ -78,97 +90,99 @@ final class AggregationExecutor {
   /// Aggregated columns, in the order of the requested output fields.
   record GroupResult(List<NamedColumn> columns, List<ReadResponse> responses) {}
 
-  /// Reads `fields` of all rows that match `filter`, in primary key order. `maxBytes` limits the
-  /// response of each shard.
-  private CompletableFuture<RowResult> read(
-      CallContext context,
-      Source source,
-      String filter,
-      Function<VChannel, ReadRequest.Guarantee> guarantee,
-      List<FieldId> fields,
-      long maxBytes) {
+  /// Asks all shards to reduce their matching rows.
+  private CompletableFuture<QuerySnapshot> pushDown(
+      CallContext context, Source source, Reduction reduction) {
     return shardReader
         .readAll(
             context,
             source.collection,
             source.partitions,
-            (route, shard) ->
-                new ReadRequest.Query(
-                        new ReadRequest.Scope(
-                            shard.vchannel(),
-                            source.collection.id(),
-                            source.partitions,
-                            source.page.ignoreGrowing()),
-                        guarantee.apply(shard.vchannel()),
-                        filter,
-                        fields,
-                        /* limit= */ -1)
-                    .withOutputLimit(maxBytes))
-        .thenCompose(responses ->
-            shardReader
-                .mergeRows(context, source.collection, responses, /* offset= */ 0, /* limit= */ -1)
-                .thenApply(rows -> new RowResult(rows, responses)));
+            (_, shard) ->
+                new ReadRequest.Count(
+                    source.scope(shard), source.guarantee, source.filter.text(), reduction))
+        .thenApply(responses -> new QuerySnapshot(shardReader, context, source, responses));
   }
 
-  private static void add(List<FieldId> fields, @Nullable FieldSchema field) {
-    if (field != null && !fields.contains(field.id())) {
-      fields.add(field.id());
-    }
+  private static List<ReadResponse.Reduced> partials(QuerySnapshot snapshot) {
+    return ShardReader.expect(ReadResponse.Counted.class, snapshot.responses()).stream()
+        .map(ReadResponse.Counted::reduced)
+        .filter(Objects::nonNull)
+        .toList();
   }
 
-  /// Returns the sorted page of rows with the fields `outputs`. The first round reads only the sort
-  /// fields; the second reads the outputs of the page by primary key, at the same timestamps.
+  /// Merges the results of the shards, which share no primary keys. Returns nothing if a shard has
+  /// declined or there are too many groups.
+  private static CompletableFuture<Optional<List<Column>>> merge(
+      QuerySnapshot snapshot, Reduction reduction) {
+    List<List<Column>> partials =
+        partials(snapshot).stream().map(ReadResponse.Reduced::columns).toList();
+    return partials.size() < snapshot.responses().size()
+        ? CompletableFuture.completedFuture(Optional.empty())
+        : snapshot.step(
+            partials.stream().mapToLong(Columns::sizeBytes).sum(),
+            () -> Optional.ofNullable(Reducer.merge(reduction, partials)));
+  }
+
+  /// Returns `merged` if it is present, and otherwise scans.
+  private static CompletableFuture<List<Column>> orScan(
+      Optional<List<Column>> merged, QuerySnapshot snapshot, Reduction reduction) {
+    return merged.isPresent()
+        ? CompletableFuture.completedFuture(merged.get())
+        : KeyOrderScan.run(snapshot, reduction, snapshot.source().filter.text())
+            .thenApply(scanned ->
+                scanned.orElseThrow(() ->
+                    DbException.invalid("group by has more than " + reduction.limit() + " groups")));
+  }
+
+  /// Returns the sorted page of rows with the fields `outputs`. The first round finds its keys; the
+  /// last reads their outputs at the same timestamps.
   CompletableFuture<RowResult> readOrdered(
       CallContext context, Source source, AggregationPlan plan, List<FieldId> outputs) {
-    List<FieldId> fields = new ArrayList<>();
+    List<Reduction.Key> keys = new ArrayList<>();
     for (OrderBy orderBy : plan.order()) {
-      add(fields, source.collection.schema().field(orderBy.name()));
+      FieldSchema field = Objects.requireNonNull(source.collection.schema().field(orderBy.name()));
+      keys.add(new Reduction.Key(field, orderBy.descending(), orderBy.nullsFirst()));
     }
-    return read(
-            context,
-            source,
-            source.filter.text(),
-            shard -> source.guarantee,
-            fields,
-            Long.MAX_VALUE)
-        .thenCompose(all ->
-            shardReader
-                .steps()
-                .rank(
-                    context,
-                    source.collection,
-                    List.of(all.rows),
-                    () -> all.withRows(page(source, plan, all.rows))))
-        .thenCompose(page -> {
-          PrimaryKeys keys = page.rows.keys();
-          if (keys.size() == 0) {
-            return CompletableFuture.completedFuture(page);
-          }
-          Map<VChannel, HybridTs> readTimestamps = ShardReader.readTimestamps(page.responses);
-          return read(
-                  context,
-                  source,
-                  source.filterOf(keys),
-                  shard ->
-                      new ReadRequest.Guarantee(
-                          source.guarantee.guaranteeTs(), readTimestamps.get(shard)),
-                  outputs,
-                  shardReader.maxOutputBytes())
-              .thenApply(found ->
-                  new RowResult(
-                      found.rows.take(positions(keys, found.rows.keys())), found.responses));
-        });
+    keys.add(new Reduction.Key(source.collection.primaryKey()));
+    Reduction reduction = new Reduction(keys, List.of(), Math.toIntExact(source.page.depth()));
+    return pushDown(context, source, reduction)
+        .thenCompose(snapshot ->
+            merge(snapshot, reduction)
+                .thenCompose(merged -> verify(merged, snapshot, reduction))
+                .thenCompose(merged -> orScan(merged, snapshot, reduction))
+                .thenCompose(sorted -> fetch(snapshot, sorted.getLast(), outputs)));
   }
 
-  private static RankedRows page(Source source, AggregationPlan plan, RankedRows all) {
-    List<RowOrder.SortKey> by = new ArrayList<>();
-    for (OrderBy orderBy : plan.order()) {
-      FieldSchema field = source.collection.schema().field(orderBy.name());
-      Column column = all.column(Objects.requireNonNull(field));
-      by.add(new RowOrder.SortKey(column, orderBy.descending(), orderBy.nullsFirst()));
+  /// Returns the sorted rows unless one of them is superseded. If the newest matches of their keys
+  /// have the same values, superseded rows elsewhere cannot have displaced any.
+  private static CompletableFuture<Optional<List<Column>>> verify(
+      Optional<List<Column>> merged, QuerySnapshot snapshot, Reduction reduction) {
+    if (merged.isEmpty()
+        || partials(snapshot).stream().noneMatch(ReadResponse.Reduced::mayRepeatKeys)) {
+      return CompletableFuture.completedFuture(merged);
     }
-    return all.take(
-        RowOrder.sorted(by, all.keys().size(), source.page.offset(), source.page.limit()));
+    String filter = snapshot.source().filterOf(PrimaryKeys.ofColumn(merged.get().getLast()));
+    return KeyOrderScan.run(snapshot, reduction, filter)
+        .thenApply(newest -> newest.filter(columns -> isSame(columns, merged.get())));
+  }
+
+  private static boolean isSame(List<Column> a, List<Column> b) {
+    return IntStream.range(0, a.size()).allMatch(c -> Columns.isSame(a.get(c), b.get(c)));
+  }
+
+  private CompletableFuture<RowResult> fetch(
+      QuerySnapshot snapshot, Column sortedKeys, List<FieldId> outputs) {
+    Source source = snapshot.source();
+    int from = (int) Math.min(source.page.offset(), sortedKeys.rows());
+    PrimaryKeys keys = PrimaryKeys.ofColumn(Columns.slice(sortedKeys, from, sortedKeys.rows()));
+    return snapshot
+        .read(source.filterOf(keys), outputs, /* limit= */ -1, shardReader.maxOutputBytes())
+        .thenCompose(responses ->
+            shardReader
+                .mergeRows(
+                    snapshot.context(), source.collection, responses, /* offset= */ 0, /* limit= */ -1)
+                .thenApply(rows -> new RowResult(rows.take(positions(keys, rows.keys())), responses)));
   }
 
   /// Returns the offset in `found` of each key of the page, skipping keys that were not found.
@@ -181,57 +195,47 @@ final class AggregationExecutor {
     return Arrays.stream(positions).filter(position -> position >= 0).toArray();
   }
 
-  /// Reads the group-by and aggregated fields of all matching rows, and returns one page of groups.
+  /// Returns one page of groups.
   CompletableFuture<GroupResult> readGrouped(
       CallContext context,
       Source source,
       AggregationPlan plan,
       List<String> outputs,
       TimestampOptions timeOptions) {
-    List<FieldId> fields = new ArrayList<>();
-    plan.groupBy().forEach(field -> add(fields, field));
-    plan.aggregates().forEach(aggregate -> add(fields, aggregate.field()));
-    return read(
-            context,
-            source,
-            source.filter.text(),
-            shard -> source.guarantee,
-            fields,
-            Long.MAX_VALUE)
-        .thenCompose(all ->
-            shardReader
-                .steps()
-                .rank(
-                    context,
-                    source.collection,
-                    List.of(all.rows),
-                    () ->
-                        new GroupResult(
-                            group(source, plan, outputs, timeOptions, all.rows), all.responses)));
+    GroupLayout layout =
+        new GroupLayout(plan, source.collection.primaryKey(), deps.config().requests().maxGroups());
+    Reduction reduction = layout.reduction();
+    return pushDown(context, source, reduction)
+        .thenCompose(snapshot ->
+            merge(snapshot, reduction)
+                .thenApply(merged -> merged.filter(groups -> !layout.mayOverflow(groups)))
+                .thenCompose(merged -> orScan(merged, snapshot, reduction))
+                .thenCompose(groups ->
+                    snapshot.step(
+                        Columns.sizeBytes(groups),
+                        () -> page(source, plan, outputs, timeOptions, layout, groups)))
+                .thenApply(columns -> new GroupResult(columns, snapshot.responses())));
   }
 
-  private List<NamedColumn> group(
+  private List<NamedColumn> page(
       Source source,
       AggregationPlan plan,
       List<String> outputs,
       TimestampOptions timeOptions,
-      RankedRows rows) {
-    List<Column> by = plan.groupBy().stream().map(rows::column).toList();
-    Aggregation groups =
-        new Aggregation(by, rows.keys().size(), deps.config().requests().maxGroups());
+      GroupLayout layout,
+      List<Column> groups) {
     // Both maps are keyed by output name. A column is formatted like its field, which is null if
     // the aggregate has a type of its own.
     Map<String, Column> columns = new HashMap<>();
     Map<String, @Nullable FieldSchema> fields = new HashMap<>();
-    for (int i = 0; i < by.size(); i++) {
+    for (int i = 0; i < plan.groupBy().size(); i++) {
       FieldSchema field = plan.groupBy().get(i);
-      columns.put(field.name(), groups.valuesOf(by.get(i)));
+      columns.put(field.name(), groups.get(i));
       fields.put(field.name(), field);
     }
     for (AggregationPlan.Aggregate aggregate : plan.aggregates()) {
       FieldSchema field = aggregate.field();
-      Column values = field == null ? null : rows.column(field);
-      Column results = groups.apply(aggregate.function(), values);
+      Column results = layout.apply(aggregate, groups);
       columns.put(aggregate.name(), results);
       boolean hasFieldType = field != null && results.type() == field.type();
       fields.put(aggregate.name(), hasFieldType ? field : null);
@@ -241,8 +245,13 @@ final class AggregationExecutor {
       Column column = Objects.requireNonNull(columns.get(orderBy.name()));
       order.add(new RowOrder.SortKey(column, orderBy.descending(), orderBy.nullsFirst()));
     }
+    if (!plan.groupBy().isEmpty()) {
+      order.add(
+          new RowOrder.SortKey(
+              layout.firstKeys(groups), /* descending= */ false, /* nullsFirst= */ false));
+    }
     int[] page =
-        RowOrder.sorted(order, groups.groupCount(), source.page.offset(), source.page.limit());
+        RowOrder.sorted(order, groups.getFirst().rows(), source.page.offset(), source.page.limit());
     List<NamedColumn> outputColumns = new ArrayList<>();
     for (String output : outputs) {
       String name = output.strip();

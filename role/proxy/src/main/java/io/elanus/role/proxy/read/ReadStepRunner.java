@@ -78,6 +78,12 @@ public final class ReadStepRunner implements AutoCloseable {
     return run(context, collection, ROW_BYTES * rows, bytes, step);
   }
 
+  /// Runs a step that sorts or aggregates `inputBytes` of columns, and may copy them.
+  public <T> CompletableFuture<T> reduce(
+      CallContext context, CachedCollection collection, long inputBytes, Supplier<T> step) {
+    return run(context, collection, inputBytes, inputBytes, step);
+  }
+
   /// Runs the step that builds a response from the `outputs` of the final rows.
   ///
   /// @param operation `search` or `query`, for the error message

@@ -310,7 +310,8 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
   /// Builds the request to query `segments` on a remote node.
   final QuerySegments remoteRequest(List<SegmentId> segments, long limit, boolean countOnly) {
     List<Long> partitions = request.scope().partitions().stream().map(PartitionId::value).toList();
-    return new QuerySegments(segments, readSnapshot(), filter, partitions, limit, countOnly);
+    return new QuerySegments(
+        segments, readSnapshot(), filter, partitions, limit, countOnly, /* reduction= */ null);
   }
 
   /// Returns the local segments to read, after pruning by partition and filter.

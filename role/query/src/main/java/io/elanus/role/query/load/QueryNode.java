@@ -1,6 +1,7 @@
 package io.elanus.role.query.load;
 
 import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.Columns;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -9,6 +10,7 @@ import io.elanus.base.id.SegmentId;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.merge.RowPartitions;
+import io.elanus.base.reduce.Reduction;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.trace.FilterProfile;
@@ -32,6 +34,7 @@ import io.elanus.role.query.search.ParallelRunner;
 import io.elanus.role.query.search.RowSlice;
 import io.elanus.role.query.search.SearchStrategy;
 import io.elanus.role.query.search.SegmentPins;
+import io.elanus.role.query.search.SegmentReduction;
 import io.elanus.role.query.search.SegmentScan;
 import io.elanus.role.query.search.SegmentSearch;
 import io.elanus.role.query.search.SegmentTarget;
@@ -345,6 +348,9 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
               request.limit(),
               request.countOnly(),
               context.span());
+      if (request.reduction() != null) {
+        work.keepMatches();
+      }
       ScanJob job = new ScanJob(work, acquired, request);
       return read(context, acquired, () -> job);
     } catch (RuntimeException | InternalError e) {
@@ -362,7 +368,21 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
 
     @Override
     public long sizeBytes(SegmentRows rows) {
-      return ROW_REF_BYTES * rows.rows().length + rows.keys().heapBytes();
+      ReducedRows reduced = rows.reduced();
+      return ROW_REF_BYTES * rows.rows().length
+          + rows.keys().heapBytes()
+          + (reduced == null ? 0 : Columns.sizeBytes(reduced.columns()));
+    }
+
+    private @Nullable ReducedRows reduce() {
+      Reduction reduction = request.reduction();
+      if (reduction == null) {
+        return null;
+      }
+      Map<SegmentId, PartitionId> partitions = new TreeMap<>();
+      acquired.forEach(segment -> partitions.put(segment.id(), segment.partition()));
+      return SegmentReduction.run(
+          reduction, work.matches(partitions::get), request.snapshot().schema().primaryKey());
     }
 
     @Override
@@ -370,8 +390,9 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
       boolean stringKeys = hasStringKeys(request.snapshot());
       if (request.countOnly()) {
         PrimaryKeys none = stringKeys ? PrimaryKeys.of(new String[0]) : PrimaryKeys.of(new long[0]);
+        ReducedRows reduced = reduce();
         return new SegmentRows(
-            none, new long[0], new RowRef[0], work.count(), workSoFar(execution));
+            none, new long[0], new RowRef[0], work.count(), workSoFar(execution), reduced);
       }
       MergedRows merged = work.merge(List.of(), partitionsOf(acquired), stringKeys);
       work.clear();

@@ -1,16 +1,21 @@
 package io.elanus.role.query.search;
 
+import io.elanus.base.id.PartitionId;
+import io.elanus.base.id.SegmentId;
 import io.elanus.base.merge.RowPartitions;
 import io.elanus.base.trace.Span;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.segment.Segment;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.engine.segment.Selection;
+import io.elanus.engine.segment.reduce.SegmentMatches;
 import io.elanus.role.query.reduce.MergedRows;
 import io.elanus.role.query.reduce.SortedRows;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Finds or counts the rows that match a filter in local segments. Each segment is one unit of
@@ -34,6 +39,8 @@ public final class SegmentScan implements SegmentWork {
 
   /// By target, the matches that [#merge] has yet to collect, or null if they are in `results`.
   private final @Nullable Selection[] deferred;
+
+  private boolean keepsMatches;
 
   /// Creates a scan.
   ///
@@ -86,6 +93,10 @@ public final class SegmentScan implements SegmentWork {
       counts[unit] = selection.cardinality();
       segmentSpan.with("rows.passed", counts[unit]);
       targets.get(unit).explain(segmentSpan, filter);
+      if (keepsMatches) {
+        WorkScope.reserve(selection.sizeBytes());
+        deferred[unit] = selection;
+      }
       if (countOnly) {
         return;
       }
@@ -136,6 +147,22 @@ public final class SegmentScan implements SegmentWork {
     }
     sources.addAll(remote);
     return MergedRows.merge(sources, partitions, limit, stringKeys);
+  }
+
+  /// Makes a count keep its [#matches]. Must be called before the first unit runs.
+  public void keepMatches() {
+    keepsMatches = true;
+  }
+
+  /// Returns the matches of each segment; see [#keepMatches].
+  public List<SegmentMatches> matches(Function<SegmentId, PartitionId> partitionOf) {
+    List<SegmentMatches> matches = new ArrayList<>();
+    for (SegmentTarget target : targets) {
+      Selection rows = Objects.requireNonNull(deferred[matches.size()]);
+      matches.add(
+          new SegmentMatches(target.id(), partitionOf.apply(target.id()), target.segment(), rows));
+    }
+    return matches;
   }
 
   /// Returns the number of local matches, ignoring the limit.

@@ -1,0 +1,161 @@
+package io.elanus.base.reduce;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.Columns;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.work.WorkScope;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// Applies a [Reduction] to rows, or merges its partial results. Input is processed in blocks, one
+/// column at a time. Memory is reserved in the current [WorkScope], which can also cancel the work.
+///
+/// Not thread-safe.
+public abstract sealed class Reducer permits TopRows, GroupTable {
+  /// A block is shortened until the strings of each column take at most this many bytes.
+  private static final int BLOCK_STRING_BYTES = 128 << 10;
+
+  private final Reduction reduction;
+  private final List<FieldSchema> fields;
+  private final List<Values> inputs;
+
+  /// The selected rows of the current block, relative to the first.
+  private final int[] rows = new int[Values.BLOCK_ROWS];
+
+  /// The input of each column of the result.
+  final Values[] sources;
+
+  /// Creates a reducer of rows or, with `merges`, of partial results.
+  Reducer(Reduction reduction, boolean merges) {
+    this.reduction = reduction;
+    this.fields = reduction.inputs();
+    int keys = reduction.keys().size();
+    this.sources = new Values[keys + reduction.measures().size()];
+    List<Values> shared =
+        merges ? List.of() : fields.stream().map(field -> new Values(field.type())).toList();
+    for (int c = 0; c < sources.length; c++) {
+      Reduction.Measure measure = c < keys ? null : reduction.measures().get(c - keys);
+      FieldSchema field = measure == null ? reduction.keys().get(c).field() : measure.field();
+      sources[c] =
+          merges
+              ? new Values(measure == null ? field.type() : Accumulator.typeOf(measure))
+              : shared.get(fields.indexOf(field));
+    }
+    this.inputs = merges ? List.of(sources) : shared;
+  }
+
+  /// Returns a reducer to which rows can be [added][#add].
+  public static Reducer of(Reduction reduction) {
+    return create(reduction, /* merges= */ false);
+  }
+
+  private static Reducer create(Reduction reduction, boolean merges) {
+    return reduction.sortsRows()
+        ? new TopRows(reduction, merges)
+        : new GroupTable(reduction, merges);
+  }
+
+  /// Merges the [results][#result] of disjoint sets of rows. Returns null if there are too many
+  /// groups.
+  public static @Nullable List<Column> merge(Reduction reduction, List<List<Column>> partials) {
+    if (partials.size() == 1) {
+      return partials.getFirst();
+    }
+    Reducer reducer = create(reduction, /* merges= */ true);
+    for (List<Column> partial : partials) {
+      List<List<Column>> chunks = partial.stream().map(List::of).toList();
+      reducer.addRange(chunks, /* selected= */ null, 0, partial.getFirst().rows());
+    }
+    return reducer.result();
+  }
+
+  /// Adds some of the rows `[0, bound)`.
+  ///
+  /// @param columns returns the values of a field, in consecutive chunks
+  /// @param selected a bit for each row, or null to add all
+  public final void add(
+      Function<FieldSchema, List<Column>> columns, long @Nullable [] selected, int bound) {
+    List<List<Column>> chunks = fields.stream().map(columns).toList();
+    // If the rows are in the opposite of the requested order, each would displace an earlier one.
+    // Starting with the last ones prevents that.
+    int tail = reduction.sortsRows() ? Math.max(0, bound - 2 * reduction.limit() - 256) : 0;
+    addRange(chunks, selected, tail, bound);
+    addRange(chunks, selected, 0, tail);
+  }
+
+  private void addRange(List<List<Column>> chunks, long @Nullable [] selected, int from, int to) {
+    int[] chunk = new int[inputs.size()];
+    int[] chunkStart = new int[inputs.size()];
+    int start = nextSelected(selected, from, to);
+    while (start < to && !isOverLimit()) {
+      WorkScope.checkCancelled();
+      int length = Math.min(Values.BLOCK_ROWS, to - start);
+      for (int c = 0; c < chunk.length; c++) {
+        while (start - chunkStart[c] >= chunks.get(c).get(chunk[c]).rows()) {
+          chunkStart[c] += chunks.get(c).get(chunk[c]++).rows();
+        }
+        length = fit(chunks.get(c).get(chunk[c]), start - chunkStart[c], length);
+      }
+      int size = listRows(selected, start, length);
+      for (int c = 0; c < chunk.length; c++) {
+        inputs.get(c).moveTo(chunks.get(c).get(chunk[c]), start - chunkStart[c], rows, size);
+      }
+      addBlock(size);
+      start = nextSelected(selected, start + length, to);
+    }
+  }
+
+  /// Returns how many of the `wanted` rows from `first` on can form a block.
+  private static int fit(Column column, int first, int wanted) {
+    int length = Math.min(wanted, column.rows() - first);
+    while (length > 1
+        && column.type() == DataType.VARCHAR
+        && Columns.dataBytes(column, first, first + length) > BLOCK_STRING_BYTES) {
+      length /= 2;
+    }
+    return length;
+  }
+
+  private static int nextSelected(long @Nullable [] selected, int from, int to) {
+    int row = from;
+    while (selected != null && row < to) {
+      long bits = selected[row >> 6] >>> row;
+      if (bits != 0) {
+        return row + Long.numberOfTrailingZeros(bits);
+      }
+      row = (row | 63) + 1;
+    }
+    return row;
+  }
+
+  /// Fills `rows` from a block, and returns their number.
+  private int listRows(long @Nullable [] selected, int start, int length) {
+    int[] out = rows;
+    int size = 0;
+    for (int at = 0; at < length; ) {
+      int row = start + at;
+      int count = Math.min(Long.SIZE - (row & 63), length - at);
+      long mask = -1L >>> -count;
+      long bits = selected == null ? mask : selected[row >> 6] >>> row & mask;
+      for (int end = size + Long.bitCount(bits); size < end; bits &= bits - 1) {
+        out[size++] = at + Long.numberOfTrailingZeros(bits);
+      }
+      at += count;
+    }
+    return size;
+  }
+
+  /// Consumes the first `size` values of [#sources].
+  abstract void addBlock(int size);
+
+  /// Returns whether there are too many groups, after which further input is ignored.
+  public boolean isOverLimit() {
+    return false;
+  }
+
+  /// Returns the rows in order, or the groups in any order, or null if there are too many groups.
+  /// Without keys there is exactly one group. The reducer must not be used afterwards.
+  public abstract @Nullable List<Column> result();
+}

@@ -1,0 +1,208 @@
+package io.elanus.base.reduce;
+
+import static io.elanus.base.bytes.ByteArrayViews.INT;
+import static io.elanus.base.bytes.ByteArrayViews.LONG;
+import static io.elanus.base.bytes.ByteArrayViews.SHORT;
+
+import io.elanus.base.bytes.LittleEndian;
+import io.elanus.base.column.Column;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.work.WorkScope;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.util.Arrays;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// The selected values of one column in the current block of rows. They are copied into arrays on
+/// first use, because loops over arrays stay fast for any mix of heap, native and mapped columns.
+///
+/// Each value has a *code*, a `long` that sorts as the value does. The code of a string covers only
+/// its first eight bytes.
+///
+/// Not thread-safe.
+final class Values {
+  static final int BLOCK_ROWS = 2048;
+
+  /// A multiplier for Fibonacci hashing.
+  private static final long GOLDEN_RATIO = 0x9E3779B97F4A7C15L;
+
+  final DataType type;
+  final boolean isString;
+  private final long[] codes;
+  private final byte[] validity = new byte[BLOCK_ROWS / 8 + 1];
+  private final int[] offsets;
+  private byte[] data = {};
+
+  private @Nullable Column column;
+  private int first;
+  private int[] rows = {};
+  private int size;
+  private boolean hasNulls;
+  private boolean isLoaded;
+
+  Values(DataType type) {
+    this.type = type;
+    this.isString = type == DataType.VARCHAR;
+    WorkScope.reserve(13L * BLOCK_ROWS);
+    this.codes = new long[BLOCK_ROWS];
+    this.offsets = new int[isString ? BLOCK_ROWS + 1 : 0];
+  }
+
+  /// Makes value `i` that of row `newFirst + newRows[i]`, for `newSize` ascending rows.
+  void moveTo(Column newColumn, int newFirst, int[] newRows, int newSize) {
+    column = newColumn;
+    first = newFirst;
+    rows = newRows;
+    size = newSize;
+    isLoaded = false;
+    MemorySegment bits = newColumn.validity();
+    hasNulls = bits != null;
+    if (bits != null) {
+      int bytes = ((first + rows[size - 1]) >> 3) - (first >> 3) + 1;
+      MemorySegment.copy(bits, ValueLayout.JAVA_BYTE, first >> 3, validity, 0, bytes);
+    }
+  }
+
+  boolean isNull(int i) {
+    return hasNulls && validBit(i) == 0;
+  }
+
+  /// Returns 0 for a null, and otherwise 1.
+  int count(int i) {
+    return hasNulls ? validBit(i) : 1;
+  }
+
+  private int validBit(int i) {
+    int bit = (first & 7) + rows[i];
+    return validity[bit >> 3] >> (bit & 7) & 1;
+  }
+
+  /// Returns the codes of the values of an orderable type. That of a null is zero.
+  long[] codes() {
+    if (!isLoaded) {
+      load(Objects.requireNonNull(column));
+      isLoaded = true;
+    }
+    return codes;
+  }
+
+  private void load(Column from) {
+    int span = rows[size - 1] + 1;
+    long start = from.dataOffsetAt(first);
+    int length = (int) (from.dataOffsetAt(first + span) - start);
+    // The padding lets the last string be read in whole words.
+    if (data.length < length + Long.BYTES) {
+      int capacity = Math.max(length + Long.BYTES, 2 * data.length);
+      WorkScope.reserve(capacity - data.length);
+      data = new byte[capacity];
+    }
+    MemorySegment.copy(from.data(start, length), ValueLayout.JAVA_BYTE, 0, data, 0, length);
+    if (isString) {
+      MemorySegment ends = Objects.requireNonNull(from.offsets());
+      MemorySegment.copy(ends, LittleEndian.INT, 4L * first, offsets, 0, span + 1);
+    }
+    encode(data, rows, size);
+    for (int i = 0; hasNulls && i < size; i++) {
+      codes[i] &= -validBit(i);
+    }
+  }
+
+  private void encode(byte[] in, int[] at, int count) {
+    long[] out = codes;
+    switch (type.physicalType()) {
+      case INT64 -> {
+        for (int i = 0; i < count; i++) {
+          out[i] = (long) LONG.get(in, 8 * at[i]);
+        }
+      }
+      case INT32 -> {
+        for (int i = 0; i < count; i++) {
+          out[i] = (int) INT.get(in, 4 * at[i]);
+        }
+      }
+      case INT16 -> {
+        for (int i = 0; i < count; i++) {
+          out[i] = (short) SHORT.get(in, 2 * at[i]);
+        }
+      }
+      case FLOAT64 -> {
+        for (int i = 0; i < count; i++) {
+          out[i] = codeOf(Double.longBitsToDouble((long) LONG.get(in, 8 * at[i])));
+        }
+      }
+      case FLOAT32 -> {
+        for (int i = 0; i < count; i++) {
+          out[i] = codeOf(Float.intBitsToFloat((int) INT.get(in, 4 * at[i])));
+        }
+      }
+      case BYTES -> {
+        for (int i = 0; i < count; i++) {
+          out[i] = wordAt(start(i), end(i)) ^ Long.MIN_VALUE;
+        }
+      }
+      default -> {
+        for (int i = 0; i < count; i++) {
+          out[i] = in[at[i]];
+        }
+      }
+    }
+  }
+
+  /// Orders as [Double#compare] does: -0 before 0, and NaN last.
+  private static long codeOf(double value) {
+    long bits = Double.doubleToLongBits(value);
+    return bits ^ (bits >> 63 >>> 1);
+  }
+
+  /// Returns the floating-point number with this code.
+  static double realOf(long code) {
+    return Double.longBitsToDouble(code ^ (code >> 63 >>> 1));
+  }
+
+  private int start(int i) {
+    return offsets[rows[i]] - offsets[0];
+  }
+
+  private int end(int i) {
+    return offsets[rows[i] + 1] - offsets[0];
+  }
+
+  /// Returns up to eight bytes of `data[from, to)`, big-endian and padded with zeros.
+  private long wordAt(int from, int to) {
+    long word = Long.reverseBytes((long) LONG.get(data, from));
+    return to - from >= Long.BYTES ? word : word & ~(-1L >>> (8 * (to - from)));
+  }
+
+  /// Returns a copy of a string, after [#codes] was called.
+  byte[] stringAt(int i) {
+    return Arrays.copyOfRange(data, start(i), end(i));
+  }
+
+  /// Compares string `i` with one that has the same code.
+  int compareString(int i, byte[] other) {
+    int from = start(i);
+    int to = end(i);
+    return to - from <= Long.BYTES || other.length <= Long.BYTES
+        ? Integer.compare(to - from, other.length)
+        : Arrays.compareUnsigned(data, from + Long.BYTES, to, other, Long.BYTES, other.length);
+  }
+
+  /// Mixes each value into its entry of `hashes`, whose high bits are the best.
+  void hashInto(long[] hashes) {
+    long[] loaded = codes();
+    for (int i = 0; i < size; i++) {
+      hashes[i] = mix(hashes[i], loaded[i]);
+    }
+    for (int i = 0; isString && i < size; i++) {
+      for (int at = start(i) + Long.BYTES, to = end(i); at < to; at += Long.BYTES) {
+        hashes[i] = mix(hashes[i], wordAt(at, to));
+      }
+    }
+  }
+
+  private static long mix(long hash, long word) {
+    long sum = hash + word;
+    return (sum ^ (sum >>> 32)) * GOLDEN_RATIO;
+  }
+}

@@ -1,0 +1,107 @@
+package io.elanus.role.proxy.query;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.reduce.Reducer;
+import io.elanus.base.reduce.Reduction;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.work.WorkScope;
+import io.elanus.role.proxy.plan.KeyFilter;
+import io.elanus.role.proxy.read.ShardReader;
+import io.elanus.role.proxy.reduce.QueryReduce;
+import io.elanus.role.proxy.reduce.RankedRows;
+import io.elanus.wire.service.ReadResponse;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// Reduces the matching rows in the proxy, reading them in pages in primary key order. This defines
+/// the result of a query that sorts or aggregates, and computes it whenever the shards cannot.
+///
+/// Thread-safe, because its steps run one after another.
+final class KeyOrderScan {
+  private static final int FIRST_PAGE_ROWS = 1024;
+
+  /// The intended size of the responses to one page, from all shards.
+  private static final long PAGE_BYTES = 8 << 20;
+
+  private final QuerySnapshot snapshot;
+  private final Reduction reduction;
+  private final String filter;
+  private final CompletableFuture<Optional<List<Column>>> result = new CompletableFuture<>();
+  private @Nullable Reducer reducer;
+
+  private KeyOrderScan(QuerySnapshot snapshot, Reduction reduction, String filter) {
+    this.snapshot = snapshot;
+    this.reduction = reduction;
+    this.filter = filter;
+  }
+
+  /// Returns the reduction of the rows that match `filter`, or nothing if it has too many groups.
+  static CompletableFuture<Optional<List<Column>>> run(
+      QuerySnapshot snapshot, Reduction reduction, String filter) {
+    KeyOrderScan scan = new KeyOrderScan(snapshot, reduction, filter);
+    scan.read(filter, FIRST_PAGE_ROWS);
+    return scan.result;
+  }
+
+  private void read(String pageFilter, long rows) {
+    snapshot
+        .read(pageFilter, reduction.inputs().stream().map(FieldSchema::id).toList(), rows, Long.MAX_VALUE)
+        .thenCompose(responses -> {
+          List<ReadResponse.Rows> page = ShardReader.expect(ReadResponse.Rows.class, responses);
+          return snapshot
+              .step(page.stream().mapToLong(ReadResponse::heapBytes).sum(), () -> add(page, rows))
+              .thenAccept(last -> advance(page, rows, last));
+        })
+        .exceptionally(failure -> {
+          result.completeExceptionally(failure);
+          return null;
+        });
+  }
+
+  /// What a page leads to: the key after which to continue, or else the result.
+  private record Progress(@Nullable Object lastKey, @Nullable List<Column> columns) {}
+
+  /// Adds the rows up to the first key after which a shard may have more than it has returned.
+  private Progress add(List<ReadResponse.Rows> page, long rows) {
+    Reducer target = reducer == null ? Reducer.of(reduction) : reducer;
+    reducer = target;
+    int last = (int) rows - 1;
+    PrimaryKeys shortest =
+        page.stream()
+            .map(ReadResponse.Rows::keys)
+            .filter(keys -> keys.size() == rows)
+            .min((a, b) -> PrimaryKeys.compare(a, last, b, last))
+            .orElse(null);
+    long before = WorkScope.reservedBytes();
+    RankedRows merged = QueryReduce.merge(page, /* offset= */ 0, /* limit= */ -1);
+    Map<FieldSchema, List<Column>> columns = new HashMap<>();
+    reduction.inputs().forEach(field -> columns.put(field, List.of(merged.column(field))));
+    long pageBytes = WorkScope.reservedBytes() - before;
+    int count = merged.keys().size();
+    while (shortest != null && PrimaryKeys.compare(merged.keys(), count - 1, shortest, last) > 0) {
+      count--;
+    }
+    target.add(columns::get, /* selected= */ null, count);
+    WorkScope.release(pageBytes);
+    return shortest == null || target.isOverLimit()
+        ? new Progress(/* lastKey= */ null, target.result())
+        : new Progress(shortest.keyAt(last), /* columns= */ null);
+  }
+
+  private void advance(List<ReadResponse.Rows> page, long rows, Progress progress) {
+    long bytes = page.stream().mapToLong(ReadResponse::heapBytes).sum();
+    snapshot.context().memory().shrink(bytes);
+    if (progress.lastKey == null) {
+      result.complete(Optional.ofNullable(progress.columns));
+    } else {
+      String rest = KeyFilter.after(snapshot.collection().primaryKey(), progress.lastKey);
+      read(KeyFilter.and(rest, filter), Math.clamp(rows * PAGE_BYTES / bytes, 1, 8 * rows));
+    }
+  }
+}
