@@ -34,7 +34,8 @@ public final class Columns {
     return a.rows() == b.rows()
         && a.data().mismatch(b.data()) < 0
         && IntStream.range(0, a.rows())
-            .allMatch(row -> a.isNull(row) == b.isNull(row) && a.dataBytesAt(row) == b.dataBytesAt(row));
+            .allMatch(
+                row -> a.isNull(row) == b.isNull(row) && a.dataBytesAt(row) == b.dataBytesAt(row));
   }
 
   /// Returns rows `[from, to)`, sharing their values with `column`.

@@ -59,8 +59,9 @@ interface Accumulator {
     @Override
     public void add(int[] groups, int count) {
       if (counts) {
+        byte[] present = source.present();
         for (int i = 0; i < count; i++) {
-          sums[groups[i]] += source.count(i);
+          sums[groups[i]] += present[i];
         }
         return;
       }
@@ -133,7 +134,9 @@ interface Accumulator {
 
     @Override
     public void add(int[] groups, int count) {
-      for (int i = 0; i < count; i++) {
+      long[] codes = source.codes();
+      long flip = sign > 0 ? -1 : 0;
+      for (int i = 0; (i = best.nextCandidate(codes, groups, flip, i, count)) < count; i++) {
         int group = groups[i];
         if (!source.isNull(i)
             && (best.isNull(group) || sign * best.compare(source, i, group) > 0)) {

@@ -123,7 +123,8 @@ final class GroupTable extends Reducer {
 
   private void grow() {
     int capacity = Math.max(16, 2 * size);
-    WorkScope.reserve((long) (Long.BYTES + Integer.BYTES * POSITIONS_PER_GROUP) * (capacity - size));
+    WorkScope.reserve(
+        (long) (Long.BYTES + Integer.BYTES * POSITIONS_PER_GROUP) * (capacity - size));
     groupHashes = Arrays.copyOf(groupHashes, capacity);
     table = new int[POSITIONS_PER_GROUP * capacity];
     IntStream.range(0, size).forEach(this::link);

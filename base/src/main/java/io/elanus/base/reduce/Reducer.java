@@ -138,7 +138,7 @@ public abstract sealed class Reducer permits TopRows, GroupTable {
       int row = start + at;
       int count = Math.min(Long.SIZE - (row & 63), length - at);
       long mask = -1L >>> -count;
-      long bits = selected == null ? mask : selected[row >> 6] >>> row & mask;
+      long bits = selected == null ? mask : (selected[row >> 6] >>> row) & mask;
       for (int end = size + Long.bitCount(bits); size < end; bits &= bits - 1) {
         out[size++] = at + Long.numberOfTrailingZeros(bits);
       }

@@ -15,7 +15,7 @@ final class Slots {
 
   private final DataType type;
   private long[] codes = {};
-  private boolean[] isSet = {};
+  private byte[] present = {};
   private byte[][] strings = {};
   private long stringBytes;
   private long reservedStringBytes;
@@ -27,12 +27,12 @@ final class Slots {
   void grow(int capacity) {
     WorkScope.reserve(17L * (capacity - codes.length));
     codes = Arrays.copyOf(codes, capacity);
-    isSet = Arrays.copyOf(isSet, capacity);
+    present = Arrays.copyOf(present, capacity);
     strings = Arrays.copyOf(strings, type == DataType.VARCHAR ? capacity : 0);
   }
 
   boolean isNull(int slot) {
-    return !isSet[slot];
+    return present[slot] == 0;
   }
 
   long codeAt(int slot) {
@@ -41,7 +41,7 @@ final class Slots {
 
   void set(int slot, Values from, int i) {
     codes[slot] = from.codes()[i];
-    isSet[slot] = !from.isNull(i);
+    present[slot] = from.present()[i];
     if (from.isString) {
       byte[] value = from.stringAt(i);
       stringBytes +=
@@ -72,27 +72,46 @@ final class Slots {
 
   /// Returns whether a slot holds value `i` of `values`. Nulls equal each other.
   boolean holds(int slot, Values values, int i) {
-    return values.isNull(i) ? !isSet[slot] : isSet[slot] && compare(values, i, slot) == 0;
+    return values.present()[i] == present[slot] && (isNull(slot) || compare(values, i, slot) == 0);
   }
 
   /// Sets `slots[i]` to -1 unless that slot holds value `i`.
   void verify(Values values, int[] slots, int count) {
+    long[] newCodes = values.codes();
+    byte[] newPresent = values.present();
     for (int i = 0; i < count; i++) {
-      if (slots[i] >= 0 && !holds(slots[i], values, i)) {
+      int slot = slots[i];
+      if (slot >= 0 && (codes[slot] != newCodes[i] || present[slot] != newPresent[i])) {
+        slots[i] = -1;
+      }
+    }
+    for (int i = 0; values.isString && i < count; i++) {
+      if (slots[i] >= 0 && values.compareString(i, strings[slots[i]]) != 0) {
         slots[i] = -1;
       }
     }
   }
 
+  /// Returns the first `i` from `from` on, or else `count`, for which the codes do not prove that
+  /// value `i` comes after that of `slots[i]`. `flip` is -1 to reverse the order, and otherwise 0.
+  int nextCandidate(long[] newCodes, int[] slots, long flip, int from, int count) {
+    int i = from;
+    while (i < count && (newCodes[i] ^ flip) > (codes[slots[i]] ^ flip) && !isNull(slots[i])) {
+      i++;
+    }
+    return i;
+  }
+
   Column toColumn(int[] slots) {
     ColumnBuilder out = new ColumnBuilder(type, /* dim= */ 0, slots.length);
     for (int slot : slots) {
-      if (!isSet[slot]) {
+      if (isNull(slot)) {
         out.addNull();
         continue;
       }
       switch (type.physicalType()) {
-        case BYTES -> out.addBytes(strings[slot]);
+        case BYTES ->
+            out.addBytes(Arrays.copyOf(strings[slot], strings[slot].length - Values.PADDING));
         case FLOAT32 -> out.addFloat((float) Values.realOf(codes[slot]));
         case FLOAT64 -> out.addDouble(Values.realOf(codes[slot]));
         case BOOLEAN -> out.addBool(codes[slot] != 0);

@@ -41,14 +41,18 @@ final class TopRows extends Reducer {
 
   /// Skips the rows from `from` on whose first key alone puts them after the last kept row.
   private int nextCandidate(int from, int count) {
-    Values first = sources[0];
-    long[] codes = first.codes();
+    long[] codes = sources[0].codes();
+    byte[] present = sources[0].present();
     long flip = keys[0].descending() ? -1 : 0;
     long nullCode = keys[0].nullsFirst() ? Long.MIN_VALUE : Long.MAX_VALUE;
     long threshold = kept[0].isNull(heap[0]) ? nullCode : kept[0].codeAt(heap[0]) ^ flip;
     int i = from;
-    while (i < count && (first.isNull(i) ? nullCode : codes[i] ^ flip) > threshold) {
-      i++;
+    for (; i < count; i++) {
+      // Selects without a branch, which nulls would make unpredictable.
+      long mask = -present[i];
+      if ((((codes[i] ^ flip) & mask) | (nullCode & ~mask)) <= threshold) {
+        break;
+      }
     }
     return i;
   }

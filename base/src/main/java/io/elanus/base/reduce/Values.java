@@ -24,18 +24,31 @@ import org.jspecify.annotations.Nullable;
 final class Values {
   static final int BLOCK_ROWS = 2048;
 
+  /// The bytes after a string that let it be read in whole words.
+  static final int PADDING = Long.BYTES;
+
   /// A multiplier for Fibonacci hashing.
   private static final long GOLDEN_RATIO = 0x9E3779B97F4A7C15L;
 
+  /// An arbitrary number that sets the hash of a null apart from that of zero.
+  private static final long NULL_HASH = 0x6A09E667F3BCC908L;
+
+  private static final byte[] ALL_PRESENT = new byte[BLOCK_ROWS];
+
+  static {
+    Arrays.fill(ALL_PRESENT, (byte) 1);
+  }
+
   final DataType type;
   final boolean isString;
-  private final long[] codes;
-  private final byte[] validity = new byte[BLOCK_ROWS / 8 + 1];
-  private final int[] offsets;
+  private long[] codes = {};
+  private byte[] present = {};
+  private int[] offsets = {};
   private byte[] data = {};
 
   private @Nullable Column column;
   private int first;
+  private int base;
   private int[] rows = {};
   private int size;
   private boolean hasNulls;
@@ -44,9 +57,6 @@ final class Values {
   Values(DataType type) {
     this.type = type;
     this.isString = type == DataType.VARCHAR;
-    WorkScope.reserve(13L * BLOCK_ROWS);
-    this.codes = new long[BLOCK_ROWS];
-    this.offsets = new int[isString ? BLOCK_ROWS + 1 : 0];
   }
 
   /// Makes value `i` that of row `newFirst + newRows[i]`, for `newSize` ascending rows.
@@ -60,22 +70,25 @@ final class Values {
     hasNulls = bits != null;
     if (bits != null) {
       int bytes = ((first + rows[size - 1]) >> 3) - (first >> 3) + 1;
-      MemorySegment.copy(bits, ValueLayout.JAVA_BYTE, first >> 3, validity, 0, bytes);
+      byte[] validity = bits.asSlice(first >> 3, bytes).toArray(ValueLayout.JAVA_BYTE);
+      if (present.length == 0) {
+        WorkScope.reserve(BLOCK_ROWS);
+        present = new byte[BLOCK_ROWS];
+      }
+      for (int i = 0; i < newSize; i++) {
+        int bit = (newFirst & 7) + newRows[i];
+        present[i] = (byte) ((validity[bit >> 3] >> (bit & 7)) & 1);
+      }
     }
   }
 
   boolean isNull(int i) {
-    return hasNulls && validBit(i) == 0;
+    return hasNulls && present[i] == 0;
   }
 
-  /// Returns 0 for a null, and otherwise 1.
-  int count(int i) {
-    return hasNulls ? validBit(i) : 1;
-  }
-
-  private int validBit(int i) {
-    int bit = (first & 7) + rows[i];
-    return validity[bit >> 3] >> (bit & 7) & 1;
+  /// Returns 0 for each null, and 1 for each other value.
+  byte[] present() {
+    return hasNulls ? present : ALL_PRESENT;
   }
 
   /// Returns the codes of the values of an orderable type. That of a null is zero.
@@ -89,11 +102,16 @@ final class Values {
 
   private void load(Column from) {
     int span = rows[size - 1] + 1;
+    if (codes.length < span) {
+      int capacity = Math.min(2 * span, BLOCK_ROWS);
+      WorkScope.reserve((long) (Long.BYTES + Integer.BYTES) * (capacity - codes.length));
+      codes = new long[capacity];
+      offsets = new int[isString ? capacity + 1 : 0];
+    }
     long start = from.dataOffsetAt(first);
     int length = (int) (from.dataOffsetAt(first + span) - start);
-    // The padding lets the last string be read in whole words.
-    if (data.length < length + Long.BYTES) {
-      int capacity = Math.max(length + Long.BYTES, 2 * data.length);
+    if (data.length < length + PADDING) {
+      int capacity = Math.max(length + PADDING, 2 * data.length);
       WorkScope.reserve(capacity - data.length);
       data = new byte[capacity];
     }
@@ -101,10 +119,11 @@ final class Values {
     if (isString) {
       MemorySegment ends = Objects.requireNonNull(from.offsets());
       MemorySegment.copy(ends, LittleEndian.INT, 4L * first, offsets, 0, span + 1);
+      base = offsets[0];
     }
     encode(data, rows, size);
     for (int i = 0; hasNulls && i < size; i++) {
-      codes[i] &= -validBit(i);
+      codes[i] &= -present[i];
     }
   }
 
@@ -161,31 +180,42 @@ final class Values {
   }
 
   private int start(int i) {
-    return offsets[rows[i]] - offsets[0];
+    return offsets[rows[i]] - base;
   }
 
   private int end(int i) {
-    return offsets[rows[i] + 1] - offsets[0];
+    return offsets[rows[i] + 1] - base;
   }
 
   /// Returns up to eight bytes of `data[from, to)`, big-endian and padded with zeros.
   private long wordAt(int from, int to) {
     long word = Long.reverseBytes((long) LONG.get(data, from));
-    return to - from >= Long.BYTES ? word : word & ~(-1L >>> (8 * (to - from)));
+    // Two shifts, because one by 64 bits would do nothing, and a branch would be unpredictable.
+    int half = 4 * Math.min(to - from, Long.BYTES);
+    return word & ~(-1L >>> half >>> half);
   }
 
-  /// Returns a copy of a string, after [#codes] was called.
+  /// Returns a copy of a string that is followed by [#PADDING] zeros. [#codes] must have been
+  /// called.
   byte[] stringAt(int i) {
-    return Arrays.copyOfRange(data, start(i), end(i));
+    byte[] padded = new byte[end(i) - start(i) + PADDING];
+    System.arraycopy(data, start(i), padded, 0, padded.length - PADDING);
+    return padded;
   }
 
-  /// Compares string `i` with one that has the same code.
+  /// Compares string `i` with a result of [#stringAt] that has the same code.
   int compareString(int i, byte[] other) {
     int from = start(i);
     int to = end(i);
-    return to - from <= Long.BYTES || other.length <= Long.BYTES
-        ? Integer.compare(to - from, other.length)
-        : Arrays.compareUnsigned(data, from + Long.BYTES, to, other, Long.BYTES, other.length);
+    int common = Math.min(to - from, other.length - PADDING);
+    for (int at = Long.BYTES; at < common; at += Long.BYTES) {
+      long word = wordAt(from + at, to);
+      long otherWord = Long.reverseBytes((long) LONG.get(other, at));
+      if (word != otherWord) {
+        return Long.compareUnsigned(word, otherWord);
+      }
+    }
+    return Integer.compare(to - from, other.length - PADDING);
   }
 
   /// Mixes each value into its entry of `hashes`, whose high bits are the best.
@@ -193,6 +223,9 @@ final class Values {
     long[] loaded = codes();
     for (int i = 0; i < size; i++) {
       hashes[i] = mix(hashes[i], loaded[i]);
+    }
+    for (int i = 0; hasNulls && i < size; i++) {
+      hashes[i] += (present[i] - 1) & NULL_HASH;
     }
     for (int i = 0; isString && i < size; i++) {
       for (int at = start(i) + Long.BYTES, to = end(i); at < to; at += Long.BYTES) {

@@ -195,8 +195,8 @@ public interface QueryNodeService {
   /// @param rows the address of each key, for [QueryNodeService#fetch]
   /// @param count the number of matching rows or, with a limit, of returned rows
   /// @param work the work that the node did
-  /// @param reduced null if no reduction was requested, if there are too many groups, or if the node
-  ///   predates reductions
+  /// @param reduced null if no reduction was requested, if there are too many groups, or if the
+  ///   node predates reductions
   record SegmentRows(
       PrimaryKeys keys,
       long[] rowTs,

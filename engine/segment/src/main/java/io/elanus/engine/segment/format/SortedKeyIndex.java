@@ -77,6 +77,26 @@ public abstract sealed class SortedKeyIndex {
   /// Compares the key at `position` with one of another index that has the same key type.
   abstract int compareKeys(int position, SortedKeyIndex other, int otherPosition);
 
+  /// Returns a number that never decreases with the key, and differs for most keys.
+  abstract long prefixAt(int position);
+
+  /// Reads prefixes at descending positions in batches, so that their cache misses overlap.
+  private final class Prefixes {
+    private final long[] batch = new long[256];
+    private int first = size;
+
+    long at(int position) {
+      if (position < first) {
+        WorkScope.checkCancelled();
+        first = Math.max(0, position + 1 - batch.length);
+        for (int i = first; i <= position; i++) {
+          batch[i - first] = prefixAt(i);
+        }
+      }
+      return batch[position - first];
+    }
+  }
+
   /// Receives a row of each of two indexes.
   public interface RowPairConsumer {
     void accept(int row, int otherRow);
@@ -96,16 +116,19 @@ public abstract sealed class SortedKeyIndex {
   /// Passes the last rows of each key that both indexes have to `action`, and possibly pairs of its
   /// earlier rows. Can be cancelled.
   public void forEachCommonKey(SortedKeyIndex other, RowPairConsumer action) {
-    Cancellation cancellation = WorkScope.cancellation();
-    // Descending, the merge meets the last row of a key first. 
+    // Descending, the merge meets the last row of a key first.
     int a = size - 1;
     int b = other.size - 1;
     if (a < 0 || b < 0 || compareKeys(a, other, 0) < 0 || compareKeys(0, other, b) > 0) {
       return;
     }
+    Prefixes own = new Prefixes();
+    Prefixes others = other.new Prefixes();
     while (a >= 0 && b >= 0) {
-      cancellation.check();
-      int order = compareKeys(a, other, b);
+      int order = Long.compare(own.at(a), others.at(b));
+      if (order == 0) {
+        order = compareKeys(a, other, b);
+      }
       if (order == 0) {
         action.accept(rowAt(a), other.rowAt(b));
       }
@@ -229,9 +252,13 @@ public abstract sealed class SortedKeyIndex {
     }
 
     @Override
+    long prefixAt(int position) {
+      return sorted.get(LONG, 8L * position);
+    }
+
+    @Override
     int compareKeys(int position, SortedKeyIndex other, int otherPosition) {
-      return Long.compare(
-          sorted.get(LONG, 8L * position), ((Longs) other).sorted.get(LONG, 8L * otherPosition));
+      return Long.compare(prefixAt(position), other.prefixAt(otherPosition));
     }
   }
 
@@ -303,6 +330,14 @@ public abstract sealed class SortedKeyIndex {
           keys.data(),
           keys.offsetAt(otherRow),
           keys.lengthBytesAt(otherRow));
+    }
+
+    @Override
+    long prefixAt(int position) {
+      int row = rowAt(position);
+      return column.lengthBytesAt(row) < Long.BYTES
+          ? ZoneMap.prefixKey(column.bytesAt(row))
+          : Long.reverseBytes(column.data().get(LONG, column.offsetAt(row))) ^ Long.MIN_VALUE;
     }
 
     private static MemorySegment bytesOf(PrimaryKeys keys, int index) {

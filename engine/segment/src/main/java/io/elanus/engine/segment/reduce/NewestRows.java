@@ -121,7 +121,8 @@ public final class NewestRows {
         source.segment,
         suspects.stream(),
         (row, keys, i) -> {
-          if (sources.stream().anyMatch(other -> supersedes(other.matches, matches, row, keys, i))) {
+          if (sources.stream()
+              .anyMatch(other -> supersedes(other.matches, matches, row, keys, i))) {
             superseded.set(row);
           }
         });

@@ -54,7 +54,9 @@ record KeyVersions(SortedKeyIndex index, IntToLongFunction rowTs, DeletedRows de
   /// See [SealedSegment#newestRow].
   int newest(PrimaryKeys keys, int i, IntPredicate test) {
     int first = index.lowerBound(keys, i);
-    for (int position = endOfVersions(first, keys, i, _ -> true) - 1; position >= first; position--) {
+    for (int position = endOfVersions(first, keys, i, _ -> true) - 1;
+        position >= first;
+        position--) {
       if (test.test(index.rowAt(position))) {
         return index.rowAt(position);
       }

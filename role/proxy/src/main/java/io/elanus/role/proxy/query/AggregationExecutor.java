@@ -6,11 +6,9 @@ import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
-import io.elanus.base.id.VChannel;
 import io.elanus.base.reduce.Reducer;
 import io.elanus.base.reduce.Reduction;
 import io.elanus.base.schema.FieldSchema;
-import io.elanus.base.time.HybridTs;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.engine.expr.tree.Expr;
 import io.elanus.engine.expr.tree.FilterFormatter;
@@ -38,7 +36,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -132,7 +129,8 @@ final class AggregationExecutor {
         : KeyOrderScan.run(snapshot, reduction, snapshot.source().filter.text())
             .thenApply(scanned ->
                 scanned.orElseThrow(() ->
-                    DbException.invalid("group by has more than " + reduction.limit() + " groups")));
+                    DbException.invalid(
+                        "group by has more than " + reduction.limit() + " groups")));
   }
 
   /// Returns the sorted page of rows with the fields `outputs`. The first round finds its keys; the
@@ -181,8 +179,13 @@ final class AggregationExecutor {
         .thenCompose(responses ->
             shardReader
                 .mergeRows(
-                    snapshot.context(), source.collection, responses, /* offset= */ 0, /* limit= */ -1)
-                .thenApply(rows -> new RowResult(rows.take(positions(keys, rows.keys())), responses)));
+                    snapshot.context(),
+                    source.collection,
+                    responses,
+                    /* offset= */ 0,
+                    /* limit= */ -1)
+                .thenApply(
+                    rows -> new RowResult(rows.take(positions(keys, rows.keys())), responses)));
   }
 
   /// Returns the offset in `found` of each key of the page, skipping keys that were not found.
@@ -202,18 +205,22 @@ final class AggregationExecutor {
       AggregationPlan plan,
       List<String> outputs,
       TimestampOptions timeOptions) {
-    GroupLayout layout =
-        new GroupLayout(plan, source.collection.primaryKey(), deps.config().requests().maxGroups());
-    Reduction reduction = layout.reduction();
+    Aggregation aggregation =
+        new Aggregation(
+            plan.groupBy(),
+            plan.aggregates().stream().map(AggregationPlan.Aggregate::metric).toList(),
+            source.collection.primaryKey(),
+            deps.config().requests().maxGroups());
+    Reduction reduction = aggregation.reduction();
     return pushDown(context, source, reduction)
         .thenCompose(snapshot ->
             merge(snapshot, reduction)
-                .thenApply(merged -> merged.filter(groups -> !layout.mayOverflow(groups)))
+                .thenApply(merged -> merged.filter(groups -> !aggregation.mayOverflow(groups)))
                 .thenCompose(merged -> orScan(merged, snapshot, reduction))
                 .thenCompose(groups ->
                     snapshot.step(
                         Columns.sizeBytes(groups),
-                        () -> page(source, plan, outputs, timeOptions, layout, groups)))
+                        () -> page(source, plan, outputs, timeOptions, aggregation, groups)))
                 .thenApply(columns -> new GroupResult(columns, snapshot.responses())));
   }
 
@@ -222,7 +229,7 @@ final class AggregationExecutor {
       AggregationPlan plan,
       List<String> outputs,
       TimestampOptions timeOptions,
-      GroupLayout layout,
+      Aggregation aggregation,
       List<Column> groups) {
     // Both maps are keyed by output name. A column is formatted like its field, which is null if
     // the aggregate has a type of its own.
@@ -235,7 +242,7 @@ final class AggregationExecutor {
     }
     for (AggregationPlan.Aggregate aggregate : plan.aggregates()) {
       FieldSchema field = aggregate.field();
-      Column results = layout.apply(aggregate, groups);
+      Column results = aggregation.apply(aggregate.metric(), groups);
       columns.put(aggregate.name(), results);
       boolean hasFieldType = field != null && results.type() == field.type();
       fields.put(aggregate.name(), hasFieldType ? field : null);
@@ -248,7 +255,7 @@ final class AggregationExecutor {
     if (!plan.groupBy().isEmpty()) {
       order.add(
           new RowOrder.SortKey(
-              layout.firstKeys(groups), /* descending= */ false, /* nullsFirst= */ false));
+              aggregation.firstKeys(groups), /* descending= */ false, /* nullsFirst= */ false));
     }
     int[] page =
         RowOrder.sorted(order, groups.getFirst().rows(), source.page.offset(), source.page.limit());

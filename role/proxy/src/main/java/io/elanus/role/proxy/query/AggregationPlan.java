@@ -25,7 +25,11 @@ record AggregationPlan(List<FieldSchema> groupBy, List<Aggregate> aggregates, Li
 
   /// An aggregate output. `name` is the expression as the client wrote it; `field` is null for
   /// `count(*)`.
-  record Aggregate(String name, Aggregation.Function function, @Nullable FieldSchema field) {}
+  record Aggregate(String name, Aggregation.Function function, @Nullable FieldSchema field) {
+    Aggregation.Metric metric() {
+      return new Aggregation.Metric(function, field);
+    }
+  }
 
   /// Returns the plan, or null if the query neither groups, aggregates nor orders its rows.
   static @Nullable AggregationPlan parse(

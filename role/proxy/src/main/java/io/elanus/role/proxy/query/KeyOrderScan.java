@@ -6,6 +6,7 @@ import io.elanus.base.reduce.Reducer;
 import io.elanus.base.reduce.Reduction;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.work.WorkScope;
+import io.elanus.engine.expr.tree.Expr;
 import io.elanus.role.proxy.plan.KeyFilter;
 import io.elanus.role.proxy.read.ShardReader;
 import io.elanus.role.proxy.reduce.QueryReduce;
@@ -14,7 +15,6 @@ import io.elanus.wire.service.ReadResponse;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -26,8 +26,12 @@ import org.jspecify.annotations.Nullable;
 final class KeyOrderScan {
   private static final int FIRST_PAGE_ROWS = 1024;
 
-  /// The intended size of the responses to one page, from all shards.
-  private static final long PAGE_BYTES = 8 << 20;
+  /// Bounds the intended size of all responses to one page. Pages are large because the shards
+  /// evaluate the filter again for each.
+  private static final long MAX_PAGE_BYTES = 64 << 20;
+
+  /// The number of pages that must fit in the memory of requests.
+  private static final int PAGES_PER_POOL = 16;
 
   private final QuerySnapshot snapshot;
   private final Reduction reduction;
@@ -45,13 +49,19 @@ final class KeyOrderScan {
   static CompletableFuture<Optional<List<Column>>> run(
       QuerySnapshot snapshot, Reduction reduction, String filter) {
     KeyOrderScan scan = new KeyOrderScan(snapshot, reduction, filter);
-    scan.read(filter, FIRST_PAGE_ROWS);
+    // Each page would draw another sample.
+    boolean samples = snapshot.source().filter().expr() instanceof Expr.RandomSample;
+    scan.read(filter, samples ? Integer.MAX_VALUE : FIRST_PAGE_ROWS);
     return scan.result;
   }
 
   private void read(String pageFilter, long rows) {
     snapshot
-        .read(pageFilter, reduction.inputs().stream().map(FieldSchema::id).toList(), rows, Long.MAX_VALUE)
+        .read(
+            pageFilter,
+            reduction.inputs().stream().map(FieldSchema::id).toList(),
+            rows,
+            Long.MAX_VALUE)
         .thenCompose(responses -> {
           List<ReadResponse.Rows> page = ShardReader.expect(ReadResponse.Rows.class, responses);
           return snapshot
@@ -101,7 +111,9 @@ final class KeyOrderScan {
       result.complete(Optional.ofNullable(progress.columns));
     } else {
       String rest = KeyFilter.after(snapshot.collection().primaryKey(), progress.lastKey);
-      read(KeyFilter.and(rest, filter), Math.clamp(rows * PAGE_BYTES / bytes, 1, 8 * rows));
+      long poolBytes = snapshot.context().memory().pool().limitBytes();
+      long pageBytes = Math.min(MAX_PAGE_BYTES, poolBytes / PAGES_PER_POOL);
+      read(KeyFilter.and(rest, filter), Math.max(1, rows * pageBytes / bytes));
     }
   }
 }

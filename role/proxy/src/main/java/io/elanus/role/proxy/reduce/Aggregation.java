@@ -1,37 +1,33 @@
 package io.elanus.role.proxy.reduce;
 
-import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.error.DbException;
+import io.elanus.base.reduce.Reduction;
+import io.elanus.base.reduce.Reduction.Measure;
+import io.elanus.base.reduce.Reduction.Operator;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
-import io.elanus.base.work.WorkScope;
-import io.elanus.engine.expr.eval.GroupKey;
-import java.util.Arrays;
-import java.util.HashMap;
+import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// A hash aggregation with SQL semantics for nulls. Null keys form one group. Aggregate functions
-/// skip nulls and, except for `COUNT`, return null for a group without values.
+/// Expresses aggregate functions as the measures of a [Reduction], and computes them from its
+/// result. Null keys form one group. As in SQL, the functions skip nulls and, except for `COUNT`,
+/// return null for a group without values.
 ///
-/// Not thread-safe.
+/// Immutable.
 public final class Aggregation {
-  /// Estimated heap for the map entry of a group.
-  private static final long ENTRY_BYTES = 96;
+  /// Below 2^63 by far more than the rounding error of a sum.
+  private static final double SAFE_ABSOLUTE_SUM = 9e18;
 
-  /// Estimated heap for a boxed key value, excluding string contents.
-  private static final long VALUE_BYTES = 40;
-
-  /// The group of each input row.
-  private final int[] groupOf;
-
-  /// The first input row of each group, which supplies the group's key values.
-  private final int[] firstRows;
+  private final FieldSchema rowKey;
+  private final Reduction reduction;
 
   /// The aggregate functions. Only `COUNT` can be applied to `*`.
   public enum Function {
@@ -42,164 +38,99 @@ public final class Aggregation {
     MAX
   }
 
-  /// Groups `rows` rows, numbering the groups in order of first appearance. Without `groupBy`
-  /// columns there is exactly one group, even for zero rows.
+  /// An aggregate of a field; `field` is null for `count(*)`.
+  public record Metric(Function function, @Nullable FieldSchema field) {}
+
+  /// Plans an aggregation.
   ///
-  /// @throws DbException PARAMETER_INVALID if there are more than `maxGroups` groups
-  public Aggregation(List<Column> groupBy, int rows, int maxGroups) {
-    // One int per row, for groupOf.
-    WorkScope.reserve(4L * rows);
-    groupOf = new int[rows];
-    if (groupBy.isEmpty()) {
-      firstRows = new int[1];
-      return;
+  /// @param rowKey a field without nulls that identifies and orders the rows
+  public Aggregation(
+      List<FieldSchema> groupBy, Collection<Metric> metrics, FieldSchema rowKey, int maxGroups) {
+    this.rowKey = rowKey;
+    Set<Measure> measures = new LinkedHashSet<>();
+    metrics.forEach(metric -> measures.addAll(measuresOf(metric)));
+    if (!groupBy.isEmpty()) {
+      measures.add(new Measure(Operator.MIN, rowKey));
     }
-    Map<List<Object>, Integer> groupIds = new HashMap<>();
-    int[] first = new int[Math.min(rows, maxGroups)];
-    Cancellation cancellation = WorkScope.cancellation();
-    long mapBytes = 0;
-    for (int row = 0; row < rows; row++) {
-      cancellation.check();
-      Object[] values = new Object[groupBy.size()];
-      for (int i = 0; i < values.length; i++) {
-        values[i] = GroupKey.valueAt(groupBy.get(i), row);
-      }
-      Integer groupId = groupIds.get(Arrays.asList(values));
-      if (groupId == null) {
-        groupId = groupIds.size();
-        if (groupId == maxGroups) {
-          throw DbException.invalid("group by has more than " + maxGroups + " groups");
-        }
-        long bytes = ENTRY_BYTES;
-        for (Column column : groupBy) {
-          // A Java string takes up to two bytes per UTF-8 byte.
-          bytes += VALUE_BYTES + 2L * column.dataBytesAt(row);
-        }
-        WorkScope.reserve(bytes);
-        mapBytes += bytes;
-        first[groupId] = row;
-        groupIds.put(Arrays.asList(values), groupId);
-      }
-      groupOf[row] = groupId;
-    }
-    firstRows = Arrays.copyOf(first, groupIds.size());
-    WorkScope.release(mapBytes);
+    List<Reduction.Key> keys = groupBy.stream().map(Reduction.Key::new).toList();
+    this.reduction = new Reduction(keys, List.copyOf(measures), maxGroups);
   }
 
-  public int groupCount() {
-    return firstRows.length;
+  public Reduction reduction() {
+    return reduction;
   }
 
-  /// Returns the row offsets of a group in ascending order.
-  public int[] rowsOf(int group) {
-    WorkScope.checkCancelled();
-    return IntStream.range(0, groupOf.length).filter(row -> groupOf[row] == group).toArray();
-  }
-
-  /// Returns one value per group from one of the grouping columns.
-  public Column valuesOf(Column groupBy) {
-    return take(groupBy, firstRows);
-  }
-
-  /// Copies the values at the offsets `rows`; an offset of -1 yields null.
-  public static Column take(Column from, int[] rows) {
-    ColumnBuilder builder = new ColumnBuilder(from.type(), from.dim(), rows.length);
-    for (int row : rows) {
-      if (row < 0) {
-        builder.addNull();
-      } else {
-        builder.addFrom(from, row);
-      }
-    }
-    return builder.build();
-  }
-
-  /// Returns one result per group. A null `column` means `count(*)`.
-  ///
-  /// @throws DbException PARAMETER_INVALID if an integer sum overflows
-  public Column apply(Function function, @Nullable Column column) {
-    if (column == null) {
-      return counts(/* column= */ null);
-    }
-    return switch (function) {
-      case COUNT -> counts(column);
-      case SUM, AVG -> sums(column, function == Function.AVG);
-      case MIN -> take(column, extremes(column, /* sign= */ -1));
-      case MAX -> take(column, extremes(column, /* sign= */ 1));
+  /// Returns the measure that holds the value. For a sum or an average the count follows.
+  private List<Measure> measuresOf(Metric metric) {
+    FieldSchema field = Objects.requireNonNullElse(metric.field(), rowKey);
+    // Numbers without nulls share the count of rows.
+    boolean isNumber = field.type().isInteger() || field.type().isFloating();
+    Measure count = new Measure(Operator.COUNT, isNumber && !field.isNullable() ? rowKey : field);
+    return switch (metric.function()) {
+      case COUNT -> List.of(count);
+      case MIN -> List.of(new Measure(Operator.MIN, field));
+      case MAX -> List.of(new Measure(Operator.MAX, field));
+      case SUM, AVG ->
+          metric.function() == Function.AVG || field.type().isFloating()
+              ? List.of(new Measure(Operator.REAL_SUM, field), count)
+              : List.of(
+                  new Measure(Operator.INTEGER_SUM, field),
+                  count,
+                  new Measure(Operator.ABSOLUTE_SUM, field));
     };
   }
 
-  private long[] countsOf(@Nullable Column column) {
-    long[] counts = new long[groupCount()];
-    for (int row = 0; row < groupOf.length; row++) {
-      counts[groupOf[row]] += column == null || !column.isNull(row) ? 1 : 0;
-    }
-    return counts;
+  private Column column(List<Column> groups, Measure measure) {
+    return groups.get(reduction.keys().size() + reduction.measures().indexOf(measure));
   }
 
-  private Column counts(@Nullable Column column) {
-    ColumnBuilder out = new ColumnBuilder(DataType.INT64, /* dim= */ 0, groupCount());
-    for (long count : countsOf(column)) {
-      out.addInteger(count);
-    }
-    return out.build();
+  /// Returns the lowest row key of each group, which orders groups that are otherwise tied.
+  public Column firstKeys(List<Column> groups) {
+    return column(groups, new Measure(Operator.MIN, rowKey));
   }
 
-  private Column sums(Column column, boolean mean) {
-    boolean floating = column.type() == DataType.FLOAT || column.type() == DataType.DOUBLE;
-    double[] doubleSums = new double[groupCount()];
-    long[] longSums = new long[groupCount()];
-    for (int row = 0; row < groupOf.length; row++) {
-      int group = groupOf[row];
-      if (column.isNull(row)) {
-        continue;
-      }
-      if (floating) {
-        doubleSums[group] +=
-            column.type() == DataType.FLOAT ? column.floatAt(row) : column.doubleAt(row);
-      } else if (mean) {
-        doubleSums[group] += column.integerAt(row);
-      } else {
-        longSums[group] = sum(longSums[group], column.integerAt(row));
-      }
+  /// Returns whether an integer sum is so large that its overflow may depend on the order of rows.
+  public boolean mayOverflow(List<Column> groups) {
+    return reduction.measures().stream()
+        .filter(measure -> measure.operator() == Operator.ABSOLUTE_SUM)
+        .map(measure -> column(groups, measure))
+        .anyMatch(sums ->
+            IntStream.range(0, sums.rows()).anyMatch(i -> sums.doubleAt(i) > SAFE_ABSOLUTE_SUM));
+  }
+
+  /// Returns an aggregate of each group.
+  ///
+  /// @throws DbException PARAMETER_INVALID if an integer sum has overflowed
+  public Column apply(Metric metric, List<Column> groups) {
+    List<Measure> measures = measuresOf(metric);
+    Column values = column(groups, measures.getFirst());
+    if (measures.size() == 1) {
+      return values;
     }
-    DataType type = floating || mean ? DataType.DOUBLE : DataType.INT64;
-    long[] counts = countsOf(column);
-    ColumnBuilder out = new ColumnBuilder(type, /* dim= */ 0, counts.length);
-    for (int group = 0; group < counts.length; group++) {
-      if (counts[group] == 0) {
+    if (values.hasNulls()) {
+      throw DbException.invalid("sum overflows INT64");
+    }
+    Column counts = column(groups, measures.get(1));
+    ColumnBuilder out = new ColumnBuilder(values.type(), /* dim= */ 0, values.rows());
+    for (int group = 0; group < values.rows(); group++) {
+      if (counts.longAt(group) == 0) {
         out.addNull();
-      } else if (type == DataType.INT64) {
-        out.addInteger(longSums[group]);
+      } else if (metric.function() == Function.AVG) {
+        out.addDouble(values.doubleAt(group) / counts.longAt(group));
       } else {
-        out.addDouble(mean ? doubleSums[group] / counts[group] : doubleSums[group]);
+        out.addFrom(values, group);
       }
     }
     return out.build();
   }
 
-  private static long sum(long a, long b) {
-    try {
-      return Math.addExact(a, b);
-    } catch (ArithmeticException e) {
-      throw DbException.invalid("sum overflows INT64").causedBy(e);
+  /// Copies the values at the offsets `rows`.
+  public static Column take(Column from, int[] rows) {
+    ColumnBuilder builder = new ColumnBuilder(from.type(), from.dim(), rows.length);
+    for (int row : rows) {
+      builder.addFrom(from, row);
     }
-  }
-
-  /// Returns the row with the minimum (`sign` -1) or maximum (`sign` 1) of each group, or -1 if all
-  /// its values are null.
-  private int[] extremes(Column column, int sign) {
-    int[] rows = new int[groupCount()];
-    Arrays.fill(rows, -1);
-    for (int row = 0; row < groupOf.length; row++) {
-      int best = rows[groupOf[row]];
-      boolean isBetter =
-          !column.isNull(row) && (best < 0 || sign * RowOrder.compareValues(column, row, best) > 0);
-      if (isBetter) {
-        rows[groupOf[row]] = row;
-      }
-    }
-    return rows;
+    return builder.build();
   }
 
   /// Throws PARAMETER_INVALID if `function` does not support the field's data type.

@@ -2,8 +2,11 @@ package io.elanus.role.proxy.reduce;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.column.Columns;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.id.FieldId;
+import io.elanus.base.reduce.Reducer;
+import io.elanus.base.reduce.Reduction;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
@@ -17,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// Arranges the hits of a search aggregation into nested buckets. Counts and metrics cover only the
@@ -30,6 +34,12 @@ public final class BucketTree {
   /// A pseudo-field that refers to the score of a hit. Its id, -1, is that of no schema field.
   public static final FieldSchema SCORE = FieldSchema.of(-1, "_score", DataType.FLOAT);
 
+  /// A pseudo-field that numbers the hits of a parent bucket from the best one on.
+  private static final FieldSchema RANK = FieldSchema.of(-2, "_rank", DataType.INT32);
+
+  private static final Aggregation.Metric COUNT =
+      new Aggregation.Metric(Aggregation.Function.COUNT, /* field= */ null);
+
   /// The sort key that orders buckets by their number of hits.
   public static final String BY_COUNT = "_count";
 
@@ -41,13 +51,10 @@ public final class BucketTree {
   public record Level(
       List<FieldSchema> fields,
       int size,
-      Map<String, Metric> metrics,
+      Map<String, Aggregation.Metric> metrics,
       List<Order> order,
       int hits,
       List<Sort> sort) {}
-
-  /// An aggregate of a field; `field` is null for `count(*)`.
-  public record Metric(Aggregation.Function function, @Nullable FieldSchema field) {}
 
   /// A sort key of buckets: [#BY_COUNT], [#BY_KEY] or a metric alias.
   public record Order(String key, boolean descending) {}
@@ -120,17 +127,14 @@ public final class BucketTree {
   /// best hit first.
   private List<Bucket> buildLevel(int depth, int[] rows) {
     Level level = levels.get(depth);
-    List<Column> keys =
-        level.fields.stream().map(field -> Aggregation.take(column(field), rows)).toList();
-    Aggregation groups = new Aggregation(keys, rows.length, Math.max(1, rows.length));
-    List<Column> values = keys.stream().map(groups::valuesOf).toList();
-    Column counts = groups.apply(Aggregation.Function.COUNT, /* column= */ null);
+    List<Aggregation.Metric> wanted = new ArrayList<>(level.metrics.values());
+    wanted.add(COUNT);
+    Aggregation aggregation = new Aggregation(level.fields, wanted, RANK, Integer.MAX_VALUE);
+    List<Column> groups = reduce(aggregation.reduction(), rows);
+    List<Column> values = groups.subList(0, level.fields.size());
+    Column counts = aggregation.apply(COUNT, groups);
     Map<String, Column> metrics = new TreeMap<>();
-    level.metrics.forEach((name, metric) -> {
-      FieldSchema field = metric.field;
-      Column source = field == null ? null : Aggregation.take(column(field), rows);
-      metrics.put(name, groups.apply(metric.function, source));
-    });
+    level.metrics.forEach((name, metric) -> metrics.put(name, aggregation.apply(metric, groups)));
     List<RowOrder.SortKey> order = new ArrayList<>();
     for (Order by : level.order) {
       List<Column> columns =
@@ -142,15 +146,23 @@ public final class BucketTree {
       columns.forEach(column ->
           order.add(new RowOrder.SortKey(column, by.descending, /* nullsFirst= */ !by.descending)));
     }
+    Column firstRanks = aggregation.firstKeys(groups);
+    order.add(ascending(firstRanks));
+    // Sorted by their keys, the hits of a bucket are a run that starts with the best one.
+    List<RowOrder.SortKey> keys =
+        level.fields.stream().map(field -> ascending(valuesOf(field, rows))).toList();
+    int[] byKey = RowOrder.sorted(keys, rows.length, /* offset= */ 0, /* limit= */ -1);
+    int[] runStarts = new int[rows.length];
+    for (int i = 0; i < byKey.length; i++) {
+      runStarts[byKey[i]] = i;
+    }
     List<Bucket> buckets = new ArrayList<>();
-    for (int group : RowOrder.sorted(order, groups.groupCount(), /* offset= */ 0, level.size)) {
+    for (int group : RowOrder.sorted(order, counts.rows(), /* offset= */ 0, level.size)) {
       // An estimate for the bucket and its collections. Values are reserved by valueAt.
       WorkScope.reserve(4 * OBJECT_BYTES);
-      // The group's members are positions in `rows`; convert them to offsets into `hits`.
-      int[] members = groups.rowsOf(group);
-      for (int i = 0; i < members.length; i++) {
-        members[i] = rows[members[i]];
-      }
+      int start = runStarts[(int) firstRanks.integerAt(group)];
+      int[] members = new int[(int) counts.longAt(group)];
+      Arrays.setAll(members, i -> rows[byKey[start + i]]);
       Map<String, Object> results = new TreeMap<>();
       metrics.forEach((name, column) -> {
         Object value = valueAt(column, group);
@@ -167,6 +179,32 @@ public final class BucketTree {
               depth + 1 < levels.size() ? buildLevel(depth + 1, members) : List.of()));
     }
     return buckets;
+  }
+
+  private static RowOrder.SortKey ascending(Column column) {
+    return new RowOrder.SortKey(column, /* descending= */ false, /* nullsFirst= */ false);
+  }
+
+  private List<Column> reduce(Reduction reduction, int[] rows) {
+    // The cached columns outlive the temporary scope.
+    reduction.inputs().stream().filter(field -> !field.equals(RANK)).forEach(this::column);
+    List<Column> groups;
+    try (var _ = WorkScope.temporary()) {
+      Reducer reducer = Reducer.of(reduction);
+      reducer.add(field -> List.of(valuesOf(field, rows)), /* selected= */ null, rows.length);
+      groups = Objects.requireNonNull(reducer.result());
+    }
+    WorkScope.reserve(Columns.sizeBytes(groups));
+    return groups;
+  }
+
+  private Column valuesOf(FieldSchema field, int[] rows) {
+    if (!field.equals(RANK)) {
+      return Aggregation.take(column(field), rows);
+    }
+    ColumnBuilder ranks = new ColumnBuilder(RANK.type(), /* dim= */ 0, rows.length);
+    IntStream.range(0, rows.length).forEach(ranks::addInteger);
+    return ranks.build();
   }
 
   private static List<Bucket.Value> key(Level level, List<Column> values, int group) {

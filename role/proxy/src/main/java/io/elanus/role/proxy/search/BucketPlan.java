@@ -124,7 +124,7 @@ record BucketPlan(List<BucketTree.Level> levels, GroupPlan grouping, int groups)
       usedFields.add(field);
       fields.add(field);
     }
-    Map<String, BucketTree.Metric> metrics = new TreeMap<>();
+    Map<String, Aggregation.Metric> metrics = new TreeMap<>();
     requested
         .metrics()
         .forEach((name, metric) -> metrics.put(name, parseMetric(name, metric, schema)));
@@ -176,7 +176,7 @@ record BucketPlan(List<BucketTree.Level> levels, GroupPlan grouping, int groups)
     return sort;
   }
 
-  private static BucketTree.Metric parseMetric(
+  private static Aggregation.Metric parseMetric(
       String name, BucketRequest.Metric requested, CollectionSchema schema) {
     if (name.isBlank()) {
       throw DbException.missing("metric alias cannot be empty");
@@ -196,14 +196,14 @@ record BucketPlan(List<BucketTree.Level> levels, GroupPlan grouping, int groups)
       if (function != Aggregation.Function.COUNT) {
         throw DbException.invalid("field_name '*' only supports count op");
       }
-      return new BucketTree.Metric(function, /* field= */ null);
+      return new Aggregation.Metric(function, /* field= */ null);
     }
     if (source.equals(BucketTree.SCORE.name())) {
-      return new BucketTree.Metric(function, BucketTree.SCORE);
+      return new Aggregation.Metric(function, BucketTree.SCORE);
     }
     FieldSchema field = resolveField(source, schema, "metric field");
     Aggregation.checkFunction(function, field);
-    return new BucketTree.Metric(function, field);
+    return new Aggregation.Metric(function, field);
   }
 
   private static boolean isDescending(BucketRequest.Order order) {

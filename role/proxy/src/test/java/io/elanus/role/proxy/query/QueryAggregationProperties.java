@@ -9,6 +9,8 @@ import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.random.Rng;
+import io.elanus.base.reduce.Reducer;
+import io.elanus.base.reduce.Reduction;
 import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
@@ -59,33 +61,72 @@ class QueryAggregationProperties {
                       FakeCluster.numberField(),
                       TEXT,
                       REAL)));
-      for (int i = rng.nextInt(60); i > 0; i--) {
+      for (int i = rng.nextInt(rng.nextInt(8) == 0 ? 5000 : 60); i > 0; i--) {
         // Few distinct values make ties common, and multiples of 0.25 sum exactly in any order.
         Long n = rng.nextInt(5) == 0 ? null : (Long) (long) (rng.nextInt(9) - 4);
         rows.add(new Row(rows.size(), n, "s" + rng.nextInt(4), rng.nextInt(100) / 4.0));
       }
+      // It stands for a node of an earlier build, and often does not exist.
+      int decliningShard = rng.nextInt(2 * shards);
       cluster.reader =
           request -> {
             int shard = cluster.meta.vchannels().indexOf(request.scope().vchannel());
-            return toResponse(
-                (ReadRequest.Query) request,
+            List<Row> found =
                 rows.stream()
                     .filter(row -> row.id % shards == shard && passes(row, request.filter()))
-                    .toList());
+                    .toList();
+            return request instanceof ReadRequest.Count count
+                ? reduce(count, found, /* declines= */ shard == decliningShard, rng)
+                : toResponse((ReadRequest.Query) request, found);
           };
     }
 
-    /// Evaluates the only filters that the shards receive here: none, or `id in [...]` for a sorted
-    /// page.
+    /// Evaluates the only filters that the shards receive here: none, `id > n` for a scan, or `id
+    /// in [...]` for a sorted page.
     private static boolean passes(Row row, String filter) {
+      if (filter.startsWith("id > ")) {
+        return row.id > Long.parseLong(filter.substring("id > ".length()));
+      }
       return filter.isEmpty()
           || List.of(filter.substring("id in [".length(), filter.length() - 1).split(","))
               .contains(Long.toString(row.id));
     }
 
-    private static ReadResponse toResponse(ReadRequest.Query query, List<Row> found) {
+    private static ReadResponse reduce(
+        ReadRequest.Count count, List<Row> newest, boolean declines, Rng rng) {
+      Reduction reduction = Objects.requireNonNull(count.reduction());
+      List<Row> found = new ArrayList<>(newest);
+      boolean mayRepeatKeys = reduction.sortsRows() && !found.isEmpty() && rng.nextInt(2) == 0;
+      if (mayRepeatKeys) {
+        // A superseded row on another QueryNode.
+        long id = found.get(rng.nextInt(found.size())).id;
+        found.add(new Row(id, (long) rng.nextInt(11) - 5, "s" + rng.nextInt(4), 0));
+      }
+      Reducer reducer = Reducer.of(reduction);
+      Map<FieldId, Column> columns =
+          columnsOf(reduction.inputs().stream().map(FieldSchema::id).toList(), found);
+      reducer.add(
+          field -> List.of(Objects.requireNonNull(columns.get(field.id()))),
+          /* selected= */ null,
+          found.size());
+      var reduced =
+          new ReadResponse.Reduced(Objects.requireNonNull(reducer.result()), mayRepeatKeys);
+      return new ReadResponse.Counted(
+          found.size(), FakeCluster.cost(count), declines ? null : reduced);
+    }
+
+    private static ReadResponse toResponse(ReadRequest.Query query, List<Row> matches) {
+      List<Row> found =
+          matches.stream().limit(query.limit() < 0 ? matches.size() : query.limit()).toList();
+      return new ReadResponse.Rows(
+          PrimaryKeys.of(found.stream().mapToLong(Row::id).toArray()),
+          new ColumnBatch(found.size(), columnsOf(query.outputs(), found)),
+          FakeCluster.cost(query));
+    }
+
+    private static Map<FieldId, Column> columnsOf(List<FieldId> fields, List<Row> found) {
       Map<FieldId, Column> columns = new TreeMap<>();
-      for (FieldId field : query.outputs()) {
+      for (FieldId field : fields) {
         DataType type =
             field.equals(TEXT.id())
                 ? DataType.VARCHAR
@@ -107,10 +148,7 @@ class QueryAggregationProperties {
         }
         columns.put(field, column.build());
       }
-      return new ReadResponse.Rows(
-          PrimaryKeys.of(found.stream().mapToLong(Row::id).toArray()),
-          new ColumnBatch(found.size(), columns),
-          FakeCluster.cost(query));
+      return columns;
     }
 
     private QueryResponse query(Map<String, String> params, String... outputs) {

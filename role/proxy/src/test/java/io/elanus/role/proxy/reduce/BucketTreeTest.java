@@ -28,8 +28,8 @@ class BucketTreeTest {
       new CollectionSchema(
           "c", "", /* dynamicFieldEnabled= */ false, /* version= */ 0, List.of(BRAND, SIZE, PRICE));
 
-  private static final BucketTree.Metric MEAN =
-      new BucketTree.Metric(Aggregation.Function.AVG, PRICE);
+  private static final Aggregation.Metric MEAN =
+      new Aggregation.Metric(Aggregation.Function.AVG, PRICE);
 
   /// Returns six hits of one query in distance order, with the keys 1 to 6. Each row lists brand,
   /// size and price; hits 5 and 6 repeat the values of hits 1 and 2.
@@ -111,7 +111,7 @@ class BucketTreeTest {
 
   @Test
   void sortsAndLimitsBucketsAndHits() {
-    BucketTree.Metric worst = new BucketTree.Metric(Aggregation.Function.MAX, BucketTree.SCORE);
+    Aggregation.Metric worst = new Aggregation.Metric(Aggregation.Function.MAX, BucketTree.SCORE);
     List<Bucket> buckets =
         buckets(
             new BucketTree.Level(

@@ -1,0 +1,211 @@
+package io.elanus.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.Gson;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import io.elanus.base.random.Rng;
+import io.elanus.it.support.RestClient;
+import io.elanus.server.embedded.ElanusExtension;
+import io.elanus.testkit.Scale;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// Compares sorting and aggregating queries on three shards with a list of rows.
+@Timeout(value = 300, unit = TimeUnit.SECONDS)
+class QueryAggregationIT {
+  private static final Gson GSON = new Gson();
+  private static final int KEYS = 6000;
+
+  @RegisterExtension static final ElanusExtension db = new ElanusExtension();
+
+  private final RestClient rest = new RestClient(db.uri());
+  private final Rng rng = new Rng(1);
+
+  /// The live rows, oldest first.
+  private final List<Row> rows = new ArrayList<>();
+
+  /// The absolute values of `big` sum beyond INT64, which makes the proxy scan in key order.
+  private record Row(String id, @Nullable String shop, double price, long big, List<Integer> v) {}
+
+  @AfterEach
+  void close() {
+    rest.close();
+  }
+
+  private void create(String name) {
+    rest.postOk(
+        "collections/create",
+        """
+        {'collectionName':'%s','params':{'shardsNum':3,'consistencyLevel':'Strong'},
+         'indexParams':[{'fieldName':'v','metricType':'L2','indexType':'FLAT'}],
+         'schema':{'fields':[
+          {'fieldName':'id','dataType':'VarChar','isPrimary':true,'elementTypeParams':{'max_length':20}},
+          {'fieldName':'shop','dataType':'VarChar','nullable':true,'elementTypeParams':{'max_length':20}},
+          {'fieldName':'price','dataType':'Double'},
+          {'fieldName':'big','dataType':'Int64'},
+          {'fieldName':'v','dataType':'FloatVector','elementTypeParams':{'dim':2}}]}}
+        """
+            .formatted(name));
+    rest.awaitLoaded(name);
+  }
+
+  private void write(String route, String collection, List<Row> data) {
+    rest.postOk(route, GSON.toJsonTree(Map.of("collectionName", collection, "data", data)));
+  }
+
+  private List<Row> randomRows(int count) {
+    Map<String, Row> batch = new TreeMap<>();
+    while (batch.size() < count) {
+      String id = "k\"" + rng.nextInt(KEYS);
+      String shop = rng.nextInt(10) == 0 ? null : "shop no. " + rng.nextInt(40);
+      long big = rng.nextInt(2) == 0 ? 1L << 54 : -1L << 54;
+      batch.put(id, new Row(id, shop, rng.nextInt(400) / 4.0, big, List.of(0, 0)));
+    }
+    return List.copyOf(batch.values());
+  }
+
+  /// Inserts rows, many of which repeat a key, and then upserts and deletes some.
+  private void change() {
+    List<Row> inserted = randomRows(KEYS / 2);
+    write("entities/insert", "c", inserted);
+    rows.addAll(inserted);
+    List<Row> upserted = randomRows(200);
+    write("entities/upsert", "c", upserted);
+    remove(upserted);
+    rows.addAll(upserted);
+    List<Row> deleted = randomRows(200);
+    String filter = "id in " + GSON.toJson(deleted.stream().map(Row::id).toList());
+    rest.postOk(
+        "entities/delete", GSON.toJsonTree(Map.of("collectionName", "c", "filter", filter)));
+    remove(deleted);
+  }
+
+  private void remove(List<Row> removed) {
+    List<String> ids = removed.stream().map(Row::id).toList();
+    rows.removeIf(row -> ids.contains(row.id));
+  }
+
+  @Test
+  void resultsMatchModelInEverySegmentState() {
+    create("c");
+    compare("empty");
+    change();
+    change();
+    compare("unflushed");
+    rest.postOk("collections/flush", "{'collectionName':'c'}");
+    change();
+    compare("partly flushed");
+    rest.postOk("collections/flush", "{'collectionName':'c'}");
+    compare("flushed");
+    rest.compact("c");
+    compare("compacted");
+  }
+
+  private void compare(String state) {
+    for (int i = 0; i < Scale.of(3, 100); i++) {
+      int above = i == 0 ? -1 : i == 1 ? 100 : rng.nextInt(100);
+      Map<String, Row> newest = new TreeMap<>();
+      rows.stream().filter(row -> row.price > above).forEach(row -> newest.put(row.id, row));
+      List<Row> matches = List.copyOf(newest.values());
+      Map<String, Object> query = new HashMap<>();
+      query.put("collectionName", "c");
+      query.put("filter", "price > " + above);
+      compareTotals(state, query, matches);
+      int offset = rng.nextInt(5);
+      int limit = 1 + rng.nextInt(30);
+      query.putAll(Map.of("offset", offset, "limit", limit));
+      assertThat(query(query, "orderByFields", List.of("shop:desc", "price"), "id", "price"))
+          .as("%s: %s", state, query)
+          .isEqualTo(sorted(matches).skip(offset).limit(limit).toList());
+      query.put("groupByFields", List.of("shop"));
+      String[] outputs = {"shop", "count(*)", "avg(price)", "max(id)"};
+      for (List<String> order : List.of(List.<String>of(), List.of("count(*)"))) {
+        assertThat(query(query, "orderByFields", order, outputs))
+            .as("%s: %s by %s", state, query, order)
+            .isEqualTo(grouped(matches, !order.isEmpty()).skip(offset).limit(limit).toList());
+      }
+    }
+  }
+
+  private void compareTotals(String state, Map<String, Object> query, List<Row> matches) {
+    String sum = matches.isEmpty() ? "null" : "" + matches.stream().mapToLong(Row::big).sum();
+    long shops = matches.stream().map(Row::shop).filter(Objects::nonNull).count();
+    assertThat(query(query, "groupByFields", List.of(), "count(v)", "count(shop)", "sum(big)"))
+        .as("%s: %s", state, query)
+        .containsExactly(matches.size() + " " + shops + " " + sum);
+  }
+
+  private static Stream<String> sorted(List<Row> matches) {
+    Comparator<String> descending = Comparator.nullsFirst(Comparator.reverseOrder());
+    return matches.stream()
+        .sorted(Comparator.comparing(Row::shop, descending).thenComparingDouble(Row::price))
+        .map(row -> row.id + " " + row.price);
+  }
+
+  private static Stream<String> grouped(List<Row> matches, boolean byCount) {
+    Map<String, List<Row>> groups = new LinkedHashMap<>();
+    for (Row row : matches) {
+      groups.computeIfAbsent(String.valueOf(row.shop), _ -> new ArrayList<>()).add(row);
+    }
+    return groups.values().stream()
+        .sorted(Comparator.comparingInt(group -> byCount ? group.size() : 0))
+        .map(group ->
+            "%s %d %s %s"
+                .formatted(
+                    group.getFirst().shop,
+                    group.size(),
+                    group.stream().mapToDouble(Row::price).sum() / group.size(),
+                    group.getLast().id));
+  }
+
+  /// Runs a query with one more member, and joins the `outputs` of each row.
+  private List<String> query(
+      Map<String, Object> query, String member, List<String> value, String... outputs) {
+    JsonObject body = GSON.toJsonTree(query).getAsJsonObject();
+    body.add(member, GSON.toJsonTree(value));
+    body.add("outputFields", GSON.toJsonTree(outputs));
+    List<String> found = new ArrayList<>();
+    for (JsonElement row : rest.rows("entities/query", body)) {
+      List<String> values = new ArrayList<>();
+      for (String output : outputs) {
+        JsonElement cell = row.getAsJsonObject().get(output);
+        values.add(
+            cell.isJsonNull()
+                ? "null"
+                : output.contains("price") ? "" + cell.getAsDouble() : cell.getAsString());
+      }
+      found.add(String.join(" ", values));
+    }
+    return found;
+  }
+
+  @Test
+  void sumOverflowsIfItsRunningTotalInKeyOrderDoes() {
+    create("sums");
+    long[] values = {-5, Long.MAX_VALUE, 1, 5, -9};
+    for (int i = 0; i < values.length; i++) {
+      write("entities/insert", "sums", List.of(new Row("k" + i, "s", i, values[i], List.of(0, 0))));
+    }
+
+    Map<String, Object> query = Map.of("collectionName", "sums", "filter", "price != 3");
+    assertThat(query(query, "groupByFields", List.of(), "sum(big)"))
+        .containsExactly("" + (Long.MAX_VALUE - 13));
+    String all = "{'collectionName':'sums','filter':'','outputFields':['sum(big)']}";
+    assertThat(rest.post("entities/query", all).toString()).contains("sum overflows INT64");
+  }
+}
