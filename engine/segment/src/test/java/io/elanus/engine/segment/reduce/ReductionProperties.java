@@ -12,7 +12,6 @@ import io.elanus.base.id.SegmentId;
 import io.elanus.base.random.Rng;
 import io.elanus.base.reduce.Reducer;
 import io.elanus.base.reduce.Reduction;
-import io.elanus.base.reduce.Reduction.Key;
 import io.elanus.base.reduce.Reduction.Measure;
 import io.elanus.base.reduce.Reduction.Operator;
 import io.elanus.base.schema.CollectionSchema;
@@ -138,7 +137,7 @@ class ReductionProperties {
 
     @Nullable Object randomValue(FieldSchema field) {
       if (field.equals(key)) {
-        long number = rng.nextInt(distinctKeys) - 5;
+        long number = rng.nextInt(distinctKeys) - 5L;
         return key.type() == DataType.INT64
             ? (Object) number
             : pick(List.of("é", "key-é-")) + number;
@@ -260,12 +259,12 @@ class ReductionProperties {
 
     Reduction randomReduction() {
       boolean sorts = flip();
-      List<Key> keys = new ArrayList<>();
+      List<Reduction.Key> keys = new ArrayList<>();
       for (int i = rng.nextInt(4); i > 0; i--) {
-        keys.add(new Key(randomField(), flip(), flip()));
+        keys.add(new Reduction.Key(randomField(), flip(), flip()));
       }
       if (sorts) {
-        keys.add(new Key(key));
+        keys.add(new Reduction.Key(key));
         return new Reduction(keys, List.of(), 1 + rng.nextInt(flip() ? 5 : 4 * batchRows));
       }
       List<Measure> measures = new ArrayList<>();
@@ -293,7 +292,7 @@ class ReductionProperties {
       List<SegmentMatches> matches = new ArrayList<>();
       Map<Object, Row> newest = new HashMap<>();
       // A later row in this order wins a tie.
-      for (Part part : parts.stream().sorted(Comparator.comparing(p -> -p.partition)).toList()) {
+      for (Part part : parts.stream().sorted(Comparator.comparingInt(p -> -p.partition)).toList()) {
         if (part.partition != skippedPartition) {
           matches.add(
               new SegmentMatches(
@@ -358,7 +357,7 @@ class ReductionProperties {
 
   private static List<List<@Nullable Object>> sort(Reduction reduction, List<Row> rows) {
     Comparator<Row> order = (_, _) -> 0;
-    for (Key key : reduction.keys()) {
+    for (Reduction.Key key : reduction.keys()) {
       Comparator<Object> values = ReductionProperties::compareValues;
       values = key.descending() ? values.reversed() : values;
       order =

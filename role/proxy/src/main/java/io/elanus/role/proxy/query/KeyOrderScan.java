@@ -15,6 +15,7 @@ import io.elanus.wire.service.ReadResponse;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -97,7 +98,7 @@ final class KeyOrderScan {
     while (shortest != null && PrimaryKeys.compare(merged.keys(), count - 1, shortest, last) > 0) {
       count--;
     }
-    target.add(columns::get, /* selected= */ null, count);
+    target.add(field -> Objects.requireNonNull(columns.get(field)), /* selected= */ null, count);
     WorkScope.release(pageBytes);
     return shortest == null || target.isOverLimit()
         ? new Progress(/* lastKey= */ null, target.result())

@@ -65,6 +65,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -382,7 +383,9 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
       Map<SegmentId, PartitionId> partitions = new TreeMap<>();
       acquired.forEach(segment -> partitions.put(segment.id(), segment.partition()));
       return SegmentReduction.run(
-          reduction, work.matches(partitions::get), request.snapshot().schema().primaryKey());
+          reduction,
+          work.matches(id -> Objects.requireNonNull(partitions.get(id))),
+          request.snapshot().schema().primaryKey());
     }
 
     @Override

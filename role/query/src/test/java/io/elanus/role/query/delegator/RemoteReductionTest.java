@@ -6,7 +6,6 @@ import io.elanus.base.column.Column;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.reduce.Reduction;
-import io.elanus.base.reduce.Reduction.Key;
 import io.elanus.base.reduce.Reduction.Measure;
 import io.elanus.base.reduce.Reduction.Operator;
 import io.elanus.base.schema.FieldSchema;
@@ -31,7 +30,9 @@ class RemoteReductionTest {
   private static final FieldSchema TAG = Objects.requireNonNull(TestShard.schema().field("tag"));
   private static final Reduction HIGHEST_TAGS =
       new Reduction(
-          List.of(new Key(TAG, /* descending= */ true, /* nullsFirst= */ true), new Key(KEY)),
+          List.of(
+              new Reduction.Key(TAG, /* descending= */ true, /* nullsFirst= */ true),
+              new Reduction.Key(KEY)),
           List.of(),
           /* limit= */ 4);
   private static final int GROWING = 9;
@@ -64,7 +65,7 @@ class RemoteReductionTest {
 
   private static Reduction countByTag(int maxGroups) {
     return new Reduction(
-        List.of(new Key(TAG)),
+        List.of(new Reduction.Key(TAG)),
         List.of(new Measure(Operator.COUNT, KEY), new Measure(Operator.MIN, KEY)),
         maxGroups);
   }
