@@ -103,6 +103,21 @@ class ShreddedJsonIT {
         (filter, keys) -> assertThat(query(filter)).as("%s: %s", stage, filter).isEqualTo(keys));
   }
 
+  /// A path that no filter has used yet is decided without parsing only if there is a file.
+  private void assertDecidedByFiles() {
+    JsonArray conditions =
+        rest.post(
+                "entities/query",
+                "{'collectionName':'docs','filter':'unused > 1','outputFields':['count(*)'],"
+                    + "'explain':true}")
+            .getAsJsonObject("explain")
+            .getAsJsonArray("filter.conditions");
+    assertThat(conditions).hasSize(1);
+    JsonObject condition = conditions.get(0).getAsJsonObject();
+    assertThat(condition.get("method").getAsString()).isEqualTo("shredded JSON");
+    assertThat(condition.get("rows").getAsInt()).isEqualTo(ROWS_PER_FLUSH);
+  }
+
   /// Waits until `count` shredded files exist, and loads them. No other index has a file here.
   private void loadFiles(int count) {
     while (indexFiles() < count) {
@@ -148,6 +163,7 @@ class ShreddedJsonIT {
 
           rest.postOk("collections/flush", COLLECTION);
           loadFiles(2 * SHARDS);
+          assertDecidedByFiles();
           assertResults(expected, "flushed");
           insert(json, ROWS_PER_FLUSH);
         });

@@ -119,7 +119,8 @@ class ShreddedJsonTest {
         Scale.of(4, 100_000 / FILTERS_PER_ROUND),
         rng -> {
           HostileJson json = new HostileJson(rng);
-          int rows = 100 + rng.nextInt(Seeds.oneIn(rng, Scale.of(3, 10)) ? 6000 : Scale.of(1500, 600));
+          int rows =
+              100 + rng.nextInt(Seeds.oneIn(rng, Scale.of(3, 10)) ? 6000 : Scale.of(1500, 600));
           // Padding makes blocks smaller than the chunks of a scan.
           String padding = Seeds.oneIn(rng, 4) ? " ".repeat(rng.nextInt(3000)) : "";
           @Nullable String[] documents = new String[rows];

@@ -56,6 +56,7 @@ public final class JsonPathNode extends StringNodes.VariableWidthNode {
       undecided[w] &= mask[w];
       parsedRows += Long.bitCount(undecided[w]);
     }
+    chunk.touchShredded(wantedRows - parsedRows, scan.bytesRead());
     if (parsedRows > 0) {
       long[] parsed = chunk.borrowBitSet();
       super.fill(chunk, undecided, parsed);

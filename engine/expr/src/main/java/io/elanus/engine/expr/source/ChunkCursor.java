@@ -15,9 +15,8 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.trace.FilterProfile;
 import io.elanus.base.work.WorkScope;
-import io.elanus.engine.expr.tree.Condition;
-
 import io.elanus.engine.expr.json.ShreddedJson;
+import io.elanus.engine.expr.tree.Condition;
 import io.elanus.engine.text.analyzer.Analyzer;
 import io.elanus.engine.text.terms.TermIndex;
 import io.elanus.engine.text.terms.TermQuery;
@@ -44,10 +43,14 @@ public final class ChunkCursor {
   static final int CHUNK_WORDS = CHUNK_ROWS / 64;
 
   private static final String SCAN = "scan";
+  private static final String SHREDDED = "shredded JSON";
 
   /// By method, the bytes touched since the last [#report]. Null unless the request is explained.
   private final @Nullable Map<String, Long> touched =
       FilterProfile.current() == null ? null : new TreeMap<>();
+
+  /// The rows that shredded JSON has decided since the last [#report].
+  private long shreddedRows;
 
   private final ColumnSource source;
   private final Cancellation cancellation = WorkScope.cancellation();
@@ -122,6 +125,13 @@ public final class ChunkCursor {
     }
   }
 
+  /// Tells `explain` that `bytes` of subcolumns have decided `decidedRows`, which other methods
+  /// therefore do not count.
+  public void touchShredded(int decidedRows, long bytes) {
+    shreddedRows += decidedRows;
+    touch(SHREDDED, bytes);
+  }
+
   /// Reports what was touched since the last call as the work of `condition` on the rows of `mask`.
   public void report(Condition condition, long[] mask) {
     if (touched != null) {
@@ -129,7 +139,10 @@ public final class ChunkCursor {
       if (touched.isEmpty()) {
         touch(SCAN, 0);
       }
-      touched.forEach((method, size) -> condition.report(method, count, size));
+      touched.forEach((method, size) ->
+          condition.report(
+              method, method.equals(SHREDDED) ? shreddedRows : count - shreddedRows, size));
+      shreddedRows = 0;
       touched.clear();
       invalidateReaders(); // The next condition must load, and thus count, its own bytes.
     }
