@@ -20,6 +20,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -130,9 +132,7 @@ class ShreddedJsonIT {
 
   private long indexFiles() {
     try (Stream<Path> files = Files.walk(directory)) {
-      return files
-          .filter(file -> file.toString().contains("/indexes/") && Files.isRegularFile(file))
-          .count();
+      return files.filter(ShreddedJsonIT::isIndexFile).count();
     } catch (IOException | UncheckedIOException e) {
       return 0; // A file was removed during the walk.
     }
@@ -178,6 +178,39 @@ class ShreddedJsonIT {
     assertResults(expected, "restarted");
     JsonArray indexes = rest.postOk("indexes/list", COLLECTION).getAsJsonArray();
     assertThat(indexes.asList()).extracting(JsonElement::getAsString).containsExactly("vector");
+  }
+
+  @Test
+  void corruptFilesDoNotFailFilters() throws IOException {
+    create();
+    // Like large files, these are then verified only as they are read.
+    rest.postOk("collections/release", COLLECTION);
+    rest.postOk(
+        "collections/alter_properties",
+        "{'collectionName':'docs','properties':{'warmup.scalarField':'disable'}}");
+    String rows =
+        IntStream.range(0, ROWS_PER_FLUSH)
+            .mapToObj(id -> "{'id':%d,'vector':[0,1],'meta':{'a':%d}}".formatted(id, id))
+            .collect(Collectors.joining(","));
+    rest.postOk("entities/insert", "{'collectionName':'docs','data':[" + rows + "]}");
+    rest.postOk("collections/flush", COLLECTION);
+    loadFiles(SHARDS);
+    rest.postOk("collections/release", COLLECTION);
+    try (Stream<Path> files = Files.walk(directory.resolve("objects"))) {
+      for (Path file : files.filter(ShreddedJsonIT::isIndexFile).toList()) {
+        byte[] bytes = Files.readAllBytes(file);
+        bytes[bytes.length / 2] ^= 1;
+        Files.delete(file); // A segment that is still being released keeps the intact one.
+        Files.write(file, bytes);
+      }
+    }
+    loadFiles(SHARDS);
+
+    assertThat(query("meta['a'] == 7")).hasToString("[{\"id\":7}]");
+  }
+
+  private static boolean isIndexFile(Path file) {
+    return file.toString().contains("/indexes/") && Files.isRegularFile(file);
   }
 
   private static List<Integer> firstKeys() {

@@ -14,6 +14,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,6 +46,7 @@ public final class MappedFile {
   private @Nullable Canary lastEntry;
 
   private volatile boolean hasLoggedMismatch;
+  private volatile UnaryOperator<DbException> onCorrupt = UnaryOperator.identity();
 
   /// Creates a file that starts at `offset` of its object.
   private MappedFile(
@@ -69,7 +71,13 @@ public final class MappedFile {
       hasLoggedMismatch = true;
       log.atError().addKeyValue("reason", error.getMessage()).log("segment file is corrupt");
     }
-    return error;
+    return onCorrupt.apply(error);
+  }
+
+  /// Passes the errors of later checksum mismatches to `handler`, on the thread that finds them.
+  /// Its result is thrown instead.
+  public void onCorrupt(UnaryOperator<DbException> handler) {
+    onCorrupt = handler;
   }
 
   /// Opens the files of the segment in the directory `path` and checks them against its manifest.
@@ -264,7 +272,7 @@ public final class MappedFile {
 
   private void checkTable(MemorySegment candidate) {
     if (!isTable(candidate) && !(PagedMemory.of(candidate).invalidate() && isTable(candidate))) {
-      throw corrupt("checksum of the checksum table does not match");
+      throw onCorrupt.apply(corrupt("checksum of the checksum table does not match"));
     }
   }
 

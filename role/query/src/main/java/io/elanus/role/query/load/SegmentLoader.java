@@ -36,6 +36,7 @@ import java.util.Arrays;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -257,12 +258,17 @@ public final class SegmentLoader {
     }
     loaded.segment().attachTerms(file);
     loaded.termFiles.add(path);
-    loaded.files.onIndexLost(
-        path,
+    AtomicBoolean isAttached = new AtomicBoolean(true);
+    Consumer<DbException> detach =
         _ -> {
-          loaded.segment().detachTerms(file.entry().field());
-          loaded.corruptIndexes.add(path);
-        });
+          // A second call could detach the replacement.
+          if (isAttached.getAndSet(false)) {
+            loaded.segment().detachTerms(file.entry().field());
+            loaded.corruptIndexes.add(path);
+          }
+        };
+    loaded.files.onIndexLost(path, detach);
+    file.onCorrupt(error -> discard(detach, error));
   }
 
   private void attach(LoadedSegment loaded, SegmentIndexMeta index, LoadMode requested) {
@@ -281,7 +287,10 @@ public final class SegmentLoader {
           vectors ->
               warmup == WarmupPolicy.DISABLE
                   ? VectorIndexFormat.openPaged(
-                      path, file, vectors, e -> discard(Objects.requireNonNull(attached.get()), e))
+                      path,
+                      file,
+                      vectors,
+                      e -> discard(Objects.requireNonNull(attached.get())::discard, e))
                   : VectorIndexFormat.open(path, file, vectors);
       Supplier<VectorIndex> opener =
           () ->
@@ -318,10 +327,10 @@ public final class SegmentLoader {
     }
   }
 
-  /// Discards an index in which a search has found a corrupt block. Returns an error that makes the
-  /// proxy repeat the search, which then scans.
-  private static DbException discard(LazyIndex<VectorIndex> index, DbException error) {
-    index.discard(error);
+  /// Discards an index in which a read has found a corrupt block. Returns an error that makes the
+  /// proxy repeat the read, which then scans.
+  private static DbException discard(Consumer<DbException> detach, DbException error) {
+    detach.accept(error);
     return DbException.withMessageSuffix(
             ErrorCode.SERVICE_UNAVAILABLE, String.valueOf(error.getMessage()))
         .causedBy(error);
