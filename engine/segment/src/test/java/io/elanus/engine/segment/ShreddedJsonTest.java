@@ -319,6 +319,22 @@ class ShreddedJsonTest {
   }
 
   @Test
+  void smallBlocksDoNotMultiplyTheSizeOfRareKeys() {
+    // The first documents make all blocks small.
+    String large = "{\"a\":\"" + "x".repeat(60_000) + "\"}";
+    String small = "{\"%0200d\":[" + "1,".repeat(31) + "2]}";
+    ColumnBatch batch = batch(0, 2048, row -> row < 128 ? large : small.formatted(row));
+    MappedFile file = file(batch);
+
+    assertThat(file.entry().sizeBytes()).isLessThan(meta(batch).sizeBytes());
+    SealedSegment segment = seal(batch);
+    segment.attachTerms(file);
+    assertThat(select(segment, "json_contains(meta['%0200d'], 2)".formatted(700)))
+        .containsExactly(700);
+    segment.release();
+  }
+
+  @Test
   void leavesMalformedDocumentsToTheParser() {
     ColumnBatch batch = batch(0, 100, row -> row == 7 ? "{\"a\":1,\"b\":[" : "{\"a\":2}");
     SealedSegment segment = seal(batch);

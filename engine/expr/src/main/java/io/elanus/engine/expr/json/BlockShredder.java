@@ -40,6 +40,12 @@ final class BlockShredder implements JsonPathReader.ValuePredicate {
   /// The strings of a block may take this much per row, or a third of the documents' size.
   private static final int STRING_BYTES_PER_ROW = 128;
 
+  /// What a subcolumn with one value takes besides its name, including its directory entry.
+  private static final int HEADER_BYTES = 64;
+
+  /// The names and headers of a block's subcolumns may exceed its documents by this much.
+  private static final int SPARE_HEADER_BYTES = 8 << 10;
+
   private final List<Node> nodes = new ArrayList<>();
   private final Node root = track(ShreddedPath.ROOT);
 
@@ -210,8 +216,12 @@ final class BlockShredder implements JsonPathReader.ValuePredicate {
   void write(int rows, BiConsumer<ShreddedPath, Consumer<ByteWriter>> sink) {
     nodes.sort(Comparator.comparingInt(node -> -node.values.count()));
     List<Node> kept = new ArrayList<>();
+    long room = documentBytes + SPARE_HEADER_BYTES;
     for (Node node : nodes) {
-      if (kept.size() < MAX_SUBCOLUMNS && node.values.count() * MAX_ROWS_PER_VALUE >= rows) {
+      room -= HEADER_BYTES + (long) Character.BYTES * node.path.name().length();
+      if (room >= 0
+          && kept.size() < MAX_SUBCOLUMNS
+          && node.values.count() * MAX_ROWS_PER_VALUE >= rows) {
         kept.add(node);
       } else {
         for (int i = 0; i < node.values.count(); i++) {
