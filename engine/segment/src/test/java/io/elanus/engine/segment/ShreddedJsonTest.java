@@ -335,6 +335,28 @@ class ShreddedJsonTest {
   }
 
   @Test
+  void usesSmallerBlocksIfTheValuesOfOneExceedTheBudget() {
+    int rows = 4096;
+    IntFunction<@Nullable String> documents =
+        row ->
+            IntStream.range(row, row + 50)
+                .mapToObj(token -> "\"t" + token + '"')
+                .collect(Collectors.joining(",", "{\"tokens\":[", "]}"));
+    ColumnBatch batch = batch(0, rows, documents);
+    MemoryBudget budget = new MemoryBudget(32 << 20, 32 << 20);
+    MappedFile file;
+    try (Workspace task = Workspace.open(budget, "the build", Cancellation.NONE)) {
+      file = TermFile.open("shredded", object(batch, task), rows);
+    }
+
+    var contains = new JsonPredicates.Contains(ContainsMode.ALL, List.of(Value.of("t2050")));
+    Scanned scanned = scan(requireNonNull(ShreddedFile.read(file, rows)), contains, "tokens");
+    assertThat(scanned.matches).isEqualTo(50);
+    assertThat(scanned.undecided).isZero();
+    assertThat(budget.reservedBytes()).isZero();
+  }
+
+  @Test
   void leavesMalformedDocumentsToTheParser() {
     ColumnBatch batch = batch(0, 100, row -> row == 7 ? "{\"a\":1,\"b\":[" : "{\"a\":2}");
     SealedSegment segment = seal(batch);

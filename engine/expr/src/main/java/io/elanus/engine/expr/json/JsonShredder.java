@@ -5,6 +5,8 @@ import static io.elanus.engine.expr.json.ShreddedJson.ENTRY_BYTES;
 
 import io.elanus.base.bytes.ByteWriter;
 import io.elanus.base.column.Column;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.memory.PagedMemory;
 import io.elanus.base.work.WorkScope;
 import java.lang.foreign.MemorySegment;
@@ -14,7 +16,8 @@ import java.util.List;
 import java.util.function.LongFunction;
 
 /// Builds [ShreddedJson] from a JSON column. The heap holds the values of one block at a time, and
-/// is reserved in the current [WorkScope], which can also cancel the build.
+/// is reserved in the current [WorkScope], which can also cancel the build. If a block cannot fit,
+/// the build starts again with smaller ones.
 ///
 /// Thread-safe.
 public final class JsonShredder {
@@ -34,7 +37,25 @@ public final class JsonShredder {
   /// @param allocator returns memory of a given size, for the result and for as much scratch space
   public static ShreddedJson shred(
       Column column, int from, int to, List<String> path, LongFunction<MemorySegment> allocator) {
-    int blockRows = blockRows(column, from, to);
+    for (int blockRows = blockRows(column, from, to); ; blockRows /= 2) {
+      try (var _ = WorkScope.temporary()) {
+        return shred(column, from, to, path, allocator, blockRows);
+      } catch (DbException e) {
+        // Short distinct strings take thirty times their size on the heap.
+        if (e.code() != ErrorCode.MEMORY_LIMIT_EXCEEDED || blockRows == Long.SIZE) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private static ShreddedJson shred(
+      Column column,
+      int from,
+      int to,
+      List<String> path,
+      LongFunction<MemorySegment> allocator,
+      int blockRows) {
     List<MemorySegment> blocks = new ArrayList<>();
     List<Piece> pieces = new ArrayList<>();
     long size = 0;
