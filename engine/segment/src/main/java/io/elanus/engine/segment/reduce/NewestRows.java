@@ -49,6 +49,9 @@ public final class NewestRows {
             .sorted(Comparator.comparing(SegmentMatches::id))
             .map(each -> new Source(each, each.segment(), each.segment().shadowedRows()))
             .toList();
+    // A lookup finds only the newest row of a key in a segment. The older ones must be marked by
+    // the time it is recorded, because a read at an earlier timestamp then relies on it.
+    sources.forEach(source -> compare(source, source));
     for (Source source : sources) {
       WorkScope.checkCancelled();
       sources.forEach(other -> compare(source, other));
