@@ -112,15 +112,22 @@ public abstract sealed class SortedKeyIndex {
     }
   }
 
+  /// Returns whether the key ranges of two indexes overlap.
+  public boolean overlaps(SortedKeyIndex other) {
+    return Math.min(size, other.size) > 0
+        && compareKeys(size - 1, other, 0) >= 0
+        && compareKeys(0, other, other.size - 1) <= 0;
+  }
+
   /// Passes the last rows of each key that both indexes have to `action`, and possibly pairs of its
   /// earlier rows. Can be cancelled.
   public void forEachCommonKey(SortedKeyIndex other, RowPairConsumer action) {
+    if (!overlaps(other)) {
+      return;
+    }
     // Descending, the merge meets the last row of a key first.
     int a = size - 1;
     int b = other.size - 1;
-    if (a < 0 || b < 0 || compareKeys(a, other, 0) < 0 || compareKeys(0, other, b) > 0) {
-      return;
-    }
     Prefixes own = new Prefixes();
     Prefixes others = other.new Prefixes();
     while (a >= 0 && b >= 0) {

@@ -14,6 +14,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.PrimitiveIterator;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /// Keeps the newest matching row of each primary key, by the rules of
 /// [io.elanus.base.merge.RowMerge] but without reading the keys of all matches.
@@ -25,6 +26,16 @@ import java.util.stream.IntStream;
 /// Not thread-safe, but reads may work on the same segments concurrently.
 public final class NewestRows {
   private static final int BATCH_ROWS = 256;
+
+  /// The keys that a read may compare for each of its matches. That costs about as much as merging
+  /// the matches by key, which is the alternative.
+  private static final int KEYS_PER_MATCH = 16;
+
+  /// The keys that any read may compare, in a few milliseconds.
+  private static final int MIN_KEYS = 1 << 16;
+
+  /// A lookup costs as much as this many steps of a merge.
+  private static final int KEYS_PER_LOOKUP = 4;
 
   private record Source(SegmentMatches matches, Segment segment, ShadowedRows shadowed) {
     /// Returns the number of rows to compare. In a growing segment these are all rows up to the
@@ -42,19 +53,31 @@ public final class NewestRows {
 
   /// Returns the matches without superseded rows, ordered by segment id. Segments without matches
   /// are left out. All must have been selected at the same timestamp.
-  public static List<SegmentMatches> of(List<SegmentMatches> all) {
+  ///
+  /// @return null if the segments could not all be compared at a cost that the matches justify;
+  ///   later reads continue the work
+  public static @Nullable List<SegmentMatches> of(List<SegmentMatches> all) {
     List<Source> sources =
         all.stream()
             .filter(matches -> !matches.rows().isEmpty())
             .sorted(Comparator.comparing(SegmentMatches::id))
             .map(each -> new Source(each, each.segment(), each.segment().shadowedRows()))
             .toList();
+    long keys =
+        MIN_KEYS + KEYS_PER_MATCH * all.stream().mapToLong(each -> each.rows().cardinality()).sum();
     // A lookup finds only the newest row of a key in a segment. The older ones must be marked by
     // the time it is recorded, because a read at an earlier timestamp then relies on it.
-    sources.forEach(source -> compare(source, source));
+    for (Source source : sources) {
+      keys = compare(source, source, keys);
+    }
     for (Source source : sources) {
       WorkScope.checkCancelled();
-      sources.forEach(other -> compare(source, other));
+      for (Source other : sources) {
+        keys = compare(source, other, keys);
+      }
+    }
+    if (keys < 0) {
+      return null;
     }
     List<SegmentMatches> newest = new ArrayList<>();
     sources.forEach(source -> newest.add(withoutSuperseded(source, sources)));
@@ -63,15 +86,22 @@ public final class NewestRows {
 
   /// Does the part of `a` in comparing it with `b`. Two sealed segments are merged once, and a
   /// growing segment looks up its new keys.
-  private static void compare(Source a, Source b) {
+  ///
+  /// @param maxKeys the number of keys that may still be compared
+  /// @return what remains of `maxKeys`, or a negative number if it did not suffice
+  private static long compare(Source a, Source b, long maxKeys) {
     boolean isSealed = a.segment instanceof SealedSegment;
     if (isSealed
         && !(b.segment instanceof SealedSegment && a.matches.id().compareTo(b.matches.id()) <= 0)) {
-      return;
+      return maxKeys;
     }
     int from = a.shadowed.comparedRows(b.shadowed);
-    if (from >= a.bound()) {
-      return;
+    if (from >= a.bound() || maxKeys < 0) {
+      return maxKeys;
+    }
+    long cost = isSealed ? mergeCost(a, b) : (long) KEYS_PER_LOOKUP * (a.bound() - from);
+    if (cost > maxKeys) {
+      return -1;
     }
     if (isSealed) {
       mergeKeys(a, b);
@@ -87,15 +117,23 @@ public final class NewestRows {
           });
     }
     a.shadowed.setCompared(b.shadowed, a.bound());
+    return maxKeys - cost;
+  }
+
+  private static long mergeCost(Source a, Source b) {
+    return keyIndex(a).overlaps(keyIndex(b)) ? (long) a.bound() + b.bound() : 0;
+  }
+
+  private static SortedKeyIndex keyIndex(Source sealed) {
+    return ((SealedSegment) sealed.segment).keyIndex();
   }
 
   private static void mergeKeys(Source a, Source b) {
-    SortedKeyIndex index = ((SealedSegment) a.segment).keyIndex();
+    SortedKeyIndex index = keyIndex(a);
     if (a.segment.equals(b.segment)) {
       index.forEachOlderRow(a.shadowed::mark);
     } else {
-      index.forEachCommonKey(
-          ((SealedSegment) b.segment).keyIndex(), (row, other) -> markOlder(a, row, b, other));
+      index.forEachCommonKey(keyIndex(b), (row, other) -> markOlder(a, row, b, other));
     }
   }
 

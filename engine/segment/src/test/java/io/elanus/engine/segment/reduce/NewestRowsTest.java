@@ -1,5 +1,6 @@
 package io.elanus.engine.segment.reduce;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.cancel.Cancellation;
@@ -21,6 +22,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class NewestRowsTest {
@@ -47,6 +49,21 @@ class NewestRowsTest {
       assertThat(count(segments, 2)).as("after %d reservations", granted).isEqualTo(2);
       segments.forEach(GrowingSegment::release);
     }
+  }
+
+  @Test
+  void spreadsTheComparisonOfManySegmentsOverSeveralReads() {
+    List<GrowingSegment> segments =
+        Stream.generate(() -> new GrowingSegment(SCHEMA)).limit(40).toList();
+    for (int row = 0; row < 1000; row++) {
+      insert(segments.get(row % segments.size()), "key" + row % 990, row + 1);
+    }
+
+    assertThat(NewestRows.of(matches(segments, 1000))).isNull();
+
+    NewestRows.of(matches(segments, 1000));
+    assertThat(count(segments, 1000)).isEqualTo(990);
+    segments.forEach(GrowingSegment::release);
   }
 
   /// Runs a read that is denied memory after `granted` reservations.
@@ -85,7 +102,7 @@ class NewestRowsTest {
   }
 
   private static int count(List<GrowingSegment> segments, long ts) {
-    return NewestRows.of(matches(segments, ts)).stream()
+    return requireNonNull(NewestRows.of(matches(segments, ts))).stream()
         .mapToInt(newest -> newest.rows().cardinality())
         .sum();
   }

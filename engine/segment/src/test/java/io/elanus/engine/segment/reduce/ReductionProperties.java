@@ -1,5 +1,6 @@
 package io.elanus.engine.segment.reduce;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.column.Column;
@@ -308,7 +309,7 @@ class ReductionProperties {
         }
       }
       Reduction reduction = randomReduction();
-      List<Column> actual = reduce(reduction, NewestRows.of(matches));
+      List<Column> actual = reduce(reduction, requireNonNull(NewestRows.of(matches)));
       List<Row> rows = List.copyOf(newest.values());
       if (reduction.sortsRows()) {
         assertThat(boxed(actual)).as("%s", reduction).isEqualTo(sort(reduction, rows));

@@ -22,14 +22,19 @@ import org.jspecify.annotations.Nullable;
 public final class SegmentReduction {
   private SegmentReduction() {}
 
-  /// Reduces the newest match of each primary key. Returns null if there are too many groups.
+  /// Reduces the newest match of each primary key. Returns null if there are too many groups, or if
+  /// [NewestRows] declines.
   ///
   /// @param rangeKey the primary key field if key ranges are wanted, otherwise null
   public static @Nullable ReducedRows run(
       Reduction reduction, List<SegmentMatches> matches, @Nullable FieldSchema rangeKey) {
+    List<SegmentMatches> newest = NewestRows.of(matches);
+    if (newest == null) {
+      return null;
+    }
     Reducer reducer = Reducer.of(reduction);
     List<PrimaryKeys> keyRanges = new ArrayList<>();
-    for (SegmentMatches segment : NewestRows.of(matches)) {
+    for (SegmentMatches segment : newest) {
       segment.addTo(reducer);
       if (rangeKey != null && !reduction.sortsRows() && !segment.rows().isEmpty()) {
         keyRanges.add(keyRange(segment, rangeKey));
