@@ -40,7 +40,7 @@ final class BlockShredder implements JsonPathReader.ValuePredicate {
   /// The strings of a block may take this much per row, or a third of the documents' size.
   private static final int STRING_BYTES_PER_ROW = 128;
 
-  /// What a subcolumn with one value takes besides its name, including its directory entry.
+  /// The size of a subcolumn with one value, including its directory entry but not its name.
   private static final int HEADER_BYTES = 64;
 
   /// The names and headers of a block's subcolumns may exceed its documents by this much.

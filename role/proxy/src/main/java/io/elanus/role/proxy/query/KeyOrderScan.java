@@ -75,7 +75,7 @@ final class KeyOrderScan {
         });
   }
 
-  /// What a page leads to: the key after which to continue, or else the result.
+  /// The outcome of a page: the key after which to continue, or else the result.
   private record Progress(@Nullable Object lastKey, @Nullable List<Column> columns) {}
 
   /// Adds the rows up to the first key after which a shard may have more than it has returned.
