@@ -1,6 +1,7 @@
 package io.elanus.base.column;
 
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -60,6 +61,13 @@ public sealed interface PrimaryKeys {
       }
     }
     return Integer.compare(a.length(), b.length());
+  }
+
+  /// Collects keys as returned by [#keyAt], of which there must be at least one.
+  static PrimaryKeys copyOf(Collection<Object> keys) {
+    return keys.iterator().next() instanceof String
+        ? of(keys.toArray(String[]::new))
+        : of(keys.stream().mapToLong(key -> (Long) key).toArray());
   }
 
   /// Wraps INT64 keys.

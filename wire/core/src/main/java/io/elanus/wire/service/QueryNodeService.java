@@ -197,15 +197,18 @@ public interface QueryNodeService {
   /// @param work the work that the node did
   /// @param reduced null if no reduction was requested, if there are too many groups, or if the
   ///   node predates reductions
+  /// @param isFinal whether the segments have no rows after the read timestamp, so that a later
+  ///   read finds no other keys in them
   record SegmentRows(
       PrimaryKeys keys,
       long[] rowTs,
       RowRef[] rows,
       long count,
       WorkCounts work,
-      @Nullable ReducedRows reduced) {
+      @Nullable ReducedRows reduced,
+      boolean isFinal) {
     public SegmentRows(PrimaryKeys keys, long[] rowTs, RowRef[] rows, long count, WorkCounts work) {
-      this(keys, rowTs, rows, count, work, /* reduced= */ null);
+      this(keys, rowTs, rows, count, work, /* reduced= */ null, /* isFinal= */ false);
     }
   }
 

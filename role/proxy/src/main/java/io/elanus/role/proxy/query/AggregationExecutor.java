@@ -12,10 +12,10 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.engine.expr.tree.Expr;
 import io.elanus.engine.expr.tree.FilterFormatter;
+import io.elanus.engine.expr.tree.KeyFilter;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.plan.FilterPlan;
-import io.elanus.role.proxy.plan.KeyFilter;
 import io.elanus.role.proxy.read.OrderBy;
 import io.elanus.role.proxy.read.Requery;
 import io.elanus.role.proxy.read.ShardReader;
@@ -31,12 +31,15 @@ import io.elanus.wire.service.ReadResponse;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Executes queries that sort or aggregate. The shards reduce their rows, and the proxy merges the
@@ -45,6 +48,11 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 final class AggregationExecutor {
+  /// Bounds the candidates of a sort, which are multiplied while too many are superseded.
+  private static final int MAX_CANDIDATES = 16_384;
+
+  private static final int CANDIDATES_FACTOR = 16;
+
   private final ProxyDeps deps;
   private final ShardReader shardReader;
 
@@ -89,15 +97,14 @@ final class AggregationExecutor {
 
   /// Asks all shards to reduce their matching rows.
   private CompletableFuture<QuerySnapshot> pushDown(
-      CallContext context, Source source, Reduction reduction) {
+      CallContext context, Source source, String filter, Reduction reduction) {
     return shardReader
         .readAll(
             context,
             source.collection,
             source.partitions,
             (_, shard) ->
-                new ReadRequest.Count(
-                    source.scope(shard), source.guarantee, source.filter.text(), reduction))
+                new ReadRequest.Count(source.scope(shard), source.guarantee, filter, reduction))
         .thenApply(responses -> new QuerySnapshot(shardReader, context, source, responses));
   }
 
@@ -116,9 +123,14 @@ final class AggregationExecutor {
         partials(snapshot).stream().map(ReadResponse.Reduced::columns).toList();
     return partials.size() < snapshot.responses().size()
         ? CompletableFuture.completedFuture(Optional.empty())
-        : snapshot.step(
-            partials.stream().mapToLong(Columns::sizeBytes).sum(),
-            () -> Optional.ofNullable(Reducer.merge(reduction, partials)));
+        : merge(snapshot, reduction, partials);
+  }
+
+  private static CompletableFuture<Optional<List<Column>>> merge(
+      QuerySnapshot snapshot, Reduction reduction, List<List<Column>> partials) {
+    return snapshot.step(
+        partials.stream().mapToLong(Columns::sizeBytes).sum(),
+        () -> Optional.ofNullable(Reducer.merge(reduction, partials)));
   }
 
   /// Returns `merged` if it is present, and otherwise scans.
@@ -144,25 +156,46 @@ final class AggregationExecutor {
     }
     keys.add(new Reduction.Key(source.collection.primaryKey()));
     Reduction reduction = new Reduction(keys, List.of(), Math.toIntExact(source.page.depth()));
-    return pushDown(context, source, reduction)
-        .thenCompose(snapshot ->
-            merge(snapshot, reduction)
-                .thenCompose(merged -> verify(merged, snapshot, reduction))
-                .thenCompose(merged -> orScan(merged, snapshot, reduction))
-                .thenCompose(sorted -> fetch(snapshot, sorted.getLast(), outputs)));
+    return sort(context, source, reduction, reduction.limit(), outputs);
   }
 
-  /// Returns the sorted rows unless one of them is superseded. If the newest matches of their keys
-  /// have the same values, superseded rows elsewhere cannot have displaced any.
+  private CompletableFuture<RowResult> sort(
+      CallContext context,
+      Source source,
+      Reduction reduction,
+      int candidates,
+      List<FieldId> outputs) {
+    Reduction wider = new Reduction(reduction.keys(), List.of(), candidates);
+    long more = (long) candidates * CANDIDATES_FACTOR;
+    return pushDown(context, source, source.filter.text(), wider)
+        .thenCompose(snapshot ->
+            merge(snapshot, wider)
+                .thenCompose(merged ->
+                    verify(merged, snapshot, reduction, candidates)
+                        .thenCompose(verified ->
+                            verified.isEmpty() && merged.isPresent() && more <= MAX_CANDIDATES
+                                ? sort(context, source, reduction, (int) more, outputs)
+                                : orScan(verified, snapshot, reduction)
+                                    .thenCompose(
+                                        sorted -> fetch(snapshot, sorted.getLast(), outputs)))));
+  }
+
+  /// Sorts the newest matches of the candidates' keys. The rows of all other keys follow the last
+  /// candidate, so the result is final if adding that candidate does not change it.
   private static CompletableFuture<Optional<List<Column>>> verify(
-      Optional<List<Column>> merged, QuerySnapshot snapshot, Reduction reduction) {
+      Optional<List<Column>> merged, QuerySnapshot snapshot, Reduction reduction, int candidates) {
     if (merged.isEmpty()
         || partials(snapshot).stream().noneMatch(ReadResponse.Reduced::mayRepeatKeys)) {
       return CompletableFuture.completedFuture(merged);
     }
-    String filter = snapshot.source().filterOf(PrimaryKeys.ofColumn(merged.get().getLast()));
-    return KeyOrderScan.run(snapshot, reduction, filter)
-        .thenApply(newest -> newest.filter(columns -> isSame(columns, merged.get())));
+    PrimaryKeys keys = PrimaryKeys.ofColumn(merged.get().getLast());
+    int from = Math.min(candidates - 1, keys.size());
+    List<Column> last =
+        merged.get().stream().map(column -> Columns.slice(column, from, keys.size())).toList();
+    return KeyOrderScan.run(snapshot, reduction, snapshot.source().filterOf(keys))
+        .thenCompose(newest ->
+            merge(snapshot, reduction, List.of(newest.orElseThrow(), last))
+                .thenApply(withLast -> withLast.filter(columns -> isSame(columns, newest.get()))));
   }
 
   private static boolean isSame(List<Column> a, List<Column> b) {
@@ -173,7 +206,8 @@ final class AggregationExecutor {
       QuerySnapshot snapshot, Column sortedKeys, List<FieldId> outputs) {
     Source source = snapshot.source();
     int from = (int) Math.min(source.page.offset(), sortedKeys.rows());
-    PrimaryKeys keys = PrimaryKeys.ofColumn(Columns.slice(sortedKeys, from, sortedKeys.rows()));
+    int to = (int) Math.min(source.page.depth(), sortedKeys.rows());
+    PrimaryKeys keys = PrimaryKeys.ofColumn(Columns.slice(sortedKeys, from, to));
     return snapshot
         .read(source.filterOf(keys), outputs, /* limit= */ -1, shardReader.maxOutputBytes())
         .thenCompose(responses ->
@@ -212,16 +246,58 @@ final class AggregationExecutor {
             source.collection.primaryKey(),
             deps.config().requests().maxGroups());
     Reduction reduction = aggregation.reduction();
-    return pushDown(context, source, reduction)
-        .thenCompose(snapshot ->
-            merge(snapshot, reduction)
-                .thenApply(merged -> merged.filter(groups -> !aggregation.mayOverflow(groups)))
-                .thenCompose(merged -> orScan(merged, snapshot, reduction))
+    return pushDown(context, source, source.filter.text(), reduction)
+        .thenCompose(first -> group(first, reduction))
+        .thenCompose(merged ->
+            orScan(
+                    merged.groups.filter(groups -> !aggregation.mayOverflow(groups)),
+                    merged.snapshot,
+                    reduction)
                 .thenCompose(groups ->
-                    snapshot.step(
+                    merged.snapshot.step(
                         Columns.sizeBytes(groups),
                         () -> page(source, plan, outputs, timeOptions, aggregation, groups)))
-                .thenApply(columns -> new GroupResult(columns, snapshot.responses())));
+                .thenApply(columns -> new GroupResult(columns, merged.snapshot.responses())));
+  }
+
+  /// The `groups` at the timestamps of `snapshot`, unless they need a scan.
+  private record Merged(QuerySnapshot snapshot, Optional<List<Column>> groups) {}
+
+  /// Merges the groups of the shards. If some keys have rows on several nodes, the shards group
+  /// again without those keys, and only their rows are scanned.
+  private CompletableFuture<Merged> group(QuerySnapshot first, Reduction reduction) {
+    Source source = first.source();
+    Set<Object> repeated = repeatedKeys(first);
+    if (repeated.isEmpty()) {
+      return merge(first, reduction).thenApply(groups -> new Merged(first, groups));
+    }
+    if (source.filter.expr() instanceof Expr.RandomSample) {
+      return CompletableFuture.completedFuture(new Merged(first, Optional.empty()));
+    }
+    PrimaryKeys keys = PrimaryKeys.copyOf(repeated);
+    String others = "not (" + KeyFilter.expression(source.collection.primaryKey(), keys) + ")";
+    return pushDown(first.context(), source, KeyFilter.and(others, source.filter.text()), reduction)
+        .thenCompose(second ->
+            merge(second, reduction)
+                .thenCombine(
+                    KeyOrderScan.run(second, reduction, source.filterOf(keys)),
+                    (a, b) -> Stream.concat(a.stream(), b.stream()).toList())
+                .thenCompose(parts ->
+                    parts.size() == 2 && repeated.containsAll(repeatedKeys(second))
+                        ? merge(second, reduction, parts)
+                        : CompletableFuture.completedFuture(Optional.empty()))
+                .thenApply(groups -> new Merged(second, groups)));
+  }
+
+  private static Set<Object> repeatedKeys(QuerySnapshot snapshot) {
+    Set<Object> keys = new LinkedHashSet<>();
+    for (ReadResponse.Reduced partial : partials(snapshot)) {
+      PrimaryKeys repeated = partial.repeatedKeys();
+      for (int i = 0; repeated != null && i < repeated.size(); i++) {
+        keys.add(repeated.keyAt(i));
+      }
+    }
+    return keys;
   }
 
   private List<NamedColumn> page(

@@ -7,7 +7,7 @@ import io.elanus.base.reduce.Reduction;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.tree.Expr;
-import io.elanus.role.proxy.plan.KeyFilter;
+import io.elanus.engine.expr.tree.KeyFilter;
 import io.elanus.role.proxy.read.ShardReader;
 import io.elanus.role.proxy.reduce.QueryReduce;
 import io.elanus.role.proxy.reduce.RankedRows;

@@ -9,6 +9,7 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.expr.tree.ExprAnalysis;
+import io.elanus.engine.expr.tree.KeyFilter;
 import io.elanus.role.proxy.api.TemplateArgument;
 import java.time.ZoneId;
 import java.time.ZoneOffset;

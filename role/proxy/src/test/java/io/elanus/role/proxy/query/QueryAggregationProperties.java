@@ -68,6 +68,9 @@ class QueryAggregationProperties {
       }
       // It stands for a node of an earlier build, and often does not exist.
       int decliningShard = rng.nextInt(2 * shards);
+      // Rows that a newer one on another QueryNode supersedes. More appear between the rounds.
+      List<Row> superseded = new ArrayList<>();
+      int maxSuperseded = rows.isEmpty() ? 0 : rng.nextInt(2) * rng.nextInt(40);
       cluster.reader =
           request -> {
             int shard = cluster.meta.vchannels().indexOf(request.scope().vchannel());
@@ -75,15 +78,23 @@ class QueryAggregationProperties {
                 rows.stream()
                     .filter(row -> row.id % shards == shard && passes(row, request.filter()))
                     .toList();
+            while (superseded.size() < maxSuperseded && rng.nextInt(20) > 0) {
+              long id = rng.nextInt(rows.size());
+              superseded.add(new Row(id, (long) rng.nextInt(11) - 5, "s" + rng.nextInt(4), 0));
+            }
+            List<Row> older = superseded.stream().filter(row -> row.id % shards == shard).toList();
             return request instanceof ReadRequest.Count count
-                ? reduce(count, found, /* declines= */ shard == decliningShard, rng)
+                ? reduce(count, found, older, /* declines= */ shard == decliningShard)
                 : toResponse((ReadRequest.Query) request, found);
           };
     }
 
     /// Evaluates the only filters that the shards receive here: none, `id > n` for a scan, or `id
-    /// in [...]` for a sorted page.
+    /// in [...]` and its negation.
     private static boolean passes(Row row, String filter) {
+      if (filter.startsWith("not (")) {
+        return !passes(row, filter.substring("not (".length(), filter.length() - 1));
+      }
       if (filter.startsWith("id > ")) {
         return row.id > Long.parseLong(filter.substring("id > ".length()));
       }
@@ -93,15 +104,10 @@ class QueryAggregationProperties {
     }
 
     private static ReadResponse reduce(
-        ReadRequest.Count count, List<Row> newest, boolean declines, Rng rng) {
+        ReadRequest.Count count, List<Row> newest, List<Row> older, boolean declines) {
       Reduction reduction = Objects.requireNonNull(count.reduction());
       List<Row> found = new ArrayList<>(newest);
-      boolean mayRepeatKeys = reduction.sortsRows() && !found.isEmpty() && rng.nextInt(2) == 0;
-      if (mayRepeatKeys) {
-        // A superseded row on another QueryNode.
-        long id = found.get(rng.nextInt(found.size())).id;
-        found.add(new Row(id, (long) rng.nextInt(11) - 5, "s" + rng.nextInt(4), 0));
-      }
+      older.stream().filter(row -> passes(row, count.filter())).forEach(found::add);
       Reducer reducer = Reducer.of(reduction);
       Map<FieldId, Column> columns =
           columnsOf(reduction.inputs().stream().map(FieldSchema::id).toList(), found);
@@ -110,7 +116,12 @@ class QueryAggregationProperties {
           /* selected= */ null,
           found.size());
       var reduced =
-          new ReadResponse.Reduced(Objects.requireNonNull(reducer.result()), mayRepeatKeys);
+          new ReadResponse.Reduced(
+              Objects.requireNonNull(reducer.result()),
+              /* mayRepeatKeys= */ reduction.sortsRows() && !older.isEmpty(),
+              reduction.sortsRows() || older.isEmpty()
+                  ? null
+                  : PrimaryKeys.of(older.stream().mapToLong(Row::id).toArray()));
       return new ReadResponse.Counted(
           found.size(), FakeCluster.cost(count), declines ? null : reduced);
     }

@@ -9,6 +9,7 @@ import io.elanus.base.reduce.Reduction;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.segment.SegmentFilter;
+import io.elanus.engine.segment.reduce.SegmentMatches;
 import io.elanus.role.query.search.OutputMaterializer;
 import io.elanus.role.query.search.SegmentReduction;
 import io.elanus.role.query.search.SegmentScan;
@@ -25,12 +26,14 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Counts the rows of a shard that match a filter, and sorts or groups them on request. See
 /// [ShardRead] for threading.
 final class CountRead extends ShardRead {
-  private final @Nullable Reduction reduction;
+  private @Nullable Reduction reduction;
+  private @Nullable RepeatedKeys repeatedKeys;
   private final List<CompletableFuture<SegmentRows>> calls = new ArrayList<>();
   private @Nullable SegmentScan work;
 
@@ -48,6 +51,13 @@ final class CountRead extends ShardRead {
   SegmentWork prepare(List<SegmentTarget> targets, @Nullable SegmentFilter filter) {
     work =
         new SegmentScan(filter, targets, /* limit= */ -1, /* countOnly= */ true, context().span());
+    if (reduction != null && !reduction.sortsRows()) {
+      repeatedKeys =
+          new RepeatedKeys(
+              shard().repeatedKeys().get(), view().remote().copies(), readSnapshot().readTs());
+      // Grouping would be in vain.
+      reduction = repeatedKeys.isOverLimit() ? null : reduction;
+    }
     if (reduction != null) {
       // Fails if a field has been dropped.
       OutputMaterializer.fields(
@@ -77,35 +87,45 @@ final class CountRead extends ShardRead {
     return wanted == null
         ? CompletableFuture.completedFuture(new ReadResponse.Counted(rows, cost()))
         : execution()
-            .run(/* expectedBytes= */ 0, () -> reduce(wanted))
+            .run(/* expectedBytes= */ 0, () -> reduce(wanted, rows))
+            .thenCompose(Function.identity())
             .thenApply(reduced -> new ReadResponse.Counted(rows, cost(), reduced.orElse(null)));
   }
 
   /// Merges the partial results of the nodes. Each node has resolved the repeated keys among its
   /// own segments, but none can do so for a key that matches on another node as well.
-  private Optional<ReadResponse.Reduced> reduce(Reduction wanted) {
+  private CompletableFuture<Optional<ReadResponse.Reduced>> reduce(Reduction wanted, long rows) {
     List<ReducedRows> parts = new ArrayList<>();
     for (CompletableFuture<SegmentRows> call : calls) {
       ReducedRows remote = call.join().reduced();
       if (call.join().count() > 0) {
         if (remote == null) {
-          return Optional.empty();
+          return CompletableFuture.completedFuture(Optional.empty());
         }
         parts.add(remote);
       }
     }
     boolean mayRepeatKeys = wanted.sortsRows() && parts.size() + Long.signum(work().count()) > 1;
     FieldSchema rangeKey = parts.isEmpty() ? null : view().schema().schema().primaryKey();
-    ReducedRows local = SegmentReduction.run(wanted, work().matches(view()::partitionOf), rangeKey);
+    List<SegmentMatches> matches = work().matches(view()::partitionOf);
+    ReducedRows local = SegmentReduction.run(wanted, matches, rangeKey);
     if (local == null) {
-      return Optional.empty();
+      return CompletableFuture.completedFuture(Optional.empty());
     }
     parts.add(local);
-    if (keyRangesOverlap(parts)) {
-      return Optional.empty();
-    }
     List<Column> columns = Reducer.merge(wanted, parts.stream().map(ReducedRows::columns).toList());
-    return Optional.ofNullable(columns).map(all -> new ReadResponse.Reduced(all, mayRepeatKeys));
+    if (columns == null || !keyRangesOverlap(parts)) {
+      return CompletableFuture.completedFuture(
+          Optional.ofNullable(columns)
+              .map(all -> new ReadResponse.Reduced(all, mayRepeatKeys, /* repeatedKeys= */ null)));
+    }
+    RepeatedKeys repeated = Objects.requireNonNull(repeatedKeys);
+    return repeated
+        .complete(this, matches, rows)
+        .thenApply(isComplete ->
+            isComplete
+                ? Optional.of(new ReadResponse.Reduced(columns, mayRepeatKeys, repeated.keys()))
+                : Optional.empty());
   }
 
   /// Returns whether key ranges of two nodes overlap.

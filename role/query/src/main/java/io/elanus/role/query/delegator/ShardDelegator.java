@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -61,6 +62,7 @@ final class ShardDelegator implements WalTail.Listener {
   private final Loop loop;
   private final GuaranteeWaitQueue waiters;
   private final ActiveReads activeReads = new ActiveReads();
+  private final AtomicReference<@Nullable RepeatedKeys> repeatedKeys = new AtomicReference<>();
   private final ServiceTime serviceTime = new ServiceTime();
   private final DeleteForwarder forwarder;
   private final DeleteApplier applier;
@@ -184,6 +186,11 @@ final class ShardDelegator implements WalTail.Listener {
 
   DelegatorDeps deps() {
     return deps;
+  }
+
+  /// Holds what the latest grouping has found out.
+  AtomicReference<@Nullable RepeatedKeys> repeatedKeys() {
+    return repeatedKeys;
   }
 
   ActiveReads activeReads() {

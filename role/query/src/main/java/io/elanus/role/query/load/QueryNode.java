@@ -341,6 +341,8 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
       List<PartitionId> partitions = request.partitionIds().stream().map(PartitionId::new).toList();
       acquired = segments.acquireAll(request.segments(), partitions);
       SegmentFilter filter = filters(context, acquired, request.snapshot()).apply(request.filter());
+      boolean isFinal =
+          acquired.stream().allMatch(each -> each.endsBy(request.snapshot().readTs()));
       acquired = keepMatching(acquired, filter, context.span());
       SegmentScan work =
           new SegmentScan(
@@ -352,7 +354,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
       if (request.reduction() != null) {
         work.keepMatches();
       }
-      ScanJob job = new ScanJob(work, acquired, request);
+      ScanJob job = new ScanJob(work, acquired, request, isFinal);
       return read(context, acquired, () -> job);
     } catch (RuntimeException | InternalError e) {
       LoadedSegment.releaseAll(acquired);
@@ -360,7 +362,8 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
     }
   }
 
-  private record ScanJob(SegmentScan work, List<LoadedSegment> acquired, QuerySegments request)
+  private record ScanJob(
+      SegmentScan work, List<LoadedSegment> acquired, QuerySegments request, boolean isFinal)
       implements Job<SegmentRows> {
     @Override
     public long mergeBytes() {
@@ -395,7 +398,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
         PrimaryKeys none = stringKeys ? PrimaryKeys.of(new String[0]) : PrimaryKeys.of(new long[0]);
         ReducedRows reduced = reduce();
         return new SegmentRows(
-            none, new long[0], new RowRef[0], work.count(), workSoFar(execution), reduced);
+            none, new long[0], new RowRef[0], work.count(), workSoFar(execution), reduced, isFinal);
       }
       MergedRows merged = work.merge(List.of(), partitionsOf(acquired), stringKeys);
       work.clear();
@@ -404,7 +407,9 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
           merged.rowTs(),
           refs(acquired, merged.sources(), merged.rows()),
           merged.size(),
-          workSoFar(execution));
+          workSoFar(execution),
+          /* reduced= */ null,
+          isFinal);
     }
   }
 

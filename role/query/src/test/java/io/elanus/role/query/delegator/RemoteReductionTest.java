@@ -3,12 +3,14 @@ package io.elanus.role.query.delegator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.column.Column;
+import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.reduce.Reduction;
 import io.elanus.base.reduce.Reduction.Measure;
 import io.elanus.base.reduce.Reduction.Operator;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.time.HybridTs;
 import io.elanus.role.query.delegator.TestShard.Row;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.meta.SegmentMeta;
@@ -71,7 +73,12 @@ class RemoteReductionTest {
   }
 
   private ReadResponse.@Nullable Reduced reduce(String filter, Reduction reduction) {
-    var guarantee = new ReadRequest.Guarantee(shard.tail.lastTick(), /* readTs= */ null);
+    return reduceAt(/* readTs= */ null, filter, reduction);
+  }
+
+  private ReadResponse.@Nullable Reduced reduceAt(
+      @Nullable HybridTs readTs, String filter, Reduction reduction) {
+    var guarantee = new ReadRequest.Guarantee(shard.tail.lastTick(), readTs);
     var request = new ReadRequest.Count(TestShard.scope(), guarantee, filter, reduction);
     ReadResponse response =
         threads.await(shard.delegators.read(CallContext.background("reduce"), request));
@@ -113,14 +120,74 @@ class RemoteReductionTest {
     assertThat(ofOneNode.mayRepeatKeys()).isFalse();
   }
 
-  @Test
-  void declinesGroupsWhileOneKeyMatchesOnTwoNodes() {
-    shard.insert(GROWING, new Row(30, 5, 0));
-    assertThat(reduce("", countByTag(100))).isNull();
+  private @Nullable PrimaryKeys repeatedKeys() {
+    return Objects.requireNonNull(reduce("", countByTag(100))).repeatedKeys();
+  }
 
+  private static Row[] rows(int from, int step, int count) {
+    return IntStream.range(0, count)
+        .mapToObj(i -> new Row(from + step * i, 1, 0))
+        .toArray(Row[]::new);
+  }
+
+  @Test
+  void upsertRepeatsNoKey() {
     shard.append(List.of(30L), GROWING, new Row(30, 4, 0));
+
     assertThat(rowsOf(reduce("", countByTag(100))))
         .containsExactlyInAnyOrder("1:2:10", "2:2:11", "3:1:21", "4:2:30");
+    assertThat(repeatedKeys()).isNull();
+  }
+
+  @Test
+  void comparesInterleavedKeysOnceAndThenOnlyNewRows() {
+    seal(5, new NodeId(2), rows(100, 2, 3000));
+    seal(6, new NodeId(3), rows(101, 2, 3000));
+    threads.await(shard.updateView());
+    assertThat(repeatedKeys()).isNull();
+
+    int calls = first.calls().size();
+    assertThat(repeatedKeys()).isNull();
+    assertThat(first.calls()).as("only the grouping").hasSize(calls + 1);
+
+    shard.insert(GROWING, new Row(30, 5, 0), new Row(31, 5, 0));
+    assertThat(repeatedKeys()).isEqualTo(PrimaryKeys.of(30));
+
+    seal(7, new NodeId(3), new Row(6098, 1, 0));
+    threads.await(shard.updateView());
+    assertThat(repeatedKeys()).isEqualTo(PrimaryKeys.of(6098, 30));
+  }
+
+  @Test
+  void comparisonHoldsOnlyForLaterReads() {
+    shard.insert(GROWING, new Row(21, 5, 0));
+    HybridTs whileRepeated = shard.tail.lastTick();
+    shard.append(List.of(21L), GROWING, new Row(21, 4, 0));
+    assertThat(repeatedKeys()).isNull();
+
+    assertThat(Objects.requireNonNull(reduceAt(whileRepeated, "", countByTag(100))).repeatedKeys())
+        .isEqualTo(PrimaryKeys.of(21));
+  }
+
+  @Test
+  void comparisonThatMissesSealedRowsIsNotKept() {
+    HybridTs before = shard.tail.lastTick();
+    seal(5, new NodeId(3), new Row(30, 1, 0));
+    threads.await(shard.updateView());
+    assertThat(Objects.requireNonNull(reduceAt(before, "", countByTag(100))).repeatedKeys())
+        .isNull();
+
+    assertThat(repeatedKeys()).isEqualTo(PrimaryKeys.of(30));
+  }
+
+  @Test
+  void declinesGroupsIfTooManyKeysAreRepeated() {
+    seal(5, new NodeId(2), rows(100, 1, 8000));
+    seal(6, new NodeId(3), rows(100, 1, 8000));
+    threads.await(shard.updateView());
+
+    assertThat(reduce("", countByTag(100))).isNull();
+    assertThat(reduce("", countByTag(100))).isNull();
   }
 
   @Test

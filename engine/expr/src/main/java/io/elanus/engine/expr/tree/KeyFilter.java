@@ -1,8 +1,7 @@
-package io.elanus.role.proxy.plan;
+package io.elanus.engine.expr.tree;
 
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.schema.FieldSchema;
-import io.elanus.engine.expr.tree.FilterFormatter;
 
 /// Builds filter expressions that select rows by primary key.
 public final class KeyFilter {
