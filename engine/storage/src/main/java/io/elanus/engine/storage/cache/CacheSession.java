@@ -91,7 +91,7 @@ public final class CacheSession implements ObjectReader {
   }
 
   /// Declares that reads can do without an object once `onGone` has run. It runs, possibly more
-  /// than once, if the store turns out not to have the object.
+  /// than once, if the store turns out not to have the object, or only a part of it.
   public void makeOptional(String key, Runnable onGone) {
     optional.put(key, onGone);
   }
@@ -105,7 +105,7 @@ public final class CacheSession implements ObjectReader {
       cache.discard(key, identity);
       afterReads.execute(() -> mapped.remove(object));
       throw DbException.withMessageSuffix(
-          ErrorCode.SERVICE_UNAVAILABLE, "object " + key + " is missing");
+          ErrorCode.SERVICE_UNAVAILABLE, "object " + key + " is missing or truncated");
     }
   }
 

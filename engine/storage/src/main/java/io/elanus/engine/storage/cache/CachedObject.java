@@ -396,7 +396,9 @@ final class CachedObject extends RemoteMemory {
     synchronized (this) {
       fetches.remove(fetch.first, fetch);
     }
-    if (error instanceof DbException failure && failure.code() == ErrorCode.IO_KEY_NOT_FOUND) {
+    if (error instanceof DbException failure
+        && (failure.code() == ErrorCode.IO_KEY_NOT_FOUND
+            || failure.code() == ErrorCode.IO_UNEXPECTED_EOF)) {
       isGone = true;
     }
     cache.release(this);

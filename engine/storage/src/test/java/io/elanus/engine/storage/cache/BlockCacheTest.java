@@ -306,6 +306,25 @@ class BlockCacheTest {
     assertThat(session.faults()).isOne();
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void abandonsAnOptionalObjectThatIsMissingOrTruncated(boolean isTruncated) {
+    CacheSession session = session(open(0), "v1");
+    PagedMemory memory =
+        PagedMemory.of(session.mapLazily("s/1/a", SIZE, Arena.global(), closers::add));
+    List<String> abandoned = new ArrayList<>();
+    session.makeOptional("s/1/a", () -> abandoned.add("s/1/a"));
+    store.delete("s/1/a");
+    if (isTruncated) {
+      store.put("s/1/a", new byte[MIB]);
+    }
+
+    assertThatThrownBy(() -> readAll(memory)).isInstanceOf(DbException.class);
+
+    assertThatThrownBy(session::restore).hasMessageContaining("missing or truncated");
+    assertThat(abandoned).containsExactly("s/1/a");
+  }
+
   @Test
   void keepsThePagesOfAFileThatIsOnlyTouched() throws IOException {
     BlockCache cache = open(0);

@@ -2,6 +2,9 @@ package io.elanus.role.proxy.query;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.reduce.Reducer;
 import io.elanus.base.reduce.Reduction;
 import io.elanus.base.schema.FieldSchema;
@@ -26,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe, because its steps run one after another.
 final class KeyOrderScan {
   private static final int FIRST_PAGE_ROWS = 1024;
+  private static final int ALL_ROWS = Integer.MAX_VALUE;
 
   /// Bounds the intended size of all responses to one page. Pages are large because the shards
   /// evaluate the filter again for each.
@@ -39,6 +43,7 @@ final class KeyOrderScan {
   private final String filter;
   private final CompletableFuture<Optional<List<Column>>> result = new CompletableFuture<>();
   private @Nullable Reducer reducer;
+  private long maxRows = ALL_ROWS - 1;
 
   private KeyOrderScan(QuerySnapshot snapshot, Reduction reduction, String filter) {
     this.snapshot = snapshot;
@@ -52,17 +57,15 @@ final class KeyOrderScan {
     KeyOrderScan scan = new KeyOrderScan(snapshot, reduction, filter);
     // Each page would draw another sample.
     boolean samples = snapshot.source().filter().expr() instanceof Expr.RandomSample;
-    scan.read(filter, samples ? Integer.MAX_VALUE : FIRST_PAGE_ROWS);
+    scan.read(filter, samples ? ALL_ROWS : FIRST_PAGE_ROWS);
     return scan.result;
   }
 
   private void read(String pageFilter, long rows) {
-    snapshot
-        .read(
-            pageFilter,
-            reduction.inputs().stream().map(FieldSchema::id).toList(),
-            rows,
-            Long.MAX_VALUE)
+    List<FieldId> fields = reduction.inputs().stream().map(FieldSchema::id).toList();
+    CompletableFuture<List<ReadResponse>> reading =
+        snapshot.read(pageFilter, fields, rows, Long.MAX_VALUE);
+    reading
         .thenCompose(responses -> {
           List<ReadResponse.Rows> page = ShardReader.expect(ReadResponse.Rows.class, responses);
           return snapshot
@@ -70,7 +73,16 @@ final class KeyOrderScan {
               .thenAccept(last -> advance(page, rows, last));
         })
         .exceptionally(failure -> {
-          result.completeExceptionally(failure);
+          // A shard can have less memory than the proxy, and reads a page from each of its nodes.
+          if (reading.isCompletedExceptionally()
+              && Futures.errorOf(failure).code() == ErrorCode.MEMORY_LIMIT_EXCEEDED
+              && rows > 1
+              && rows != ALL_ROWS) {
+            maxRows = Math.ceilDiv(rows, 4);
+            read(pageFilter, maxRows);
+          } else {
+            result.completeExceptionally(failure);
+          }
           return null;
         });
   }
@@ -114,7 +126,7 @@ final class KeyOrderScan {
       String rest = KeyFilter.after(snapshot.collection().primaryKey(), progress.lastKey);
       long poolBytes = snapshot.context().memory().pool().limitBytes();
       long pageBytes = Math.min(MAX_PAGE_BYTES, poolBytes / PAGES_PER_POOL);
-      read(KeyFilter.and(rest, filter), Math.max(1, rows * pageBytes / bytes));
+      read(KeyFilter.and(rest, filter), Math.clamp(rows * pageBytes / bytes, 1, maxRows));
     }
   }
 }

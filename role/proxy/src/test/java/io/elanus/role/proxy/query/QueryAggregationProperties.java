@@ -7,6 +7,8 @@ import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.random.Rng;
 import io.elanus.base.reduce.Reducer;
@@ -71,8 +73,12 @@ class QueryAggregationProperties {
       // Rows that a newer one on another QueryNode supersedes. More appear between the rounds.
       List<Row> superseded = new ArrayList<>();
       int maxSuperseded = rows.isEmpty() ? 0 : rng.nextInt(2) * rng.nextInt(40);
+      int maxPageRows = rng.nextInt(4) == 0 ? 300 : Integer.MAX_VALUE;
       cluster.reader =
           request -> {
+            if (request instanceof ReadRequest.Query query && query.limit() > maxPageRows) {
+              throw DbException.of(ErrorCode.MEMORY_LIMIT_EXCEEDED);
+            }
             int shard = cluster.meta.vchannels().indexOf(request.scope().vchannel());
             List<Row> found =
                 rows.stream()

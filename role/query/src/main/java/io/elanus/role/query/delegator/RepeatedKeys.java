@@ -4,6 +4,7 @@ import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.loop.Futures;
+import io.elanus.base.memory.Reservation;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.work.WorkScope;
@@ -41,7 +42,12 @@ final class RepeatedKeys {
   private static final int KEYS_PER_MATCH = 4;
 
   private static final int MIN_KEYS = 1 << 16;
-  private static final int BATCH_KEYS = 1024;
+
+  /// The first page and the first lookup are small, because the length of the keys is unknown.
+  private static final int FIRST_KEYS = 16;
+
+  private static final int PAGE_GROWTH = 64;
+  private static final int LOOKUP_CHARS = 64 << 10;
 
   /// Bounds the intended size of a page. Pages are large because each evaluates a filter again.
   private static final long MAX_PAGE_BYTES = 32 << 20;
@@ -94,6 +100,8 @@ final class RepeatedKeys {
   CompletableFuture<Boolean> complete(ShardRead read, List<SegmentMatches> local, long matches) {
     return new Comparison(read, local, MIN_KEYS + KEYS_PER_MATCH * matches)
         .next()
+        // The keys of rows that the read does not need may be unreadable, or too large.
+        .exceptionally(_ -> false)
         .thenApply(isComplete -> {
           if (holdsLater) {
             read.shard()
@@ -119,7 +127,8 @@ final class RepeatedKeys {
     private final List<SegmentMatches> local;
     private final FieldSchema keyField;
     private long remainingKeys;
-    private long pageRows = BATCH_KEYS;
+    private long pageRows = FIRST_KEYS;
+    private int lookupRows = FIRST_KEYS;
 
     Comparison(ShardRead read, List<SegmentMatches> local, long maxKeys) {
       this.read = read;
@@ -151,9 +160,8 @@ final class RepeatedKeys {
 
     private CompletableFuture<?> lookUp(SegmentMatches matches) {
       int from = compared(matches);
-      int to = Math.min(from + BATCH_KEYS, matches.rows().bound());
+      int to = Math.min(from + lookupRows, matches.rows().bound());
       remainingKeys -= to - from;
-      comparedRows.put(idOf(matches), to);
       return read.execution()
           .run(
               /* expectedBytes= */ 0,
@@ -167,9 +175,12 @@ final class RepeatedKeys {
               query(
                   filter,
                   /* limit= */ -1,
-                  pages ->
-                      pages.forEach(
-                          page -> IntStream.range(0, page.size()).forEach(i -> add(page, i)))));
+                  pages -> {
+                    pages.forEach(
+                        page -> IntStream.range(0, page.size()).forEach(i -> add(page, i)));
+                    comparedRows.put(idOf(matches), to);
+                    lookupRows = 1 + LOOKUP_CHARS / Math.ceilDiv(filter.length(), to - from);
+                  }));
     }
 
     private CompletableFuture<?> mergePage() {
@@ -201,7 +212,8 @@ final class RepeatedKeys {
           pageRows
               * Math.min(MAX_PAGE_BYTES, poolBytes / PAGES_PER_POOL)
               / Math.max(1, bytesOf(pages));
-      pageRows = Math.max(1, Math.min(rows, remainingKeys / pages.size() + 1));
+      pageRows =
+          Math.clamp(Math.min(rows, remainingKeys / pages.size() + 1), 1, PAGE_GROWTH * pageRows);
     }
 
     private static long bytesOf(List<PrimaryKeys> pages) {
@@ -216,6 +228,8 @@ final class RepeatedKeys {
         String filter, long limit, Consumer<List<PrimaryKeys>> step) {
       var snapshot =
           new ReadSnapshot(readTs, HybridTs.ZERO, read.view().schema().schema(), /* ttlMs= */ 0);
+      Reservation memory = read.context().memory();
+      long heldBytes = memory.bytes();
       List<CompletableFuture<SegmentRows>> calls = new ArrayList<>();
       route.forEach((node, segments) -> {
         var request =
@@ -233,6 +247,8 @@ final class RepeatedKeys {
       });
       return Futures.allAsList(calls)
           .thenCompose(responses -> {
+            // Each response is charged to the read. The step reserves it anew, in reusable memory.
+            memory.shrink(Math.max(0, memory.bytes() - heldBytes));
             holdsLater &= responses.stream().allMatch(SegmentRows::isFinal);
             List<PrimaryKeys> pages = responses.stream().map(SegmentRows::keys).toList();
             return read.execution()

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
 /// Wraps a QueryNode so that delegators treat it as remote. Records calls and can pause or fail
@@ -20,6 +21,9 @@ final class InterceptedQueryNode implements QueryNodeService {
   private final Set<String> pausedMethods = new TreeSet<>();
   private final List<PausedCall<?>> waiting = new ArrayList<>();
   private final List<String> calls = new ArrayList<>();
+
+  /// Sees the response of each query, and may fail it.
+  BiFunction<CallContext, SegmentRows, SegmentRows> afterQuery = (_, rows) -> rows;
 
   private record PausedCall<T>(Supplier<CompletableFuture<T>> call, CompletableFuture<T> result) {
     void resume() {
@@ -99,7 +103,8 @@ final class InterceptedQueryNode implements QueryNodeService {
 
   @Override
   public CompletableFuture<SegmentRows> query(CallContext context, QuerySegments request) {
-    return intercept("query", () -> node.query(context, request));
+    return intercept("query", () -> node.query(context, request))
+        .thenApply(rows -> afterQuery.apply(context, rows));
   }
 
   @Override

@@ -4,8 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.NodeId;
+import io.elanus.base.memory.MemoryUse;
+import io.elanus.base.memory.Reservation;
 import io.elanus.base.reduce.Reduction;
 import io.elanus.base.reduce.Reduction.Measure;
 import io.elanus.base.reduce.Reduction.Operator;
@@ -18,6 +22,7 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DelegatorService.ViewSegment;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Collectors;
@@ -80,9 +85,11 @@ class RemoteReductionTest {
       @Nullable HybridTs readTs, String filter, Reduction reduction) {
     var guarantee = new ReadRequest.Guarantee(shard.tail.lastTick(), readTs);
     var request = new ReadRequest.Count(TestShard.scope(), guarantee, filter, reduction);
-    ReadResponse response =
-        threads.await(shard.delegators.read(CallContext.background("reduce"), request));
-    return ((ReadResponse.Counted) response).reduced();
+    try (Reservation memory = shard.memory.pool(MemoryUse.REQUESTS).open("the request")) {
+      CallContext context = CallContext.background("reduce").withMemory(memory);
+      return ((ReadResponse.Counted) threads.await(shard.delegators.read(context, request)))
+          .reduced();
+    }
   }
 
   private static List<String> rowsOf(ReadResponse.@Nullable Reduced reduced) {
@@ -156,6 +163,44 @@ class RemoteReductionTest {
     seal(7, new NodeId(3), new Row(6098, 1, 0));
     threads.await(shard.updateView());
     assertThat(repeatedKeys()).isEqualTo(PrimaryKeys.of(6098, 30));
+  }
+
+  @Test
+  void comparisonKeepsNoPageInMemory() {
+    seal(5, new NodeId(2), rows(100, 2, 3000));
+    seal(6, new NodeId(3), rows(101, 2, 3000));
+    threads.await(shard.updateView());
+    long responseBytes = 1L << 36;
+    List<Long> heldResponses = new ArrayList<>();
+    first.afterQuery =
+        (context, rows) -> {
+          context.memory().force(responseBytes); // As the transport does.
+          heldResponses.add(context.memory().bytes() / responseBytes);
+          return rows;
+        };
+
+    assertThat(repeatedKeys()).isNull();
+
+    assertThat(heldResponses)
+        .as("the groups and one page")
+        .hasSizeGreaterThan(3)
+        .containsOnly(1L, 2L);
+  }
+
+  @Test
+  void declinesGroupsIfKeysCannotBeCompared() {
+    shard.insert(GROWING, new Row(30, 5, 0));
+    first.afterQuery =
+        (_, rows) -> {
+          if (rows.keys().size() == 1) {
+            throw DbException.of(ErrorCode.MEMORY_LIMIT_EXCEEDED);
+          }
+          return rows;
+        };
+    assertThat(reduce("", countByTag(100))).isNull();
+
+    first.afterQuery = (_, rows) -> rows;
+    assertThat(repeatedKeys()).isEqualTo(PrimaryKeys.of(30));
   }
 
   @Test
