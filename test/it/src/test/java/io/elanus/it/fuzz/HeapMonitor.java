@@ -72,9 +72,10 @@ final class HeapMonitor {
 
   /// Measures the heap once no request has a reservation. A reservation is released after the
   /// response is sent, and until then it would be subtracted from a heap that no longer holds it.
+  /// The thread that has released it also refers to the request until it returns.
   Sample sampleIdle() {
     Deadline deadline = Deadline.after(SystemClock.INSTANCE, RELEASE_TIMEOUT);
-    while (budget.pool(MemoryUse.REQUESTS).reservedBytes() > 0) {
+    while (budget.pool(MemoryUse.REQUESTS).reservedBytes() > 0 || !stacks().isEmpty()) {
       if (deadline.hasPassed(SystemClock.INSTANCE)) {
         throw new AssertionError("an idle server still holds memory:\n" + sample().evidence);
       }
