@@ -14,6 +14,23 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "No coordinator of {{ $labels.job }} is active, so writes and DDL fail."
+      - alert: ElanusHealthProblem
+        expr: elanus_health_problem > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports that {{ $labels.subject }} is {{ $labels.state }}."
+      - alert: ElanusProcessWithdrawn
+        expr: elanus_health_withdrawn > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has withdrawn from service. Its /readyz has the reason."
+      - alert: ElanusProcessFlapping
+        expr: increase(elanus_health_withdrawals_total[15m]) > 2
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} withdraws from service again and again."
       - alert: ElanusRequestsFailing
         expr: sum by (job) (rate(milvus_proxy_req_count{status="fail"}[5m])) / sum by (job) (rate(milvus_proxy_req_count{status="total"}[5m])) > 0.01
         for: 5m

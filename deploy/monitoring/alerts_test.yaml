@@ -24,6 +24,35 @@ tests:
             exp_annotations: {summary: "No coordinator of elanus is active, so writes and DDL fail."}
   - interval: 1m
     input_series:
+      - {series: 'elanus_health_problem{instance="a",subject="the WAL",state="unreachable"}', values: _x11 1x20}
+      - {series: 'elanus_health_withdrawn{instance="a"}', values: 0x10 1x20}
+    alert_rule_test:
+      - {alertname: ElanusHealthProblem, eval_time: 10m, exp_alerts: []}
+      - {alertname: ElanusProcessWithdrawn, eval_time: 10m, exp_alerts: []}
+      - alertname: ElanusHealthProblem
+        eval_time: 28m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, subject: the WAL, state: unreachable}
+            exp_annotations: {summary: "a reports that the WAL is unreachable."}
+      - alertname: ElanusProcessWithdrawn
+        eval_time: 28m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations: {summary: "a has withdrawn from service. Its /readyz has the reason."}
+  # Process b withdraws only once.
+  - interval: 1m
+    input_series:
+      - {series: 'elanus_health_withdrawals_total{instance="a"}', values: 0x10 1+1x20}
+      - {series: 'elanus_health_withdrawals_total{instance="b"}', values: 0x20 1x10}
+    alert_rule_test:
+      - {alertname: ElanusProcessFlapping, eval_time: 10m, exp_alerts: []}
+      - alertname: ElanusProcessFlapping
+        eval_time: 28m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations: {summary: "a withdraws from service again and again."}
+  - interval: 1m
+    input_series:
       - {series: 'milvus_proxy_req_count{job="elanus",status="total"}', values: 0+100x30}
       - {series: 'milvus_proxy_req_count{job="elanus",status="fail"}', values: 0x10 5+5x20}
     alert_rule_test:

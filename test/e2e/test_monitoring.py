@@ -35,11 +35,11 @@ def rules():
 
 
 def queries():
-    """Returns the dashboard's queries, and one for each series that a rule uses."""
+    """Returns the dashboard's queries, and one for each series that a rule uses, except those that only a cluster has."""
     panels = json.loads((FILES / "dashboard.json").read_text())["panels"]
     expressions = [target["expr"] for panel in panels for target in panel.get("targets", [])]
     return ({re.sub(r"\$job|\$instance", ".*", expression).replace("$__rate_interval", "5m") for expression in expressions}
-            | {name for rule in rules() for name in re.findall(r"(?:milvus|elanus)_\w+", rule["expr"])})
+            | {name for rule in rules() for name in re.findall(r"(?:milvus|elanus)_(?!health_)\w+", rule["expr"])})
 
 
 def has_data(port, query):

@@ -35,6 +35,9 @@ final class MailboxLoop implements Loop {
   private volatile boolean closed;
   private volatile @Nullable Thread owner;
 
+  /// The start of the latest turn, which writing `owner` publishes.
+  private long turnStartNanos;
+
   MailboxLoop(String name, int capacity, Executor carrier, FaultHandler faults) {
     this.name = name;
     this.capacity = capacity;
@@ -80,6 +83,7 @@ final class MailboxLoop implements Loop {
   private void drain() {
     int done = 0;
     long startNanos = SystemClock.INSTANCE.nanoTime();
+    turnStartNanos = startNanos;
     owner = Thread.currentThread();
     try {
       while (done == 0
@@ -98,6 +102,15 @@ final class MailboxLoop implements Loop {
     if (pending.addAndGet(-done) > 0) {
       carrier.execute(this::drain);
     }
+  }
+
+  /// Returns whether a turn that began before `nanos` is still running.
+  boolean isRunningSince(long nanos) {
+    return owner != null && turnStartNanos - nanos < 0;
+  }
+
+  String name() {
+    return name;
   }
 
   @Override

@@ -7,8 +7,10 @@ import io.elanus.base.time.SystemClock;
 import io.elanus.base.time.Timers;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -26,7 +28,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// The production [Threads]. Event loops share a small pool of platform threads, blocking work runs
 /// on threads that are started on demand, and CPU-bound work runs on fixed pools.
 ///
-/// Thread-safe: `pools` and `closed` are guarded by `this`.
+/// Thread-safe: `loops`, `pools` and `closed` are guarded by `this`.
 public final class SystemThreads implements Threads {
   private static final long CLOSE_WAIT_S = 4;
 
@@ -44,6 +46,7 @@ public final class SystemThreads implements Threads {
   private final ScheduledThreadPoolExecutor timer;
   private final SystemPriorities priorities;
   private final Set<Thread> platformThreads = ConcurrentHashMap.newKeySet();
+  private final Set<MailboxLoop> loops = Collections.newSetFromMap(new WeakHashMap<>());
   private final List<SystemWorkPool> pools = new ArrayList<>();
   private boolean closed;
 
@@ -102,8 +105,20 @@ public final class SystemThreads implements Threads {
   }
 
   @Override
-  public Loop loop(String name, int mailboxBound) {
-    return new MailboxLoop(name, mailboxBound, priorities.relaying(carriers), faults);
+  public synchronized Loop loop(String name, int mailboxBound) {
+    MailboxLoop loop = new MailboxLoop(name, mailboxBound, priorities.relaying(carriers), faults);
+    loops.add(loop);
+    return loop;
+  }
+
+  @Override
+  public synchronized List<String> stalledLoops(Duration limit) {
+    long since = clock.nanoTime() - limit.toNanos();
+    return loops.stream()
+        .filter(loop -> loop.isRunningSince(since))
+        .map(MailboxLoop::name)
+        .sorted()
+        .toList();
   }
 
   @Override

@@ -2,6 +2,8 @@ package io.elanus.base.loop;
 
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Timers;
+import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.Executor;
 
 /// The factory of a node's event loops, thread pools and timers. Components receive it instead of
@@ -42,6 +44,12 @@ public interface Threads extends AutoCloseable {
   /// are not counted.
   default long diskReadBytes() {
     return 0;
+  }
+
+  /// Returns the names of the [event loops][#loop] that have been running one task for `limit` or
+  /// longer. Does not block.
+  default List<String> stalledLoops(Duration limit) {
+    return List.of();
   }
 
   /// Stops the timers and all threads, waiting a bounded time for running tasks. Idempotent.

@@ -54,6 +54,30 @@ class SystemThreadsTest {
     assertThat(seen).isSorted().hasSize(5_000);
   }
 
+  @Test
+  void reportsOnlyTheEventLoopsThatAreStuckInATask() throws Exception {
+    Loop stuck = threads.loop("stuck", 1);
+    Loop blocking = threads.blockingLoop("blocking", 1);
+    threads.loop("idle", 1);
+    CountDownLatch started = new CountDownLatch(2);
+    CompletableFuture<Void> release = new CompletableFuture<>();
+    for (Loop loop : List.of(stuck, blocking)) {
+      loop.execute(() -> {
+        started.countDown();
+        release.join();
+      });
+    }
+    started.await();
+
+    List<String> running = threads.stalledLoops(Duration.ZERO);
+    List<String> overdue = threads.stalledLoops(Duration.ofHours(1));
+    release.complete(null);
+    stuck.close();
+
+    assertThat(running).containsExactly("stuck");
+    assertThat(overdue).isEmpty();
+  }
+
   /// A virtual thread that waits for a stalled disk would keep its carrier from all others.
   @Test
   void blockingTasksPreferPlatformThreadsButNeverWaitForOne() throws Exception {

@@ -83,6 +83,11 @@ final class LeaseKeeper {
     return !closed && !lost.isDone() && heldUntilNanos - threads.clock().nanoTime() > 0;
   }
 
+  /// Returns whether the lease may have expired, but is still being renewed.
+  boolean isUnconfirmed() {
+    return !closed && !isHeld();
+  }
+
   /// Returns a future that fails when the lease is known to have ended. It never completes
   /// normally.
   CompletableFuture<Void> lost() {

@@ -31,7 +31,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: readers see immutable snapshots.
 public final class Membership implements AutoCloseable {
-  private final MetaStore meta;
   private final Connector connector;
   private final PrefixWatcher watcher;
   private volatile Snapshot current = Snapshot.of(Map.of(), Set.of());
@@ -65,7 +64,6 @@ public final class Membership implements AutoCloseable {
   private record RoleMembers(List<Member> members, List<NodeId> nodes, boolean hasActive) {}
 
   public Membership(MetaStore meta, Threads threads, Loop loop, Connector connector) {
-    this.meta = meta;
     this.connector = connector;
     this.watcher = new PrefixWatcher(meta, threads, loop, Session.PREFIX, this::onChange);
   }
@@ -138,6 +136,18 @@ public final class Membership implements AutoCloseable {
     return current.withRole(role).hasActive;
   }
 
+  boolean isStopping(NodeId id) {
+    return current.stopping.contains(id);
+  }
+
+  void onChange(Runnable listener) {
+    listeners.add(listener);
+  }
+
+  CompletableFuture<Void> refresh() {
+    return watcher.refresh();
+  }
+
   /// Returns a client for a service of `member`.
   public <S> S connect(Member member, Class<S> service) {
     return connector.connect(member, service);
@@ -153,9 +163,8 @@ public final class Membership implements AutoCloseable {
     return new RemoteServiceRegistry<>(role, service, /* isLeader= */ null);
   }
 
-  /// Like [#registry], for a coordinator. While `isLeader` is false, the clients reject calls and
-  /// no node is evicted: a coordinator that wakes from a pause must not contradict its successor,
-  /// and every node that it was calling seems silent.
+  /// Like [#registry], for a coordinator. While `isLeader` is false, the clients reject calls: a
+  /// coordinator that wakes from a pause must not contradict its successor.
   public <S> ServiceRegistry<S> leaderRegistry(
       Role role, Class<S> service, BooleanSupplier isLeader) {
     return new RemoteServiceRegistry<>(role, service, isLeader);
@@ -198,13 +207,6 @@ public final class Membership implements AutoCloseable {
     @Override
     public CompletableFuture<Void> refresh() {
       return watcher.refresh();
-    }
-
-    @Override
-    public void evict(NodeId id) {
-      if (isLeader == null || isLeader.getAsBoolean()) {
-        Session.requestEviction(meta, id);
-      }
     }
 
     @Override

@@ -115,6 +115,10 @@ public final class Session {
     }
   }
 
+  boolean isUnconfirmed() {
+    return lease.isUnconfirmed();
+  }
+
   boolean wasEvicted() {
     return evicted;
   }

@@ -36,9 +36,6 @@ public final class SessionKeeper {
   private static final ExponentialBackoff BACKOFF =
       new ExponentialBackoff(Duration.ofMillis(20), Duration.ofMillis(500));
 
-  /// An evicted process is probably still unreachable, and would delay every DDL again.
-  private static final Duration DELAY_AFTER_EVICTION = Duration.ofSeconds(10);
-
   /// The process's reactions to the start and the end of a session. The calls alternate.
   public interface Listener {
     /// Prepares to serve under a stored session. Calls are rejected until this returns.
@@ -163,8 +160,7 @@ public final class SessionKeeper {
     log.atWarn()
         .addKeyValue("node", id)
         .log("left the cluster and will rejoin under a new node id: {}", cause.getMessage());
-    Duration delay = lost.wasEvicted() ? DELAY_AFTER_EVICTION : Duration.ZERO;
-    listener.fence().whenComplete((_, _) -> joinAfter(delay, /* attempt= */ 0));
+    listener.fence().whenComplete((_, _) -> joinAfter(Duration.ZERO, /* attempt= */ 0));
   }
 
   /// Returns the id of the current or most recent session.

@@ -7,7 +7,6 @@ import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.trace.Tracer;
-import io.elanus.engine.log.WalBackend;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.proxy.node.ProxyNode;
 import io.elanus.server.cluster.Role;
@@ -115,20 +114,21 @@ public final class ClusterNode extends ServerNode {
                 connector,
                 cluster.sessionTtl()));
     this.process = process;
+    process.watchDisks(monitor::failing);
     NodeStatus status = new ClusterStatus(process, runtime);
     Map<Class<?>, Object> services = new HashMap<>(process.services());
     services.put(NodeService.class, newReporter(status, roles, this::internalAddress));
     connector.setLocalServices(process::id, services);
     internalAddress = cluster.advertisedHost() + ":" + openInternalPort(cluster, auth, services);
     runtime.register(this::leave);
-    monitorStorage(storage, monitor);
+    awaitWal(storage);
     checkStores(storage);
     await(process.start(internalAddress), "the cluster");
     if (roles.contains(Role.COORDINATOR)) {
       threads.timers().after(WARMUP_DELAY, threads.blocking("standby"), this::warmUpIfStandby);
     }
     ProxyNode proxy = process.proxyNode();
-    MemberSurvey survey = new MemberSurvey(process.members(), threads.clock());
+    MemberSurvey survey = new MemberSurvey(process.members(), process.detector(), threads.clock());
     if (proxy != null) {
       runtime.openClientPort(process.clientApi(), "DISTRIBUTED", status, survey::run);
     }
@@ -195,16 +195,9 @@ public final class ClusterNode extends ServerNode {
     await(check.verify(usesWal ? Set.of(Witness.values()) : Set.of(Witness.OBJECTS)), "the stores");
   }
 
-  /// Starts to probe the stores that the roles use. The session covers the metadata store.
-  private void monitorStorage(StorageBackends storage, StorageMonitor monitor)
-      throws StartupException {
+  private void awaitWal(StorageBackends storage) throws StartupException {
     if (roles.contains(Role.STREAMING_NODE)) {
-      WalBackend wal = storage.wal();
-      await(wal.checkReachable(Duration.ofSeconds(STARTUP_TIMEOUT_SECONDS)), "the WAL");
-      runtime.monitorWal(wal);
-    }
-    if (!roles.equals(List.of(Role.PROXY))) {
-      monitor.add(storage.objects());
+      await(storage.wal().checkReachable(Duration.ofSeconds(STARTUP_TIMEOUT_SECONDS)), "the WAL");
     }
   }
 

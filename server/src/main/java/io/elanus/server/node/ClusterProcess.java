@@ -28,7 +28,9 @@ import io.elanus.role.streaming.StreamingDeps;
 import io.elanus.role.streaming.StreamingNode;
 import io.elanus.server.cluster.ChannelRouter;
 import io.elanus.server.cluster.Connector;
+import io.elanus.server.cluster.FailureDetector;
 import io.elanus.server.cluster.LeaderRouter;
+import io.elanus.server.cluster.LinkMonitor;
 import io.elanus.server.cluster.Membership;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.cluster.Session;
@@ -42,6 +44,8 @@ import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.DelegatorService;
+import io.elanus.wire.service.Done;
+import io.elanus.wire.service.ProbeService;
 import io.elanus.wire.service.ProxyCacheService;
 import io.elanus.wire.service.ProxyCacheService.InvalidateCache;
 import io.elanus.wire.service.QueryCoordService;
@@ -59,6 +63,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Wires a set of roles to the rest of the cluster. Membership, leadership and channel ownership
@@ -105,6 +110,7 @@ public final class ClusterProcess implements AutoCloseable {
   private final ChannelRouter router;
   private final LeaderRouter leader;
   private final SessionKeeper session;
+  private final FailureDetector detector;
   private final Map<Class<?>, Object> services = new LinkedHashMap<>();
   private final List<AutoCloseable> resources = new ArrayList<>();
   private final @Nullable ProxyNode proxy;
@@ -113,6 +119,7 @@ public final class ClusterProcess implements AutoCloseable {
   private @Nullable QueryNode queryNode;
   private @Nullable QueryMetrics queryMetrics;
   private volatile @Nullable CoordinatorCandidate candidate;
+  private volatile Supplier<List<String>> failingDisks = List::of;
 
   /// Creates the roles without starting them.
   ///
@@ -129,13 +136,14 @@ public final class ClusterProcess implements AutoCloseable {
     this.host = host;
     this.storage = storage;
     this.settings = settings;
-    this.connector = connector;
+    LinkMonitor links = register(new LinkMonitor(connector, host.threads()));
+    this.connector = links;
     this.roles = List.copyOf(roles);
     this.ttl = ttl;
     Threads threads = host.threads();
     this.loop = threads.loop("cluster", MAILBOX_CAPACITY);
     this.waits = threads.blocking("cluster/wait");
-    this.members = register(new Membership(storage.meta(), threads, loop, connector));
+    this.members = register(new Membership(storage.meta(), threads, loop, links));
     this.router =
         register(
             new ChannelRouter(
@@ -146,6 +154,7 @@ public final class ClusterProcess implements AutoCloseable {
     this.leader = register(new LeaderRouter(storage.meta(), threads, loop, members));
     this.session =
         new SessionKeeper(storage.meta(), threads, ttl, id, roles, maxVersion(), new Rejoiner());
+    this.detector = register(newDetector(links));
     if (roles.contains(Role.COORDINATOR)) {
       candidate = newCandidate();
       register(() -> candidate().close());
@@ -166,6 +175,31 @@ public final class ClusterProcess implements AutoCloseable {
       CacheMetrics.register(cached.cache(), host.metrics());
     }
     this.proxy = roles.contains(Role.PROXY) ? createProxy(models) : null;
+  }
+
+  /// The session covers the metadata store.
+  private FailureDetector newDetector(LinkMonitor links) {
+    if (roles.contains(Role.STREAMING_NODE)) {
+      links.add(storage.wal());
+    }
+    if (!roles.equals(List.of(Role.PROXY))) {
+      links.add(storage.objects());
+    }
+    services.put(
+        ProbeService.class,
+        (ProbeService) (_, _) -> CompletableFuture.completedFuture(Done.INSTANCE));
+    LocalHealth local = new LocalHealth(host.threads(), () -> candidate, () -> failingDisks.get());
+    return new FailureDetector(
+        storage.meta(), host.threads(), host.metrics(), ttl, session, links, local);
+  }
+
+  /// Sets the source of the names of the local disks that fail. It must not block.
+  public void watchDisks(Supplier<List<String>> failing) {
+    failingDisks = failing;
+  }
+
+  public FailureDetector detector() {
+    return detector;
   }
 
   private int maxVersion() {
@@ -284,8 +318,8 @@ public final class ClusterProcess implements AutoCloseable {
     return new QuotaPeers(leader.client(QuotaService.class), () -> proxies.nodes().size());
   }
 
-  /// Returns the local services, keyed by their `wire.service` interface. They reject calls unless
-  /// [#isAlive].
+  /// Returns the local services, keyed by their `wire.service` interface. Except for
+  /// [ProbeService], they reject calls unless [#isAlive].
   public Map<Class<?>, Object> services() {
     return Map.copyOf(services);
   }
@@ -354,6 +388,7 @@ public final class ClusterProcess implements AutoCloseable {
             members.start(),
             router.start(),
             leader.start(),
+            detector.start(),
             FormatCheck.verifyVersion(storage.meta(), maxVersion()))
         .thenCompose(_ -> session.start(address));
   }
@@ -364,6 +399,7 @@ public final class ClusterProcess implements AutoCloseable {
     @Override
     public void onJoined(Session joined) {
       members.setLocalSession(joined);
+      detector.onJoined(joined);
       // Only now: the coordinator invalidates the caches of the proxies whose session is stored.
       if (proxy != null) {
         proxy.invalidate(CallContext.background("join"), InvalidateCache.EVERYTHING);
@@ -378,6 +414,10 @@ public final class ClusterProcess implements AutoCloseable {
 
     @Override
     public CompletableFuture<?> fence() {
+      return CompletableFuture.allOf(discardState(), detector.readmission());
+    }
+
+    private CompletableFuture<?> discardState() {
       CompletableFuture<?> channelsClosed =
           streamingNode == null
               ? CompletableFuture.completedFuture(null)

@@ -35,6 +35,7 @@ record ClusterStatus(ClusterProcess process, ServerRuntime runtime) implements N
   @Override
   public List<String> problems() {
     List<String> problems = new ArrayList<>(runtime.faults());
+    problems.addAll(process.detector().readinessProblems());
     if (!process.isAlive()) {
       problems.add("no valid session in the metadata store");
     } else if (isProxy()) {
@@ -51,7 +52,10 @@ record ClusterStatus(ClusterProcess process, ServerRuntime runtime) implements N
 
   @Override
   public List<String> storageProblems() {
-    return runtime.storageMonitor().problems();
+    List<String> problems = new ArrayList<>(process.detector().problems());
+    problems.removeAll(process.detector().readinessProblems());
+    problems.addAll(runtime.storageMonitor().problems());
+    return problems;
   }
 
   @Override

@@ -158,7 +158,7 @@ final class CoordinatorCandidate implements AutoCloseable {
     return recoveryFailed;
   }
 
-  private boolean isElected() {
+  boolean isElected() {
     LeaderElection joined = election;
     return joined != null && !resigned && joined.isHeld();
   }

@@ -1,9 +1,12 @@
 package io.elanus.server.node;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
+import io.elanus.server.cluster.FailureDetector;
+import io.elanus.server.cluster.HealthReport;
 import io.elanus.server.cluster.Membership;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.cluster.Session.Member;
@@ -15,6 +18,8 @@ import io.elanus.wire.service.NodeService.Resources;
 import io.elanus.wire.status.WireStatus;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /// Asks every member of the cluster for its report. It works without a coordinator.
@@ -24,23 +29,32 @@ final class MemberSurvey {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
   private final Membership members;
+  private final FailureDetector detector;
   private final Clock clock;
 
   @GuardedBy("this")
   private CompletableFuture<List<NodeReport>> latest = CompletableFuture.completedFuture(List.of());
 
-  MemberSurvey(Membership members, Clock clock) {
+  MemberSurvey(Membership members, FailureDetector detector, Clock clock) {
     this.members = members;
+    this.detector = detector;
     this.clock = clock;
   }
 
-  /// Returns one report per member, in which a failure to respond is a problem. Concurrent callers
-  /// share a survey, so that clients cannot multiply the traffic by the size of the cluster.
+  /// Returns one report per member, in which a failure to respond is a problem, and one per evicted
+  /// process. Concurrent callers share a survey, so that clients cannot multiply the traffic by the
+  /// size of the cluster.
   synchronized CompletableFuture<List<NodeReport>> run() {
     if (latest.isDone()) {
       CallContext context = new CallContext(Deadline.after(clock, TIMEOUT), "survey");
-      latest =
-          Futures.allAsList(members.all().stream().map(member -> ask(context, member)).toList());
+      Map<NodeId, CompletableFuture<NodeReport>> reports = new TreeMap<>();
+      for (HealthReport report : detector.withdrawn()) {
+        reports.put(
+            report.member().node(),
+            CompletableFuture.completedFuture(absent(report.member(), report.withdrawal())));
+      }
+      members.all().forEach(member -> reports.put(member.node(), ask(context, member)));
+      latest = Futures.allAsList(List.copyOf(reports.values()));
     }
     return latest.copy();
   }
@@ -49,14 +63,18 @@ final class MemberSurvey {
     return members
         .connect(member, NodeService.class)
         .describe(context, new DescribeNode())
-        .exceptionally(failure ->
-            new NodeReport(
-                member.node(),
-                member.roles().stream().map(Role::label).toList(),
-                member.address(),
-                /* leader= */ false,
-                List.of("no response: " + WireStatus.classify(failure).getMessage()),
-                List.of(),
-                Resources.UNKNOWN));
+        .exceptionally(
+            failure -> absent(member, "no response: " + WireStatus.classify(failure).getMessage()));
+  }
+
+  private static NodeReport absent(Member member, String problem) {
+    return new NodeReport(
+        member.node(),
+        member.roles().stream().map(Role::label).toList(),
+        member.address(),
+        /* leader= */ false,
+        List.of(problem),
+        List.of(),
+        Resources.UNKNOWN);
   }
 }

@@ -11,7 +11,6 @@ import io.elanus.base.time.SystemClock;
 import io.elanus.base.trace.Tracer;
 import io.elanus.base.work.FairKey;
 import io.elanus.base.work.FairPool;
-import io.elanus.engine.log.WalBackend;
 import io.elanus.frontend.accesslog.AccessLog;
 import io.elanus.frontend.accesslog.AccessLogConfig;
 import io.elanus.frontend.accesslog.AccessLogWriter;
@@ -26,6 +25,7 @@ import io.elanus.frontend.log.LogQueue;
 import io.elanus.frontend.rest.RestHandler;
 import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.server.cluster.HealthReport.State;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.server.config.StartupException;
 import io.elanus.server.management.Console;
@@ -77,9 +77,6 @@ final class ServerRuntime implements AutoCloseable {
   /// The Milvus version reported to clients.
   private static final String CONTRACT_VERSION = "v2.6.17";
 
-  private static final Duration WAL_PROBE_INTERVAL = Duration.ofSeconds(2);
-  private static final Duration WAL_PROBE_TIMEOUT = Duration.ofSeconds(5);
-
   /// The interval between checks for renewed certificates.
   private static final Duration TLS_RELOAD_INTERVAL = Duration.ofSeconds(10);
 
@@ -93,7 +90,6 @@ final class ServerRuntime implements AutoCloseable {
   /// The first unexpected failure of a component, or null.
   private final AtomicReference<@Nullable Throwable> fault = new AtomicReference<>();
 
-  private volatile @Nullable Throwable walFailure;
   volatile @Nullable LogLevel logLevel;
   private final AtomicBoolean closed = new AtomicBoolean();
   private final List<AutoCloseable> resources = new ArrayList<>();
@@ -203,7 +199,7 @@ final class ServerRuntime implements AutoCloseable {
     StorageMonitor monitor = storageMonitor;
     if (monitor == null) {
       monitor = register(new StorageMonitor(threads()));
-      monitor.watch("the clock", clock::problem);
+      monitor.watch(StorageMonitor.CLOCK, clock::problem);
       storageMonitor = monitor;
     }
     return monitor;
@@ -430,33 +426,22 @@ final class ServerRuntime implements AutoCloseable {
     log.atError().setCause(thrown).addKeyValue("component", component).log("component failed");
   }
 
-  /// Probes the WAL periodically and reports the result through [#faults].
-  void monitorWal(WalBackend wal) {
-    SystemThreads running = threads();
-    wal.checkReachable(WAL_PROBE_TIMEOUT)
-        .whenComplete((_, failure) -> {
-          walFailure = failure == null ? null : WireStatus.classify(failure);
-          running
-              .timers()
-              .after(
-                  WAL_PROBE_INTERVAL, running.blocking("server/log-check"), () -> monitorWal(wal));
-        });
-  }
-
-  /// Describes the failure of a component, which is permanent, or else that the WAL is unreachable.
+  /// Describes the failure of a component, which is permanent.
   List<String> faults() {
     Throwable failure = fault.get();
-    failure = failure == null ? walFailure : failure;
     return failure == null ? List.of() : List.of(String.valueOf(failure.getMessage()));
   }
 
-  /// Describes the failure of a component, unless its cause is corrupt data. A restart would find
-  /// the same data, and would lose the rows that are still readable in memory.
+  /// Describes the failure of a component, or else the stalled event loops. A failure whose cause
+  /// is corrupt data is omitted: a restart would find the same data, and would lose the rows that
+  /// are still readable in memory.
   List<String> faultsNeedingRestart() {
     Throwable failure = fault.get();
     return failure == null || WireStatus.classify(failure).code() == ErrorCode.DATA_INTEGRITY
-        ? List.of()
-        : List.of(String.valueOf(failure.getMessage()));
+        ? LocalHealth.stalledLoops(threads(), LocalHealth.STALL_LIMIT)
+            .map(State.STALLED::describe)
+            .toList()
+        : faults();
   }
 
   /// Returns the address that the client port listens on.

@@ -30,9 +30,14 @@ final class StorageMonitor implements AutoCloseable {
 
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
 
+  /// The name of the only condition that is not about a store or a disk.
+  static final String CLOCK = "the clock";
+
+  private record Condition(String name, Supplier<Optional<String>> problem) {}
+
   private final Threads threads;
   private final Executor loop;
-  private final List<Supplier<Optional<String>>> conditions = new CopyOnWriteArrayList<>();
+  private final List<Condition> conditions = new CopyOnWriteArrayList<>();
   private final List<Timers.Cancellable> timers = new CopyOnWriteArrayList<>();
   private final List<WorkPool> probeThreads = new CopyOnWriteArrayList<>();
   private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
@@ -55,7 +60,7 @@ final class StorageMonitor implements AutoCloseable {
 
   /// Starts to report a condition that the stores depend on. `problem` must not block.
   void watch(String name, Supplier<Optional<String>> problem) {
-    conditions.add(problem);
+    conditions.add(new Condition(name, problem));
     timers.add(threads.timers().every(CHECK_INTERVAL, loop, new ChangeLogger(name, problem)));
   }
 
@@ -88,7 +93,15 @@ final class StorageMonitor implements AutoCloseable {
 
   /// Describes the stores that are stalled or failing, and the other watched problems.
   List<String> problems() {
-    return conditions.stream().flatMap(each -> each.get().stream()).toList();
+    return conditions.stream().flatMap(each -> each.problem.get().stream()).toList();
+  }
+
+  /// Returns the names of the stores and disks that have a problem.
+  List<String> failing() {
+    return conditions.stream()
+        .filter(each -> !each.name.equals(CLOCK) && each.problem.get().isPresent())
+        .map(Condition::name)
+        .toList();
   }
 
   /// Returns a future that completes with the error of the first store that fails permanently.

@@ -6,6 +6,7 @@ import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.NodeService;
+import io.elanus.wire.service.ProbeService;
 import io.elanus.wire.service.ProxyCacheService;
 import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.QueryNodeService;
@@ -34,6 +35,7 @@ final class Endpoints {
               DataNodeService.class,
               DelegatorService.class,
               NodeService.class,
+              ProbeService.class,
               ProxyCacheService.class,
               QueryCoordService.class,
               QueryNodeService.class,

@@ -181,7 +181,7 @@ final class MembershipAndElectionTest {
     ServiceRegistry<ProxyCacheService> proxies =
         observer.registry(Role.PROXY, ProxyCacheService.class);
 
-    proxies.evict(new NodeId(7));
+    Session.requestEviction(meta, new NodeId(7));
     threads.pump();
 
     assertThat(proxy.isAlive()).isFalse();

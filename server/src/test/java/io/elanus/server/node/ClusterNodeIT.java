@@ -681,16 +681,46 @@ class ClusterNodeIT {
     ClusterNode node =
         register(ClusterNode.start(roles, Settings.of(settings), traces, "memory", _ -> storage));
 
-    URI health = URI.create("http://127.0.0.1:" + node.managementPort() + "/healthz");
-    HttpResponse<String> response =
-        client.send(HttpRequest.newBuilder(health).build(), HttpResponse.BodyHandlers.ofString());
-    assertThat(response.statusCode()).isEqualTo(500);
-    assertThat(response.body()).contains("broker unreachable");
+    await(() -> management(node, "/readyz").statusCode() != 200);
+    assertThat(management(node, "/healthz").body())
+        .contains("the WAL is unreachable", "broker unreachable");
     assertThatThrownBy(
             () -> ClusterNode.start(roles, Settings.of(settings), traces, "memory", _ -> storage))
         .isInstanceOf(StartupException.class)
         .hasMessageContaining("cannot connect to the WAL")
         .hasMessageContaining("broker unreachable");
+  }
+
+  private HttpResponse<String> management(ClusterNode node, String path) throws Exception {
+    URI uri = URI.create("http://127.0.0.1:" + node.managementPort() + path);
+    return client.send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString());
+  }
+
+  @Test
+  void evictedNodeIsReportedWithTheStoreAtFault() throws Exception {
+    Settings settings = Settings.of(SETTINGS).with(Map.of("common.http.managementPort", "0"));
+    StorageBackends storage = new SharedStorage(register(new UnreachableWal(wal)));
+    ClusterNode node =
+        register(
+            ClusterNode.start(
+                List.of(Role.STREAMING_NODE), settings, traces, "memory", _ -> storage));
+
+    await(
+        () -> management(node, "/api/v1/_cluster/nodes").body().contains("withdrawn from service"));
+    await(() -> !node.process().isAlive());
+
+    assertThat(management(node, "/readyz").body()).contains("reported that the WAL is unreachable");
+    assertThat(management(node, "/livez").statusCode()).isEqualTo(200);
+    assertThat(management(node, "/metrics").body())
+        .contains(
+            "elanus_health_problem{state=\"unreachable\",subject=\"the WAL\"} 1",
+            "elanus_health_withdrawn 1",
+            "elanus_health_withdrawals_total 1");
+    await(() ->
+        node.process().members().all().stream()
+            .noneMatch(member -> member.node().equals(node.process().id())));
+    await(
+        () -> management(node, "/api/v1/_cluster/nodes").body().contains("withdrawn from service"));
   }
 
   @Test

@@ -266,21 +266,6 @@ final class ClusterProcessTest {
     assertThat(range.first().physicalMs()).isLessThan(threads.clock().wallMs() + 4_000);
   }
 
-  @Test
-  void coordinatorThatWakesFromAPauseEvictsNobody() {
-    Member member = new Member(threads.await(Session.newNodeId(meta)), List.of(Role.PROXY), "away");
-    threads.await(
-        Session.open(meta, threads, threads.loop("proxy", 64), member, Duration.ofMinutes(1)));
-    ClusterProcess process = process(meta, Role.COORDINATOR);
-    threads.await(process.start("here"));
-    threads.advance(Duration.ofMillis(50));
-
-    threads.clock().advance(Duration.ofSeconds(15));
-    threads.advance(Duration.ofSeconds(1));
-
-    assertThat(threads.await(meta.get("session/node/" + member.node() + "/dismissed"))).isEmpty();
-  }
-
   private record NotifyingWatch(Watch watch, Runnable onClose) implements Watch {
     @Override
     public void close() {

@@ -15,6 +15,7 @@ import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.NodeService;
+import io.elanus.wire.service.ProbeService;
 import io.elanus.wire.service.ProxyCacheService;
 import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.QueryNodeService;
@@ -108,6 +109,7 @@ class EndpointsTest {
             StreamingService.class,
             DelegatorService.class,
             DataNodeService.class,
+            ProbeService.class,
             ProxyCacheService.class,
             DataCoordService.class,
             QueryNodeService.class,

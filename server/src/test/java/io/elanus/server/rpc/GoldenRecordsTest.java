@@ -69,6 +69,7 @@ class GoldenRecordsTest {
       segments/delta wire.meta.DeltaLogMeta
       segments/seg role.coord.segment.SegmentRecord
       session server.cluster.Session$Member
+      session/health server.cluster.HealthReport
       snapshot/part wire.meta.SnapshotMeta$Contents
       snapshot.json role.coord.ddl.SnapshotDirectory$Manifest
       store/identity server.identity.IdentityRecord

@@ -16,8 +16,11 @@ enum Checker {
   BROADCAST_COMPLETION,
   /// See [ChannelOwnership].
   CHANNEL_OWNERSHIP,
-  /// A graceful restart finishes, and neither fails nor delays an operation.
+  /// A graceful restart finishes, and neither fails nor delays an operation. A [GrayFailure] does
+  /// so only for a limited time.
   AVAILABILITY,
+  /// Only the process at fault withdraws from service, and only once; see [GrayFailureDrill].
+  EVICTIONS,
   /// Requests succeed again once the faults have ended.
   LIVENESS,
   /// No role throws an unhandled exception or reports a fault, such as a violated invariant.

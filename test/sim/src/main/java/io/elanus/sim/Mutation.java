@@ -11,6 +11,7 @@ import io.elanus.engine.storage.meta.Compare;
 import io.elanus.engine.storage.meta.Put;
 import io.elanus.engine.storage.meta.RangeResult;
 import io.elanus.engine.storage.meta.Txn;
+import io.elanus.server.cluster.HealthReport;
 import io.elanus.server.cluster.Session;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.Message;
@@ -31,7 +32,9 @@ import java.lang.reflect.Constructor;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 
 /// A bug injected at an interface between components to show that the simulation detects violations
 /// of a specification rule.
@@ -84,6 +87,12 @@ enum Mutation {
   EXPIRED_LEASES_ARE_RENEWED("R-25", Scenario.METADATA_OUTAGE, Checker.LIVENESS),
   /// The coordinator does not learn that a process is draining.
   STOPPING_IS_NOT_ANNOUNCED("R-26", Scenario.STREAMING_NODE_RESTART, Checker.AVAILABILITY),
+  /// Health reports are not stored, so no process learns that it is at fault.
+  HEALTH_REPORTS_ARE_LOST("R-27", Scenario.GRAY_FAILURE, Checker.AVAILABILITY),
+  /// One process of each role reports that it reaches what it does not.
+  WITNESSES_ARE_WRONG("R-28", Scenario.SHARED_FAILURE, Checker.EVICTIONS),
+  /// A process that has withdrawn ignores its probes, so it returns while its fault lasts.
+  RETURNS_ARE_NOT_PROBED("R-28", Scenario.GRAY_FAILURE, Checker.EVICTIONS),
   /// Watch events for channel assignments are never delivered.
   ASSIGNMENT_EVENTS_ARE_LOST("W-02", Scenario.CLUSTER_CRASH, Checker.LIVENESS),
   /// A channel is moved although its previous owner has not closed it.
@@ -329,8 +338,35 @@ enum Mutation {
               txn.compares(),
               txn.puts().stream().map(Mutation::withLatestVersion).toList(),
               txn.deletes());
+      case HEALTH_REPORTS_ARE_LOST ->
+          new Txn(
+              txn.compares(),
+              txn.puts().stream().filter(put -> !isReport(put)).toList(),
+              txn.deletes());
+      case WITNESSES_ARE_WRONG, RETURNS_ARE_NOT_PROBED ->
+          new Txn(
+              txn.compares(),
+              txn.puts().stream().map(put -> isReport(put) ? mutateReport(put) : put).toList(),
+              txn.deletes());
       default -> txn;
     };
+  }
+
+  private static boolean isReport(Put put) {
+    return put.key().startsWith("session/health/");
+  }
+
+  private Put mutateReport(Put put) {
+    HealthReport report = WireJson.read(put.value(), HealthReport.class);
+    Map<String, HealthReport.State> states = new TreeMap<>(report.states());
+    if (this == WITNESSES_ARE_WRONG
+        ? report.member().address().contains("-b-")
+        : !report.withdrawal().isEmpty()) {
+      states.replaceAll((_, _) -> HealthReport.State.FAST);
+    }
+    HealthReport mutated =
+        new HealthReport(report.member(), report.leader(), states, report.withdrawal());
+    return new Put(put.key(), WireJson.write(mutated), put.lease());
   }
 
   private static Put withLatestVersion(Put put) {

@@ -53,20 +53,21 @@ final class ReplicationSimulation {
   private int switchovers;
 
   private ReplicationSimulation(
-      long seed, Mutation mutation, Set<Checker> checkers, boolean hasFaults) {
+      long seed, Mutation mutation, Set<Checker> checkers, Scenario scenario) {
     this.violations = new Violations(checkers);
-    this.hasFaults = hasFaults;
+    this.hasFaults = scenario == Scenario.REPLICATION;
     this.rng = new Rng(seed).split("replication");
     this.scheduler = new SimScheduler(rng.split("schedule"));
     this.wan = new SimWan(scheduler, rng.split("wan"), mutation);
-    int count = rng.nextInt(4) == 0 ? 3 : 2;
-    IDS.subList(0, count).forEach(id -> addSite(id, seed));
+    boolean isGray = scenario == Scenario.REPLICATED_GRAY_FAILURE;
+    int count = !isGray && rng.nextInt(4) == 0 ? 3 : 2;
+    IDS.subList(0, count).forEach(id -> addSite(id, seed, isGray));
     this.primary = sites.getFirst();
     this.client = new SimMachine(scheduler, rng.split("client"), "client", violations::reportFault);
     this.workload = new ReplicatedWorkload(client, rng.split("workload"), violations, sites);
   }
 
-  private void addSite(String id, long seed) {
+  private void addSite(String id, long seed, boolean isGray) {
     Map<String, String> settings = new TreeMap<>(SimCluster.SETTINGS);
     if (hasFaults && SimCluster.closesIdleCollections(seed)) {
       settings.putAll(SimCluster.IDLE_SETTINGS);
@@ -77,8 +78,11 @@ final class ReplicationSimulation {
     settings.put("indexCoord.segment.minSegmentNumRowsToEnableIndex", "1024");
     SimIdentity identity = new SimIdentity(settings, machine -> wan.connector(id, machine));
     SimNetwork network = new SimNetwork(scheduler, rng.split(id + "/network"), Mutation.NONE);
+    if (isGray) {
+      network.makeStoresReliable(); // The drill allows for no other fault.
+    }
     Deployment deployment =
-        rng.nextInt(8) == 0
+        isGray || rng.nextInt(8) == 0
             ? new SimCluster(scheduler, network, rng.split(id), violations, Mutation.NONE, identity)
             : new SimStandalone(
                 scheduler, network, rng.split(id), violations, Mutation.NONE, identity);
@@ -92,8 +96,11 @@ final class ReplicationSimulation {
       long seed, Scenario scenario, Mutation mutation, Set<Checker> checkers) {
     boolean isComplete = scenario == Scenario.REPLICATION;
     ReplicationSimulation simulation =
-        new ReplicationSimulation(seed, mutation, checkers, /* hasFaults= */ isComplete);
+        new ReplicationSimulation(seed, mutation, checkers, scenario);
     simulation.addSecondaries();
+    if (scenario == Scenario.REPLICATED_GRAY_FAILURE && simulation.violations.isEmpty()) {
+      simulation.outlastGrayFailure(seed);
+    }
     for (Runnable phase :
         List.<Runnable>of(simulation::switchOver, simulation::promote, simulation::resync)) {
       if (isComplete && simulation.violations.isEmpty()) {
@@ -134,6 +141,18 @@ final class ReplicationSimulation {
     }
     checkConverged();
     workload.forgetImports();
+  }
+
+  /// Replication must converge while a process of the primary or the secondary has the failure.
+  private void outlastGrayFailure(long seed) {
+    SimCluster cluster = (SimCluster) sites.get(rng.nextInt(sites.size())).deployment();
+    GrayFailureDrill drill =
+        new GrayFailureDrill(scheduler, cluster, violations, seed, /* isShared= */ false);
+    drill.prepare();
+    workload.start();
+    drill.run(this::checkConverged);
+    drill.finish();
+    checkConverged();
   }
 
   private void switchOver() {

@@ -52,6 +52,12 @@ enum Scenario {
   /// The processes of a cluster are upgraded in turn, and each time an operator tries to raise its
   /// version.
   UPGRADE(3),
+  /// One process has a lasting [GrayFailure]. Consecutive seeds go through all of them.
+  GRAY_FAILURE(0),
+  /// Like [#GRAY_FAILURE], with a fault that all processes of a role share.
+  SHARED_FAILURE(0),
+  /// Like [#GRAY_FAILURE], in a primary cluster or in its secondary.
+  REPLICATED_GRAY_FAILURE(0),
   /// A [ReplicationSimulation], which has its own phases.
   REPLICATION(0),
   /// The first phase of [#REPLICATION], without faults.

@@ -133,7 +133,7 @@ final class SimClient {
     return environment.scheduler().nowNanos();
   }
 
-  /// From now on, an operation that fails or takes longer than `limit` is a violation.
+  /// An operation that starts from now on, and fails or takes longer than `limit`, is a violation.
   void requireSuccessWithin(Duration limit) {
     maxLatency = limit;
   }
@@ -145,13 +145,14 @@ final class SimClient {
     }
     operations++;
     long startNanos = now();
+    Duration limit = maxLatency;
     runRandomOperation()
         .whenComplete((_, failure) -> {
           if (failure != null) {
             failures++;
           }
           Duration latency = Duration.ofNanos(now() - startNanos);
-          if (maxLatency != null && (failure != null || latency.compareTo(maxLatency) > 0)) {
+          if (limit != null && (failure != null || latency.compareTo(limit) > 0)) {
             report(
                 Checker.AVAILABILITY,
                 "an operation took " + latency.toMillis() + " ms; its error: " + failure);

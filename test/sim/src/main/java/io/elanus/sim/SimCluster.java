@@ -20,6 +20,7 @@ import io.elanus.wire.message.MessageType;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -114,6 +115,7 @@ final class SimCluster implements Deployment {
   private final SimIdentity identity;
   private final NodeSettings settings;
   private final Map<String, Slot> slots = new LinkedHashMap<>();
+  private boolean followsReadiness;
 
   SimCluster(
       SimScheduler scheduler,
@@ -179,7 +181,7 @@ final class SimCluster implements Deployment {
             connection,
             new SimWal(
                 wal, scheduler, network, machine, rng.split(machine.name() + "/wal"), mutation),
-            objects.store());
+            objects.storeOf(machine, network));
     ClusterProcess process =
         new ClusterProcess(
             new Host(
@@ -323,7 +325,11 @@ final class SimCluster implements Deployment {
 
   @Override
   public void injectFault(Rng faults) {
-    switch (faults.nextInt(7)) {
+    switch (faults.nextInt(8)) {
+      case 7 -> {
+        GrayFailure.ALL.get(faults.nextInt(GrayFailure.ALL.size())).inject(this, faults);
+        scheduler.after(FaultInjector.randomDelayNanos(faults, 8_000), this::mend);
+      }
       case 4, 5 -> terminate(slot(hosts().get(faults.nextInt(slots.size()))));
       case 6 -> interruptMetaStore(Duration.ofNanos(FaultInjector.randomDelayNanos(faults, 2_000)));
       case 0 -> partitionPeers(faults);
@@ -464,6 +470,51 @@ final class SimCluster implements Deployment {
   @Override
   public void heal() {
     network.heal();
+    mend();
+  }
+
+  /// Ends the [GrayFailure]s.
+  private void mend() {
+    network.mend();
+    slots.values().stream()
+        .map(slot -> slot.machine)
+        .filter(Objects::nonNull)
+        .forEach(SimMachine::unblockLoops);
+  }
+
+  SimNetwork network() {
+    return network;
+  }
+
+  /// Adds a second DataNode, so that every role has a substitute, and has clients avoid the proxies
+  /// that are not ready, as a load balancer does.
+  void makeRedundant() {
+    add(new Slot("data-b", Role.DATA_NODE));
+    followsReadiness = true;
+  }
+
+  /// Returns the running processes of a role, with the active coordinator first.
+  List<SimMachine> machines(Role role) {
+    return slots.values().stream()
+        .filter(slot -> slot.roles.contains(role) && slot.process != null)
+        .sorted(Comparator.comparing(slot -> !Objects.requireNonNull(slot.process).isLeader()))
+        .map(slot -> Objects.requireNonNull(slot.machine))
+        .toList();
+  }
+
+  /// Returns the running processes by address.
+  Map<String, ClusterProcess> processes() {
+    Map<String, ClusterProcess> running = new TreeMap<>();
+    for (Slot slot : slots.values()) {
+      if (slot.process != null && slot.machine != null) {
+        running.put(slot.machine.name(), slot.process);
+      }
+    }
+    return running;
+  }
+
+  static boolean isReady(ClusterProcess process) {
+    return process.isAlive() && process.detector().readinessProblems().isEmpty();
   }
 
   @Override
@@ -487,6 +538,7 @@ final class SimCluster implements Deployment {
       if (slot.roles.contains(Role.PROXY)
           && slot.process != null
           && !slot.process.isStopping()
+          && (!followsReadiness || isReady(slot.process))
           && slot.machine != null) {
         up.add(slot.machine.name());
       }

@@ -11,7 +11,9 @@ import io.elanus.base.time.Timers;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +31,11 @@ final class SimMachine implements Threads {
   private final String name;
   private final FaultHandler faults;
   private final List<TaskQueue> queues = new ArrayList<>();
+  private final List<TaskQueue> loops = new ArrayList<>();
+
+  /// The loops that [#blockLoop] has stopped, with the time at which it did.
+  private final Map<TaskQueue, Long> blocked = new LinkedHashMap<>();
+
   private final TaskQueue networkExecutor;
   private long wallOffsetMs;
   private @Nullable Clock clock;
@@ -85,6 +92,35 @@ final class SimMachine implements Threads {
         });
   }
 
+  /// Stops a random event loop until [#unblockLoops], like a task that never ends. The failure
+  /// detector's own loop is spared, because it affects nothing else.
+  void blockLoop(Rng choice) {
+    List<TaskQueue> open =
+        loops.stream()
+            .filter(loop -> !loop.closed && !loop.queueName.equals("cluster/health"))
+            .toList();
+    TaskQueue loop = open.isEmpty() ? null : open.get(choice.nextInt(open.size()));
+    if (loop != null && blocked.putIfAbsent(loop, scheduler.nowNanos()) == null) {
+      loop.stalls++;
+    }
+  }
+
+  void unblockLoops() {
+    for (TaskQueue loop : blocked.keySet()) {
+      loop.stalls--;
+      loop.schedule();
+    }
+    blocked.clear();
+  }
+
+  @Override
+  public List<String> stalledLoops(Duration limit) {
+    return blocked.entrySet().stream()
+        .filter(each -> scheduler.nowNanos() - each.getValue() >= limit.toNanos())
+        .map(each -> each.getKey().queueName)
+        .toList();
+  }
+
   void jumpClock(long deltaMs) {
     wallOffsetMs += deltaMs;
   }
@@ -102,7 +138,8 @@ final class SimMachine implements Threads {
 
   @Override
   public Loop loop(String loopName, int mailboxBound) {
-    return queue(loopName, mailboxBound, /* parallelism= */ 1, /* serial= */ true);
+    loops.add(queue(loopName, mailboxBound, /* parallelism= */ 1, /* serial= */ true));
+    return loops.getLast();
   }
 
   @Override

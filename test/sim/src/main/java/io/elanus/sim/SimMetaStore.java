@@ -49,7 +49,7 @@ final class SimMetaStore implements MetaStore {
     this.scheduler = scheduler;
     this.network = network;
     this.machine = machine;
-    this.responses = machine.loop("meta", Integer.MAX_VALUE);
+    this.responses = machine.blockingLoop("meta", Integer.MAX_VALUE);
   }
 
   private boolean isPartitioned() {
@@ -64,7 +64,8 @@ final class SimMetaStore implements MetaStore {
     }
     lastArrivalNanos =
         Math.max(
-            lastArrivalNanos + 1, scheduler.nowNanos() + network.storeLatencyNanos(machine.name()));
+            lastArrivalNanos + 1,
+            scheduler.nowNanos() + network.storeLatencyNanos(machine.name(), HOST));
     scheduler.after(
         lastArrivalNanos - scheduler.nowNanos(),
         () -> {
@@ -163,6 +164,12 @@ final class SimMetaStore implements MetaStore {
 
   @Override
   public CompletableFuture<Void> keepAlive(LeaseId lease) {
+    if (network.hasLateKeepAlives(machine.name())) {
+      CompletableFuture<Void> late = new CompletableFuture<>();
+      send(() -> store.keepAlive(lease));
+      fail(late);
+      return late;
+    }
     return send(() ->
         mutation == Mutation.EXPIRED_LEASES_ARE_RENEWED
             ? store.keepAlive(lease).exceptionally(_ -> null)

@@ -39,6 +39,11 @@ import org.jspecify.annotations.Nullable;
 final class SimNetwork {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
+  /// The time after which the keepalives of a connection notice that it drops all packets.
+  private static final Duration KEEPALIVE_TIMEOUT = Duration.ofSeconds(15);
+
+  private static final Duration DELAY = Duration.ofMillis(500);
+
   private final SimScheduler scheduler;
   private final Rng rng;
   private final Mutation mutation;
@@ -46,6 +51,12 @@ final class SimNetwork {
 
   /// The pairs of addresses that cannot communicate, as encoded by [#pair].
   private final TreeSet<String> partitions = new TreeSet<>();
+
+  /// The callers and callees whose connections drop all packets, as encoded by [#connection].
+  private final Set<String> cuts = new TreeSet<>();
+
+  private final Set<String> delayed = new TreeSet<>();
+  private final Set<String> withLateKeepAlives = new TreeSet<>();
 
   private final List<Call> inFlight = new ArrayList<>();
   private final TreeSet<String> stalled = new TreeSet<>();
@@ -82,6 +93,43 @@ final class SimNetwork {
   /// Blocks all messages between two addresses until [#heal].
   void partition(String first, String second) {
     partitions.add(pair(first, second));
+  }
+
+  /// Drops the packets of the connections that `from` opens to `to`, until [#mend]. Connections in
+  /// the other direction still work.
+  void cut(String from, String to) {
+    cuts.add(connection(from, to));
+  }
+
+  /// Adds 500 ms to every call from or to an address, until [#mend].
+  void delay(String address) {
+    delayed.add(address);
+  }
+
+  /// Lets the keepalives of a process arrive, but holds their responses back for longer than a
+  /// lease lasts, until [#mend].
+  void delayKeepAlives(String machine) {
+    withLateKeepAlives.add(machine);
+  }
+
+  boolean hasLateKeepAlives(String machine) {
+    return withLateKeepAlives.contains(machine);
+  }
+
+  /// Ends the cuts and delays, which outlast [#heal].
+  void mend() {
+    cuts.clear();
+    delayed.clear();
+    withLateKeepAlives.clear();
+  }
+
+  private static String connection(String from, String to) {
+    return from + ">" + to;
+  }
+
+  /// Returns the latency that [#delay] adds to a call.
+  long addedNanos(String from, String to) {
+    return delayed.contains(from) || delayed.contains(to) ? DELAY.toNanos() : 0;
   }
 
   /// Adds up to one second of latency to every message until [#heal].
@@ -166,8 +214,8 @@ final class SimNetwork {
     losesWriteResponses = false;
   }
 
-  boolean isPartitioned(String first, String second) {
-    return partitions.contains(pair(first, second));
+  boolean isPartitioned(String from, String to) {
+    return partitions.contains(pair(from, to)) || cuts.contains(connection(from, to));
   }
 
   private static String pair(String first, String second) {
@@ -196,11 +244,11 @@ final class SimNetwork {
   }
 
   /// Returns a random latency for a store request, which occasionally stalls for seconds.
-  long storeLatencyNanos(String machine) {
+  long storeLatencyNanos(String machine, String store) {
     boolean stuck = !storesAreReliable && rng.nextInt(700) == 0;
     long stallNanos = stuck || stalled.contains(machine) ? rng.nextInt(1_000_000_000) * 5L : 0;
     long delayNanos = delayedUntilNanos.getOrDefault(machine, 0L) - scheduler.nowNanos();
-    return latencyNanos() + stallNanos + Math.max(0, delayNanos);
+    return latencyNanos() + stallNanos + Math.max(0, delayNanos) + addedNanos(machine, store);
   }
 
   Connector connectorOf(SimMachine from) {
@@ -280,9 +328,9 @@ final class SimNetwork {
         }
       }
       if (isPartitioned(from.name(), to)) {
-        scheduler.after(TIMEOUT.toNanos(), this::failConnection);
+        timeOut();
       } else {
-        scheduler.after(latencyNanos(), this::arrive);
+        scheduler.after(latencyNanos() + addedNanos(from.name(), to), this::arrive);
         if (unreliable && isIdempotent() && rng.nextInt(5) == 0) {
           scheduler.after(latencyNanos() * 2, this::arrive);
         }
@@ -305,7 +353,7 @@ final class SimNetwork {
       if (host == null || target == null) {
         failConnection();
       } else if (isPartitioned(from.name(), to)) {
-        scheduler.after(TIMEOUT.toNanos(), this::failConnection);
+        timeOut();
       } else {
         host.machine().networkExecutor().execute(() -> invoke(host, target));
       }
@@ -343,13 +391,27 @@ final class SimNetwork {
     private void sendResponse(@Nullable Object value, @Nullable Throwable failure) {
       DbException error = failure == null ? null : WireStatus.classify(failure);
       if (isPartitioned(from.name(), to) || shouldDropResponse()) {
-        scheduler.after(TIMEOUT.toNanos(), this::failConnection);
+        timeOut();
       } else if (losesWriteResponses
           && arguments[1] instanceof AppendRequest
           && rng.nextInt(2) == 0) {
         scheduler.after(latencyNanos(), this::failConnection);
       } else {
         scheduler.after(latencyNanos(), () -> complete(value, error));
+      }
+    }
+
+    /// Fails a call whose request or response was dropped.
+    private void timeOut() {
+      if (!cuts.contains(connection(from.name(), to))) {
+        scheduler.after(TIMEOUT.toNanos(), this::failConnection);
+        return;
+      }
+      scheduler.after(KEEPALIVE_TIMEOUT.toNanos(), this::failConnection);
+      if (arguments[0] instanceof CallContext context && !context.deadline().isNone()) {
+        scheduler.after(
+            context.deadline().remaining(from.clock()).toNanos(),
+            () -> complete(null, DbException.of(ErrorCode.DEADLINE_EXCEEDED)));
       }
     }
 

@@ -19,6 +19,9 @@ import java.util.TreeMap;
 ///
 /// Confined to the simulation thread.
 final class SimObjects {
+  /// The store's address in the [SimNetwork].
+  static final String HOST = "objects";
+
   private final ObjectStore stored;
   private final ObjectStore store;
   private final Map<String, List<MemorySegment>> mappings = new TreeMap<>();
@@ -33,6 +36,23 @@ final class SimObjects {
 
   ObjectStore store() {
     return store;
+  }
+
+  /// Returns the store as a process sees it. Tasks cannot block, so a call across a cut fails at
+  /// once.
+  ObjectStore storeOf(SimMachine machine, SimNetwork network) {
+    return Interceptors.wrap(
+        ObjectStore.class,
+        store,
+        call -> {
+          // The methods without arguments describe the client, except for the probe.
+          boolean isRemote = call.method().getParameterCount() > 0 || call.name().equals("probe");
+          if (isRemote && network.isPartitioned(machine.name(), HOST)) {
+            throw DbException.withMessageSuffix(
+                ErrorCode.IO_FAILED, "simulated: the object store is unreachable");
+          }
+          return call.invoke();
+        });
   }
 
   private Object intercept(Interceptors.Call call) throws Throwable {

@@ -12,6 +12,7 @@ import io.elanus.engine.log.WalLog;
 import io.elanus.engine.log.WalOpenOptions;
 import io.elanus.engine.log.WalReader;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -22,7 +23,11 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// Confined to the simulation thread.
 final class SimWal implements WalBackend {
+  /// The WAL's address in the [SimNetwork].
+  static final String HOST = "wal";
+
   private static final int FAIL_ONE_IN = 400;
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
 
   private final WalBackend log;
   private final SimScheduler scheduler;
@@ -49,6 +54,9 @@ final class SimWal implements WalBackend {
   @Override
   public CompletableFuture<WalLog> open(PChannel pchannel, long term, WalOpenOptions options) {
     CompletableFuture<WalLog> opened = new CompletableFuture<>();
+    if (isCut()) {
+      return failAfter(REQUEST_TIMEOUT, opened);
+    }
     scheduler.after(
         network.latencyNanos(),
         () ->
@@ -69,6 +77,36 @@ final class SimWal implements WalBackend {
     return log.identity(channelPrefix);
   }
 
+  @Override
+  public CompletableFuture<Void> checkReachable(Duration timeout) {
+    CompletableFuture<Void> reached = new CompletableFuture<>();
+    if (isCut()) {
+      return failAfter(timeout, reached);
+    }
+    scheduler.after(
+        network.addedNanos(machine.name(), HOST), () -> afterLatency(() -> reached.complete(null)));
+    return reached;
+  }
+
+  private boolean isCut() {
+    return network.isPartitioned(machine.name(), HOST);
+  }
+
+  private <T> CompletableFuture<T> failAfter(Duration timeout, CompletableFuture<T> response) {
+    machine
+        .timers()
+        .after(
+            timeout,
+            machine.networkExecutor(),
+            () -> response.completeExceptionally(unreachable()));
+    return response;
+  }
+
+  private static DbException unreachable() {
+    return DbException.withMessageSuffix(ErrorCode.IO_FAILED, "simulated: the WAL is unreachable")
+        .asRetriable();
+  }
+
   private void afterLatency(Runnable task) {
     scheduler.after(network.latencyNanos(), () -> machine.networkExecutor().execute(task));
   }
@@ -81,6 +119,7 @@ final class SimWal implements WalBackend {
     private final Loop responses;
     private long lastWriteNanos;
     private long lastResponseNanos;
+    private long timesOutAtNanos;
 
     /// Whether an append of the dead process has been lost, after which all later ones are lost
     /// too.
@@ -91,7 +130,7 @@ final class SimWal implements WalBackend {
 
     Log(WalLog handle) {
       this.handle = handle;
-      this.responses = machine.loop("wal/" + handle.pchannel(), Integer.MAX_VALUE);
+      this.responses = machine.blockingLoop("wal/" + handle.pchannel(), Integer.MAX_VALUE);
     }
 
     @Override
@@ -122,7 +161,8 @@ final class SimWal implements WalBackend {
       }
       lastWriteNanos =
           Math.max(
-              lastWriteNanos + 1, scheduler.nowNanos() + network.storeLatencyNanos(machine.name()));
+              lastWriteNanos + 1,
+              scheduler.nowNanos() + network.storeLatencyNanos(machine.name(), HOST));
       scheduler.after(lastWriteNanos - scheduler.nowNanos(), () -> write(copies, response));
       return response;
     }
@@ -166,6 +206,14 @@ final class SimWal implements WalBackend {
         if (!lostConnection) {
           store(records);
         }
+        return;
+      }
+      if (isCut() || scheduler.nowNanos() < timesOutAtNanos) {
+        // Like a Kafka producer, the log writes nothing after an append that is still unanswered.
+        if (scheduler.nowNanos() >= timesOutAtNanos) {
+          timesOutAtNanos = scheduler.nowNanos() + REQUEST_TIMEOUT.toNanos();
+        }
+        failAfter(Duration.ofNanos(timesOutAtNanos - scheduler.nowNanos()), response);
         return;
       }
       CompletableFuture<List<MessageId>> written =

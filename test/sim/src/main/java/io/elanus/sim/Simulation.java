@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 
 /// One deterministic run. It starts a cluster or a standalone server, runs clients while injecting
@@ -124,7 +125,9 @@ public final class Simulation {
 
   /// Runs a scenario with an injected bug, and reports only the violations of `checkers`.
   static Outcome run(long seed, Scenario scenario, Mutation mutation, Set<Checker> checkers) {
-    if (scenario == Scenario.REPLICATION || scenario == Scenario.STEADY_REPLICATION) {
+    if (scenario == Scenario.REPLICATION
+        || scenario == Scenario.STEADY_REPLICATION
+        || scenario == Scenario.REPLICATED_GRAY_FAILURE) {
       return ReplicationSimulation.run(seed, scenario, mutation, checkers);
     }
     Simulation simulation = new Simulation(seed, scenario, mutation, checkers);
@@ -153,6 +156,8 @@ public final class Simulation {
     CompletableFuture<?> retried = startRetriedWrites();
     if (scenario.restartsGracefully()) {
       runRollingRestart(cluster());
+    } else if (scenario == Scenario.GRAY_FAILURE || scenario == Scenario.SHARED_FAILURE) {
+      runGrayFailure();
     } else {
       startFaults();
       long until = scheduler.nowNanos() + scenario.duration().toNanos();
@@ -234,6 +239,9 @@ public final class Simulation {
           IDLE_CLOSING,
           ROLLING_RESTART,
           STREAMING_NODE_RESTART,
+          GRAY_FAILURE,
+          SHARED_FAILURE,
+          REPLICATED_GRAY_FAILURE,
           REPLICATION,
           STEADY_REPLICATION -> {}
     }
@@ -259,6 +267,28 @@ public final class Simulation {
     if (!restarted.isDone() && violations.isEmpty()) {
       violations.report(Checker.AVAILABILITY, "the rolling restart did not finish");
     }
+  }
+
+  private void runGrayFailure() {
+    boolean isShared = scenario == Scenario.SHARED_FAILURE;
+    GrayFailureDrill drill = new GrayFailureDrill(scheduler, cluster(), violations, seed, isShared);
+    drill.prepare();
+    // One client, because the run is long. It also creates the segments that a failure affects.
+    SimClient client = clients.getFirst();
+    AtomicBoolean isRunning = new AtomicBoolean(true);
+    client.runWhile(isRunning::get);
+    scheduler.run(Duration.ofSeconds(2), () -> !violations.isEmpty());
+    drill.run(() -> {
+      client.requireSuccessWithin(MAX_HANDOVER_DELAY);
+      long until = scheduler.nowNanos() + MAX_HANDOVER_DELAY.toNanos();
+      for (SimClient other : clients.subList(1, CLIENTS)) {
+        other.requireSuccessWithin(MAX_HANDOVER_DELAY);
+        other.runWhile(() -> scheduler.nowNanos() < until);
+      }
+    });
+    isRunning.set(false);
+    scheduler.run(MAX_HANDOVER_DELAY, () -> !violations.isEmpty());
+    drill.finish();
   }
 
   /// Retries `step` and returns whether it succeeded without violations. A timeout is reported as a

@@ -27,6 +27,17 @@ class ReplicationSimulationTest {
     assertThat(outcome.operations()).isGreaterThan(outcome.failures());
   }
 
+  static LongStream graySeeds() {
+    return SimRuns.seeds(1, 8);
+  }
+
+  @ParameterizedTest
+  @MethodSource("graySeeds")
+  @Tag("full")
+  void clustersConvergeWhileAGrayFailureLasts(long seed) {
+    assertThat(SimRuns.outcome(seed, Scenario.REPLICATED_GRAY_FAILURE).violations()).isEmpty();
+  }
+
   @Test
   @Tag("full")
   void aSeedAlwaysProducesTheSameRun() {

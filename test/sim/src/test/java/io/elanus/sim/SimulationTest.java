@@ -88,6 +88,29 @@ class SimulationTest {
     }
   }
 
+  /// A long run has every kind of failure, and the default run a sample.
+  static LongStream graySeeds() {
+    return SimRuns.seeds(2, GrayFailure.ALL.size());
+  }
+
+  @ParameterizedTest
+  @MethodSource("graySeeds")
+  @Tag("full")
+  void serviceReturnsWhileAGrayFailureLasts(long seed) {
+    assertThat(SimRuns.outcome(seed, Scenario.GRAY_FAILURE).violations()).isEmpty();
+  }
+
+  static LongStream sharedSeeds() {
+    return SimRuns.seeds(1, GrayFailure.SHARED.size());
+  }
+
+  @ParameterizedTest
+  @MethodSource("sharedSeeds")
+  @Tag("full")
+  void sharedFailureEvictsNobody(long seed) {
+    assertThat(SimRuns.outcome(seed, Scenario.SHARED_FAILURE).violations()).isEmpty();
+  }
+
   /// Guards against settings or timings under which the runs no longer exercise handovers.
   @Test
   @Tag("full")

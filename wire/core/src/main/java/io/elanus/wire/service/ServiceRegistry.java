@@ -38,10 +38,6 @@ public interface ServiceRegistry<S> {
     return CompletableFuture.completedFuture(null);
   }
 
-  /// Forces a node out of the cluster that is unreachable from here but may still serve others. It
-  /// leaves [#nodes] within the session timeout. Does nothing in a standalone server.
-  default void evict(NodeId id) {}
-
   /// Returns the client for a node.
   ///
   /// @throws io.elanus.base.error.DbException `NODE_NOT_FOUND` if the node is unknown or has left

@@ -315,12 +315,7 @@ public final class ChannelAssigner implements AutoCloseable {
             .put(channel, channel.version());
       }
     }
-    versions.forEach((node, polled) -> {
-      if (polled.keySet().stream().anyMatch(channel -> channel.state() != State.ASSIGNED)) {
-        nodes.evictIfSilent(node);
-      }
-      nodes.poll(node, response -> onReport(polled, response));
-    });
+    versions.forEach((node, polled) -> nodes.poll(node, response -> onReport(polled, response)));
     balancer.resume();
   }
 
@@ -483,7 +478,6 @@ public final class ChannelAssigner implements AutoCloseable {
               return backoff(retries);
             })
         .thenRun(() -> {
-          nodes.recordResponse(channel.owner());
           transition(channel, State.UNAVAILABLE);
           requestReconcile();
         });

@@ -22,18 +22,12 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Calls the StreamingNodes, and tracks which of them are live and fit to take channels.
 ///
 /// Confined to the event loop of the [ChannelAssigner], except for [#call].
 final class StreamingNodes {
-  private static final Logger log = LoggerFactory.getLogger(StreamingNodes.class);
   private static final Duration POLL_TIMEOUT = Duration.ofSeconds(5);
-
-  /// How long a node may hold up a channel without responding before it is evicted.
-  private static final Duration MAX_SILENCE = Duration.ofSeconds(10);
 
   /// How long a node is avoided after consecutive failures.
   private static final ExponentialBackoff PENALTY =
@@ -42,9 +36,6 @@ final class StreamingNodes {
   private static final class Node {
     final Deadline settledAt;
     boolean polling;
-
-    /// Set while the latest poll is unanswered.
-    @Nullable Deadline evictAt;
 
     @Nullable Deadline avoidedUntil;
     int failures;
@@ -132,14 +123,6 @@ final class StreamingNodes {
     }
   }
 
-  /// Ends a node's silence. A node without channels is not polled, so no poll would end it.
-  void recordResponse(NodeId id) {
-    Node node = live.get(id);
-    if (node != null) {
-      node.evictAt = null;
-    }
-  }
-
   /// Asks a node what it serves, unless the previous poll is still in flight. `onResponse` runs on
   /// the loop, and only if the node responds.
   void poll(NodeId id, Consumer<OpenChannels> onResponse) {
@@ -148,30 +131,15 @@ final class StreamingNodes {
       return;
     }
     node.polling = true;
-    if (node.evictAt == null) {
-      node.evictAt = Deadline.after(threads.clock(), MAX_SILENCE);
-    }
     call(id, POLL_TIMEOUT, (client, context) -> client.openChannels(context, FindOpenChannels.ALL))
         .whenCompleteAsync(
             (response, failure) -> {
               node.polling = false;
               if (failure == null) {
-                node.evictAt = null;
                 onResponse.accept(response);
               }
             },
             loop.unlessClosed());
-  }
-
-  /// Ends the session of a node that has not responded for [#MAX_SILENCE]. That is the only safe
-  /// way to take a channel from a node that reaches the metadata store but not the coordinator.
-  void evictIfSilent(NodeId id) {
-    Node node = live.get(id);
-    if (node != null && node.evictAt != null && node.evictAt.hasPassed(threads.clock())) {
-      log.atWarn().addKeyValue("node", id).log("evicting an unreachable StreamingNode");
-      node.evictAt = Deadline.after(threads.clock(), MAX_SILENCE);
-      registry.evict(id);
-    }
   }
 
   /// Calls a node. The future fails if the node has left, and at the latest after `timeout`.

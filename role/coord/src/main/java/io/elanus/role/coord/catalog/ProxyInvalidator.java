@@ -16,7 +16,6 @@ import io.elanus.wire.service.ServiceRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -27,12 +26,11 @@ import org.slf4j.LoggerFactory;
 ///
 /// This includes proxies that have just joined, and proxies that are partitioned from the
 /// coordinator but may still serve clients. A proxy whose session has expired is skipped because it
-/// rejects requests. A proxy that does not confirm within [#EVICTION_TIMEOUT] is evicted from the
-/// cluster, which bounds the delay.
+/// rejects requests. The failure detector evicts a proxy that the coordinator cannot reach (rule
+/// R-27), which bounds the delay.
 public final class ProxyInvalidator {
   private static final Logger log = LoggerFactory.getLogger(ProxyInvalidator.class);
   private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(3);
-  private static final Duration EVICTION_TIMEOUT = Duration.ofSeconds(10);
   private static final ExponentialBackoff BACKOFF =
       new ExponentialBackoff(Duration.ofMillis(10), Duration.ofMillis(100));
 
@@ -64,14 +62,12 @@ public final class ProxyInvalidator {
   }
 
   private CompletableFuture<Void> invalidate(InvalidateCache request) {
-    Round round = new Round(request, ConcurrentHashMap.newKeySet(), new ConcurrentHashMap<>());
+    Round round = new Round(request, ConcurrentHashMap.newKeySet());
     return scheduler.retry(() -> send(round), (cause, retries) -> onFailure(round, cause, retries));
   }
 
-  /// The state of one invalidation across retries. A proxy's eviction deadline is set when it is
-  /// first contacted.
-  private record Round(
-      InvalidateCache request, Set<NodeId> confirmed, Map<NodeId, Deadline> evictionDeadlines) {}
+  /// The state of one invalidation across retries.
+  private record Round(InvalidateCache request, Set<NodeId> confirmed) {}
 
   /// Makes one attempt to have all proxies confirm. A late response counts in the next attempt.
   private CompletableFuture<Void> send(Round round) {
@@ -91,11 +87,6 @@ public final class ProxyInvalidator {
           .setCause(cause)
           .log("some proxies did not confirm cache invalidation, retrying");
     }
-    for (NodeId node : unconfirmed) {
-      if (round.evictionDeadlines().getOrDefault(node, Deadline.NONE).hasPassed(threads.clock())) {
-        proxies.evict(node);
-      }
-    }
     return BACKOFF.delay(retries);
   }
 
@@ -103,9 +94,6 @@ public final class ProxyInvalidator {
     List<CompletableFuture<?>> responses = new ArrayList<>(1);
     for (NodeId node : proxies.nodes()) {
       if (!round.confirmed().contains(node)) {
-        round
-            .evictionDeadlines()
-            .putIfAbsent(node, Deadline.after(threads.clock(), EVICTION_TIMEOUT));
         responses.add(
             Futures.call(() -> proxies.node(node).invalidate(context, round.request()))
                 .thenRun(() -> round.confirmed().add(node)));

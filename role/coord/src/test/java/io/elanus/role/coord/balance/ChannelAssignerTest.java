@@ -95,7 +95,6 @@ class ChannelAssignerTest {
     final List<Runnable> queued = new ArrayList<>();
     boolean frozen;
     boolean reachesWal = true;
-    boolean failsPolls;
 
     private <T> CompletableFuture<T> respond(boolean needsWal, Supplier<T> call) {
       CompletableFuture<Boolean> turn = new CompletableFuture<>();
@@ -149,7 +148,7 @@ class ChannelAssignerTest {
     public CompletableFuture<OpenChannels> openChannels(
         CallContext context, FindOpenChannels request) {
       polls++;
-      return respond(request.checkWal() || failsPolls, this::report);
+      return respond(request.checkWal(), this::report);
     }
 
     private OpenChannels report() {
@@ -393,31 +392,9 @@ class ChannelAssignerTest {
     threads.advance(Duration.ofSeconds(9));
     assertThat(second.served).hasSize(8);
 
-    threads.advance(Duration.ofSeconds(5));
-    assertThat(registry.nodes()).as("after the eviction").containsExactly(second.id);
+    registry.remove(first.id);
+    threads.pump();
     assertThat(second.served).hasSize(16);
-  }
-
-  @Test
-  void forgetsTheSilenceOfANodeThatHasResponded() {
-    Node first = join();
-    Node second = join();
-    first.reachesWal = false;
-    first.failsPolls = true;
-    start();
-    threads.advance(Duration.ofSeconds(20));
-    assertThat(second.served).hasSize(16);
-    first.reachesWal = true;
-    first.failsPolls = false;
-
-    first.frozen = true;
-    registry.stop(second.id);
-    threads.advance(Duration.ofSeconds(2));
-    first.thaw();
-    threads.advance(Duration.ofSeconds(1));
-
-    assertThat(registry.nodes()).contains(first.id);
-    assertThat(first.served).hasSize(16);
   }
 
   @Test

@@ -17,8 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /// Tests cache invalidation with slow, failing and new proxies (rule R-11).
 ///
-/// A request times out after 3 seconds, and a proxy that has not confirmed after 10 seconds is
-/// evicted.
+/// A request times out after 3 seconds.
 class ProxyInvalidatorTest {
   private static final NodeId HEALTHY = new NodeId(1);
   private static final NodeId FAULTY = new NodeId(2);
@@ -83,19 +82,7 @@ class ProxyInvalidatorTest {
   }
 
   @Test
-  void evictsUnresponsiveProxy() {
-    CompletableFuture<Void> invalidated = invalidate();
-    threads.advance(Duration.ofSeconds(8));
-    assertThat(proxies.nodes()).contains(FAULTY);
-
-    threads.advance(Duration.ofSeconds(8));
-
-    assertThat(proxies.nodes()).containsExactly(HEALTHY);
-    assertThat(invalidated).isCompleted();
-  }
-
-  @Test
-  void doesNotEvictProxyThatWasNeverContacted() {
+  void waitsUntilTheMembersAreKnown() {
     response = CompletableFuture.completedFuture(Done.INSTANCE);
     proxies.refreshFails = true;
     CompletableFuture<Void> invalidated = invalidate();

@@ -1,0 +1,320 @@
+package io.elanus.server.cluster;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.NodeId;
+import io.elanus.base.loop.Futures;
+import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.Threads;
+import io.elanus.base.time.Deadline;
+import io.elanus.base.time.ExponentialBackoff;
+import io.elanus.engine.storage.meta.MetaStore;
+import io.elanus.server.cluster.EvictionPolicy.Action;
+import io.elanus.server.cluster.EvictionPolicy.Verdict;
+import io.elanus.server.cluster.HealthReport.State;
+import io.elanus.server.cluster.Session.Member;
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.Tags;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Withdraws this process from service while it cannot do work that another one can, and returns it
+/// afterwards (rules ). Each round checks the [links][LinkMonitor], publishes a
+/// [HealthReport] and follows the [EvictionPolicy].
+///
+/// It only ends or drains a session, so a wrong verdict costs a failover and never data.
+///
+/// Thread-safe: the state is confined to an event loop of its own.
+public final class FailureDetector implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(FailureDetector.class);
+
+  private static final Duration ROUND = Duration.ofMillis(500);
+  private static final int MAILBOX_CAPACITY = 65_536;
+
+  /// A new JVM is slow to make and to answer its first calls, so it draws no conclusions from them.
+  private static final int STARTUP_ROUNDS = 20;
+
+  /// Lets the remaining reports arrive, and lets the peers of a paused process retract theirs.
+  private static final int VERDICT_ROUNDS = 4;
+
+  /// After these rounds and a session TTL, a blamed process is neither dead nor about to withdraw.
+  /// It may run an earlier release, or be unable to confirm its session.
+  private static final int OVERDUE_ROUNDS = 14;
+
+  /// A process whose keepalives are answered too late serves nothing, but its session never
+  /// expires.
+  private static final int UNCONFIRMED_ROUNDS = 8;
+
+  private static final int RETURN_ROUNDS = 6;
+
+  /// The least time out of service, by the number of relapses. A withdrawal is a relapse if the
+  /// process has been back for less than the maximum.
+  private static final ExponentialBackoff BACKOFF =
+      new ExponentialBackoff(Duration.ofSeconds(5), Duration.ofMinutes(2));
+
+  /// The process that a detector belongs to. No method may block.
+  public interface Local {
+    /// Returns whether it holds the leadership.
+    boolean isLeader();
+
+    /// Returns its stalled event loops and failing disks, by subject.
+    Map<String, State> faults();
+  }
+
+  private final MetaStore meta;
+  private final Threads threads;
+  private final Membership members;
+  private final SessionKeeper keeper;
+  private final LinkMonitor links;
+  private final Local local;
+  private final Loop loop;
+  private final HealthReports reports;
+  private final MultiGauge problemGauge;
+  private final Counter withdrawals;
+  private final long overdueRounds;
+
+  private volatile @Nullable Session session;
+  private volatile boolean isPolicyStale = true;
+  private volatile String withdrawal = "";
+  private volatile List<String> problems = List.of();
+  private volatile boolean cannotServe;
+
+  private EvictionPolicy policy = new EvictionPolicy(List.of(), _ -> false, List.of());
+  private List<Member> peers = List.of();
+  private Set<String> disputed = Set.of();
+  private Map<String, State> measured = Map.of();
+  private long rounds;
+  private @Nullable NodeId blamed;
+  private int blamedRounds;
+  private int fitRounds;
+  private long unconfirmedRounds;
+  private int relapses;
+  private Deadline backoffEnd;
+  private Deadline probationEnd;
+  private @Nullable NodeId drained;
+  private CompletableFuture<Void> readmission = Futures.done();
+
+  /// Creates a detector that does nothing until it has [started][#start] and [joined][#onJoined].
+  ///
+  /// @param ttl the TTL of the sessions
+  /// @param keeper its listener must wait for [#readmission] before the process joins again
+  public FailureDetector(
+      MetaStore meta,
+      Threads threads,
+      MeterRegistry metrics,
+      Duration ttl,
+      SessionKeeper keeper,
+      LinkMonitor links,
+      Local local) {
+    this.meta = meta;
+    this.threads = threads;
+    this.keeper = keeper;
+    this.links = links;
+    this.local = local;
+    this.loop = threads.loop("cluster/health", MAILBOX_CAPACITY);
+    // Not the membership of the process, whose loop may be the one that is stalled.
+    this.members = new Membership(meta, threads, loop, links);
+    this.reports = new HealthReports(meta, threads, loop, ttl, () -> isPolicyStale = true);
+    this.overdueRounds = OVERDUE_ROUNDS + ttl.dividedBy(ROUND);
+    this.backoffEnd = Deadline.after(threads.clock(), Duration.ZERO);
+    this.probationEnd = backoffEnd;
+    members.onChange(() -> isPolicyStale = true);
+    this.problemGauge =
+        MultiGauge.builder("elanus_health_problem")
+            .description("1 for each peer, store, disk or event loop with which there is a problem")
+            .register(metrics);
+    Gauge.builder("elanus_health_withdrawn", () -> withdrawal.isEmpty() ? 0 : 1)
+        .description("1 while the process is evicted, drained or not ready because of a problem")
+        .register(metrics);
+    this.withdrawals =
+        Counter.builder("elanus_health_withdrawals")
+            .description("Times that the process has withdrawn from service")
+            .register(metrics);
+  }
+
+  /// Starts the rounds. The future completes when the members and their reports are loaded.
+  public CompletableFuture<Void> start() {
+    threads.timers().every(ROUND, loop.unlessClosed(), this::runRound);
+    return CompletableFuture.allOf(members.start(), reports.start());
+  }
+
+  /// Sets the current session, which ends if the leader requests its eviction.
+  public void onJoined(Session joined) {
+    session = joined;
+    members.setLocalSession(joined);
+    isPolicyStale = true;
+  }
+
+  /// Returns a future that completes when the process may replace the session that it has lost.
+  public CompletableFuture<Void> readmission() {
+    Session lost = Objects.requireNonNull(session);
+    return Futures.done().thenComposeAsync(_ -> readmissionAfter(lost), loop.unlessClosed());
+  }
+
+  private CompletableFuture<Void> readmissionAfter(Session lost) {
+    if (lost.wasEvicted()) {
+      beginWithdrawal("the coordinator has evicted it");
+    }
+    return readmission;
+  }
+
+  private void runRound() {
+    Session current = session;
+    if (current == null) {
+      return;
+    }
+    Member self = current.member();
+    updatePolicy(self);
+    Map<String, State> states = links.check(peers, disputed);
+    boolean isStarting = rounds++ < STARTUP_ROUNDS;
+    states.values().removeIf(state -> isStarting && state.isProblem());
+    Map<String, State> faults = local.faults();
+    states.putAll(faults);
+    // After an eviction, the report's lease shows whether the keepalives are still late.
+    unconfirmedRounds =
+        current.isUnconfirmed() || reports.isUnconfirmed() ? unconfirmedRounds + 1 : 0;
+    if (unconfirmedRounds > UNCONFIRMED_ROUNDS) {
+      states.put("the metadata store", State.STALLED);
+    }
+    reports.publish(new HealthReport(self, local.isLeader(), states, withdrawal));
+    states.values().removeIf(state -> !state.isProblem());
+    measure(states);
+    List<String> found = links.problems(policy::isInService);
+    faults.forEach((subject, state) -> found.add(state.describe(subject)));
+    problems = List.copyOf(found);
+    cannotServe =
+        !found.isEmpty() && (faults.containsValue(State.STALLED) || links.isCutFromWal(self));
+    if (!withdrawal.isEmpty()) {
+      considerReturn(current);
+    }
+    if (!isStarting) {
+      followVerdict(current);
+    }
+  }
+
+  private void updatePolicy(Member self) {
+    if (isPolicyStale) {
+      isPolicyStale = false;
+      policy = new EvictionPolicy(members.all(), members::isStopping, reports.all());
+      peers = policy.peersOf(self);
+      disputed = policy.disputedFor(self);
+    }
+  }
+
+  private void measure(Map<String, State> found) {
+    if (!found.equals(measured)) {
+      measured = found;
+      log.atWarn().addKeyValue("problems", found).log("the problems of this process have changed");
+      problemGauge.register(
+          found.entrySet().stream()
+              .map(each -> Tags.of("subject", each.getKey(), "state", each.getValue().label()))
+              .map(tags -> MultiGauge.Row.of(tags, 1))
+              .toList());
+    }
+  }
+
+  private void followVerdict(Session current) {
+    NodeId self = current.member().node();
+    NodeId node = current.isAlive() ? policy.verdict().map(Verdict::node).orElse(null) : null;
+    blamedRounds = node != null && node.equals(blamed) ? blamedRounds + 1 : 1;
+    blamed = node;
+    if (self.equals(node) && blamedRounds % VERDICT_ROUNDS == 0) {
+      // A watch that lags might hide that the substitute has left.
+      CompletableFuture.allOf(members.refresh(), reports.refresh())
+          .thenRunAsync(() -> withdrawIfBlamed(current), loop.unlessClosed());
+    } else if (node != null
+        && blamedRounds % overdueRounds == 0
+        && local.isLeader()
+        && policy.verdict().orElseThrow().action() == Action.EVICT) {
+      Session.requestEviction(meta, node);
+    }
+    if (self.equals(drained) && current.isAlive() && !members.isStopping(self)) {
+      current.markStopping();
+    }
+  }
+
+  private void withdrawIfBlamed(Session current) {
+    updatePolicy(current.member());
+    Verdict verdict = policy.verdict().orElse(null);
+    if (verdict == null || !verdict.node().equals(current.member().node()) || !current.isAlive()) {
+      return;
+    }
+    beginWithdrawal(verdict.reason());
+    if (verdict.action() == Action.EVICT) {
+      abandon(current, verdict.reason());
+    } else if (verdict.action() == Action.DRAIN) {
+      drained = verdict.node();
+      current.markStopping();
+    }
+  }
+
+  private void beginWithdrawal(String reason) {
+    if (withdrawal.isEmpty()) {
+      relapses = probationEnd.hasPassed(threads.clock()) ? 0 : relapses + 1;
+      backoffEnd = Deadline.after(threads.clock(), BACKOFF.delay(relapses));
+      readmission = new CompletableFuture<>();
+      withdrawals.increment();
+      withdrawal = "withdrawn from service, because " + reason;
+      log.atWarn().addKeyValue("relapses", relapses).log(withdrawal);
+    }
+  }
+
+  private void considerReturn(Session current) {
+    Member self = current.member();
+    fitRounds = policy.mayReturn(self, backoffEnd.hasPassed(threads.clock())) ? fitRounds + 1 : 0;
+    if (fitRounds < RETURN_ROUNDS) {
+      return;
+    }
+    log.atInfo().log("returning to service");
+    fitRounds = 0;
+    withdrawal = "";
+    probationEnd = Deadline.after(threads.clock(), BACKOFF.max());
+    readmission.complete(null);
+    if (self.node().equals(drained)) {
+      abandon(current, "a session that has drained cannot take work again");
+    }
+  }
+
+  private void abandon(Session ended, String reason) {
+    keeper.abandon(ended, DbException.withMessageSuffix(ErrorCode.SERVICE_UNAVAILABLE, reason));
+  }
+
+  /// Returns the reasons for which this process should get no requests.
+  public List<String> readinessProblems() {
+    String reason = withdrawal;
+    return !reason.isEmpty() ? List.of(reason) : cannotServe ? problems : List.of();
+  }
+
+  /// Describes the local faults, and the lasting problems with the stores and the peers in service.
+  public List<String> problems() {
+    return problems;
+  }
+
+  /// Returns how often this process has withdrawn from service.
+  public int withdrawals() {
+    return (int) withdrawals.count();
+  }
+
+  /// Returns the reports of the processes that have withdrawn, some of which are not members.
+  public List<HealthReport> withdrawn() {
+    return reports.all().stream().filter(HealthReport::hasWithdrawn).toList();
+  }
+
+  /// Stops the rounds and deletes the report. Idempotent.
+  @Override
+  public void close() {
+    loop.close();
+    members.close();
+    reports.close();
+  }
+}
