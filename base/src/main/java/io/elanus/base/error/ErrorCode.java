@@ -129,4 +129,15 @@ public enum ErrorCode {
   public ErrorType type() {
     return type;
   }
+
+  /// Returns whether the error describes the state of the node that reports it, so that the same
+  /// work may succeed on another one.
+  public boolean isNodeFault() {
+    return switch (this) {
+      case NODE_NOT_AVAILABLE, NODE_NOT_FOUND, SERVICE_UNAVAILABLE, SERVICE_NOT_READY -> true;
+      case RATE_LIMIT, MEMORY_LIMIT_EXCEEDED, DISK_LIMIT_EXCEEDED, TOO_MANY_REQUESTS -> true;
+      case IO_FAILED, UNIMPLEMENTED -> true;
+      default -> false;
+    };
+  }
 }

@@ -56,6 +56,11 @@ public final class DiskBudget {
     }
   }
 
+  /// Returns the watermark, or 0 before the first measurement.
+  public long watermarkBytes() {
+    return watermarkBytes;
+  }
+
   /// Claims space for new rows. Throws DISK_LIMIT_EXCEEDED if they would go below the watermark.
   ///
   /// @param isReplicated halves the watermark, so that a secondary with the same disk as its

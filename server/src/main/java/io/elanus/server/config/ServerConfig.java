@@ -70,6 +70,7 @@ public record ServerConfig(
             unit = "MB",
             defaultValue = "0",
             doc =
-                "Free disk space below which a standalone server rejects inserts and upserts. 0"
-                    + " means 2% of the disk, from 16 MB to 1 GB.")
+                "Free disk space below which a standalone server rejects inserts and upserts, and a"
+                    + " process of a cluster reports its disk as full. 0 means 2% of the disk, from 16"
+                    + " MB to 1 GB.")
         int minFreeMb) {}

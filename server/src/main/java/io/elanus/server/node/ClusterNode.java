@@ -3,10 +3,13 @@ package io.elanus.server.node;
 import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.fs.DiskBudget;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.trace.Tracer;
+import io.elanus.engine.storage.cache.BlockCache;
+import io.elanus.engine.storage.object.LocalObjectStore;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.proxy.node.ProxyNode;
 import io.elanus.server.cluster.Role;
@@ -97,7 +100,6 @@ public final class ClusterNode extends ServerNode {
     StorageMonitor monitor = runtime.storageMonitor();
     StorageBackends storage = runtime.register(opener.open(threads));
     storage.spillDirectory().ifPresent(runtime.memory()::spillTo);
-    storage.spillDirectory().ifPresent(path -> ProcessMeters.registerDisk(runtime.metrics(), path));
     checkFormats(storage);
     NodeId id = await(Session.newNodeId(storage.meta()), "the metadata store");
     GrpcConnector connector =
@@ -122,6 +124,7 @@ public final class ClusterNode extends ServerNode {
     internalAddress = cluster.advertisedHost() + ":" + openInternalPort(cluster, auth, services);
     runtime.register(this::leave);
     awaitWal(storage);
+    monitorDisks(storage, monitor);
     checkStores(storage);
     await(process.start(internalAddress), "the cluster");
     if (roles.contains(Role.COORDINATOR)) {
@@ -198,6 +201,24 @@ public final class ClusterNode extends ServerNode {
   private void awaitWal(StorageBackends storage) throws StartupException {
     if (roles.contains(Role.STREAMING_NODE)) {
       await(storage.wal().checkReachable(Duration.ofSeconds(STARTUP_TIMEOUT_SECONDS)), "the WAL");
+    }
+  }
+
+  private void monitorDisks(StorageBackends storage, StorageMonitor monitor) {
+    int minFreeMb = settings.frontend().server().minFreeMb();
+    // Objects in a shared directory are on the local disk, whose budget then also limits inserts.
+    DiskBudget local =
+        !roles.equals(List.of(Role.PROXY)) && storage.objects() instanceof LocalObjectStore objects
+            ? objects.disk()
+            : new DiskBudget();
+    storage
+        .spillDirectory()
+        .ifPresent(path ->
+            new DiskProbe("local", path, local, minFreeMb).start(monitor, runtime.metrics()));
+    BlockCache cache = process().blockCache();
+    if (cache != null) {
+      new DiskProbe("cache", cache.directory(), cache.disk(), minFreeMb)
+          .start(monitor, runtime.metrics());
     }
   }
 

@@ -9,6 +9,7 @@ import io.elanus.base.work.FairPool;
 import io.elanus.common.inference.InferenceRuntime;
 import io.elanus.engine.segment.growing.GrowingRowStore;
 import io.elanus.engine.segment.search.HitWindowCache;
+import io.elanus.engine.storage.cache.BlockCache;
 import io.elanus.engine.storage.cache.CachedObjectStore;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.text.file.FileResourceCache;
@@ -170,9 +171,8 @@ public final class ClusterProcess implements AutoCloseable {
     if (roles.contains(Role.DATA_NODE)) {
       serve(DataNodeService.class, register(host.newDataNode(cachedObjects(), settings, models)));
     }
-    if ((roles.contains(Role.QUERY_NODE) || roles.contains(Role.DATA_NODE))
-        && cachedObjects() instanceof CachedObjectStore cached) {
-      CacheMetrics.register(cached.cache(), host.metrics());
+    if (blockCache() instanceof BlockCache cache) {
+      CacheMetrics.register(cache, host.metrics());
     }
     this.proxy = roles.contains(Role.PROXY) ? createProxy(models) : null;
   }
@@ -208,6 +208,14 @@ public final class ClusterProcess implements AutoCloseable {
 
   private ObjectStore cachedObjects() {
     return storage.cachedObjects(roles.contains(Role.QUERY_NODE) ? "query" : "data");
+  }
+
+  /// Returns the block cache, or null if the roles need none. Confined to the startup thread.
+  @Nullable BlockCache blockCache() {
+    return (roles.contains(Role.QUERY_NODE) || roles.contains(Role.DATA_NODE))
+            && cachedObjects() instanceof CachedObjectStore cached
+        ? cached.cache()
+        : null;
   }
 
   /// Registers a resource to be closed by [#close].

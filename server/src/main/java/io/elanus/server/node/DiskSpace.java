@@ -31,7 +31,7 @@ final class DiskSpace implements AutoCloseable {
   private static final long AMPLE_BYTES = 8L << 30;
 
   private final DataDirectory directory;
-  private final long configuredBytes;
+  private final int minFreeMb;
   private final Rng rng;
 
   /// Makes room for opening the stores.
@@ -39,7 +39,7 @@ final class DiskSpace implements AutoCloseable {
   /// @param minFreeMb the watermark, or 0 to derive it from the size of the disk
   DiskSpace(DataDirectory directory, int minFreeMb, Rng rng) {
     this.directory = directory;
-    this.configuredBytes = (long) minFreeMb * MB;
+    this.minFreeMb = minFreeMb;
     this.rng = rng;
     adjustBallast(STARTUP_BYTES, /* keptBytes= */ 0, /* growAboveBytes= */ AMPLE_BYTES);
   }
@@ -47,7 +47,7 @@ final class DiskSpace implements AutoCloseable {
   /// Updates `budget` from the fullest file system, since each store may be a mount of its own.
   void measure(DiskBudget budget) {
     Stream.of(directory.meta(), directory.wal(), directory.objects())
-        .map(this::usageOf)
+        .map(path -> usageOf(path, minFreeMb))
         .flatMap(Optional::stream)
         .min(Comparator.comparingLong(usage -> usage.freeBytes() - usage.watermarkBytes()))
         .ifPresent(usage -> budget.update(usage.freeBytes(), usage.watermarkBytes()));
@@ -55,17 +55,17 @@ final class DiskSpace implements AutoCloseable {
 
   /// Releases or restores the ballast of a running server.
   void maintainBallast() {
-    usageOf(directory.root())
+    usageOf(directory.root(), minFreeMb)
         .ifPresent(usage -> adjustBallast(MB, STARTUP_BYTES, usage.watermarkBytes()));
   }
 
-  private record Usage(long freeBytes, long watermarkBytes) {}
+  record Usage(long freeBytes, long watermarkBytes) {}
 
   /// Returns nothing for a file system that does not report its size.
-  private Optional<Usage> usageOf(Path path) {
+  static Optional<Usage> usageOf(Path path, int minFreeMb) {
     long sizeBytes = path.toFile().getTotalSpace();
     long watermarkBytes =
-        configuredBytes > 0 ? configuredBytes : Math.clamp(sizeBytes / 50, 16L * MB, 1024L * MB);
+        minFreeMb > 0 ? (long) minFreeMb * MB : Math.clamp(sizeBytes / 50, 16L * MB, 1024L * MB);
     return sizeBytes <= 0
         ? Optional.empty()
         : Optional.of(new Usage(path.toFile().getUsableSpace(), watermarkBytes));

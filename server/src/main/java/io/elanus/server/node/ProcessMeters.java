@@ -35,13 +35,15 @@ final class ProcessMeters {
   }
 
   /// Registers the size and the free space of the file system that contains `directory`.
-  static void registerDisk(MeterRegistry registry, Path directory) {
+  static void registerDisk(MeterRegistry registry, String disk, Path directory) {
     File file = directory.toFile();
     Gauge.builder("elanus_disk_size_bytes", file::getTotalSpace)
-        .description("Size of the file system with the data or spill directory")
+        .tag("disk", disk)
+        .description("Size of the file system with the data, local or cache directory")
         .register(registry);
     Gauge.builder("elanus_disk_free_bytes", file::getUsableSpace)
-        .description("Usable space of the file system with the data or spill directory")
+        .tag("disk", disk)
+        .description("Usable space of the file system with the data, local or cache directory")
         .register(registry);
   }
 }

@@ -134,7 +134,7 @@ public final class StandaloneNode extends ServerNode {
                 directory, config.minFreeMb(), new Rng(runtime.threads().clock().nanoTime())));
     StorageMonitor monitor = runtime.storageMonitor();
     runtime.memory().spillTo(directory.spill());
-    ProcessMeters.registerDisk(runtime.metrics(), directory.root());
+    ProcessMeters.registerDisk(runtime.metrics(), "data", directory.root());
     OpenStorageBackends storage =
         runtime.register(
             OpenStorageBackends.embedded(directory, runtime.threads(), config, monitor));

@@ -10,6 +10,7 @@ import io.elanus.engine.storage.object.ObjectWriter;
 import io.elanus.engine.storage.object.TempFiles;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -18,11 +19,13 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
@@ -30,14 +33,17 @@ import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
+import software.amazon.awssdk.core.exception.RetryableException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.exception.SdkServiceException;
 import software.amazon.awssdk.core.sync.RequestBody;
-import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
+import software.amazon.awssdk.core.sync.ResponseTransformer;
 import software.amazon.awssdk.regions.Region;
+import software.amazon.awssdk.retries.api.BackoffStrategy;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.BucketAlreadyExistsException;
 import software.amazon.awssdk.services.s3.model.BucketAlreadyOwnedByYouException;
+import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.NoSuchBucketException;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
@@ -46,8 +52,8 @@ import software.amazon.awssdk.services.s3.model.S3Object;
 ///
 /// Streamed content is staged in a temporary file and, if large, sent as a multipart upload. [#map]
 /// downloads the object to a file that is unlinked once it is mapped. The AWS SDK retries service
-/// and network failures. Unlike the local store, this one does not reject a key that is both an
-/// object and a directory.
+/// and network failures, including a download that breaks off or stalls (rule R-29). Unlike the
+/// local store, this one does not reject a key that is both an object and a directory.
 ///
 /// Thread-safe.
 public final class S3ObjectStore implements ObjectStore {
@@ -56,6 +62,11 @@ public final class S3ObjectStore implements ObjectStore {
   private static final int PRECONDITION_FAILED = 412;
   private static final int RANGE_NOT_SATISFIABLE = 416;
   private static final int CHUNK_BYTES = 64 << 10;
+  private static final int MAX_ATTEMPTS = 5;
+
+  /// Also applies to throttling, for which the SDK's own delays would outlast a read.
+  private static final BackoffStrategy BACKOFF =
+      BackoffStrategy.exponentialDelay(Duration.ofMillis(100), Duration.ofSeconds(1));
 
   static {
     // The JDK keeps only five idle connections per server, and parallel range reads need more.
@@ -95,13 +106,15 @@ public final class S3ObjectStore implements ObjectStore {
             .forcePathStyle(!config.useVirtualHost())
             .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
             .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
-            .httpClientBuilder(
-                UrlConnectionHttpClient.builder()
-                    .connectionTimeout(config.requestTimeout())
-                    .socketTimeout(config.requestTimeout()))
+            .httpClient(new ImpatientHttpClient(config.requestTimeout()))
             .overrideConfiguration(calls ->
                 calls.retryStrategy(
                     AwsRetryStrategy.standardRetryStrategy().toBuilder()
+                        .maxAttempts(MAX_ATTEMPTS)
+                        .backoffStrategy(BACKOFF)
+                        .throttlingBackoffStrategy(BACKOFF)
+                        // Its quota is smaller than one burst of parallel fetches.
+                        .circuitBreakerEnabled(false)
                         .retryOnException(S3ObjectStore::isTransientConflict)
                         .build()))
             .build();
@@ -253,19 +266,35 @@ public final class S3ObjectStore implements ObjectStore {
 
   @Override
   public byte[] get(String key) {
+    return download(key, /* range= */ null, InputStream::readAllBytes);
+  }
+
+  /// Consumes the body of a response. It starts over with each attempt.
+  private interface BodyReader<T> {
+    T read(InputStream body) throws IOException;
+  }
+
+  /// Reads the body as a part of the request, so that the SDK's retries cover it.
+  private <T> T download(String key, @Nullable String range, BodyReader<T> reader) {
     String s3Key = keyOf(key);
+    ResponseTransformer<GetObjectResponse, T> transformer =
+        (_, body) -> {
+          try {
+            return reader.read(body);
+          } catch (IOException e) {
+            throw RetryableException.create(e.toString(), e);
+          }
+        };
     return call(
         key,
         "reading",
         () ->
-            client
-                .getObjectAsBytes(request -> request.bucket(config.bucket()).key(s3Key))
-                .asByteArrayUnsafe());
+            client.getObject(
+                request -> request.bucket(config.bucket()).key(s3Key).range(range), transformer));
   }
 
   @Override
   public void readInto(String key, long offset, MemorySegment target) {
-    String s3Key = keyOf(key);
     long length = target.byteSize();
     // An HTTP range can express neither case, so only the bounds are checked.
     if (length == 0 || offset < 0) {
@@ -276,31 +305,31 @@ public final class S3ObjectStore implements ObjectStore {
       return;
     }
     String range = "bytes=" + offset + "-" + (offset + length - 1);
-    try (InputStream in =
-        client.getObject(request -> request.bucket(config.bucket()).key(s3Key).range(range))) {
-      byte[] chunk = new byte[(int) Math.min(CHUNK_BYTES, length)];
-      long done = 0;
-      while (done < length) {
-        int count = in.readNBytes(chunk, 0, (int) Math.min(chunk.length, length - done));
-        if (count == 0) {
-          throw ObjectKeys.beyondEnd(key, offset, length, offset + done);
-        }
-        MemorySegment.copy(MemorySegment.ofArray(chunk), 0, target, done, count);
-        done += count;
-      }
-    } catch (SdkException e) {
-      if (statusOf(e) == RANGE_NOT_SATISFIABLE) {
+    long done;
+    try {
+      done = download(key, range, body -> copy(body, target));
+    } catch (DbException e) {
+      if (e.getCause() instanceof SdkException cause && statusOf(cause) == RANGE_NOT_SATISFIABLE) {
         throw ObjectKeys.beyondEnd(key, offset, length, size(key).orElse(0)).causedBy(e);
       }
-      if (statusOf(e) == NOT_FOUND && !(e instanceof NoSuchBucketException)) {
-        throw ObjectKeys.notFound(key).causedBy(e);
-      }
-      throw ioFailed("reading object " + key, e);
-    } catch (IOException e) {
-      throw DbException.withMessageSuffix(ErrorCode.IO_FAILED, "reading object " + key + ": " + e)
-          .causedBy(e)
-          .asRetriable();
+      throw e;
     }
+    if (done < length) {
+      throw ObjectKeys.beyondEnd(key, offset, length, offset + done);
+    }
+  }
+
+  /// Fills `target` as far as the stream goes, and returns the number of bytes.
+  private static long copy(InputStream in, MemorySegment target) throws IOException {
+    byte[] chunk = new byte[(int) Math.min(CHUNK_BYTES, target.byteSize())];
+    long done = 0;
+    int count;
+    do {
+      count = in.readNBytes(chunk, 0, (int) Math.min(chunk.length, target.byteSize() - done));
+      MemorySegment.copy(MemorySegment.ofArray(chunk), 0, target, done, count);
+      done += count;
+    } while (count > 0);
+    return done;
   }
 
   @Override
@@ -313,14 +342,14 @@ public final class S3ObjectStore implements ObjectStore {
               StandardOpenOption.CREATE_NEW,
               StandardOpenOption.READ,
               StandardOpenOption.WRITE)) {
-        String s3Key = keyOf(key);
-        try (InputStream in =
-            call(
-                key,
-                "reading",
-                () -> client.getObject(request -> request.bucket(config.bucket()).key(s3Key)))) {
-          in.transferTo(Channels.newOutputStream(new CloseShieldChannel(channel)));
-        }
+        OutputStream out = Channels.newOutputStream(new CloseShieldChannel(channel));
+        download(
+            key,
+            /* range= */ null,
+            body -> {
+              channel.truncate(0);
+              return body.transferTo(out);
+            });
         return channel.map(FileChannel.MapMode.READ_ONLY, 0, channel.size(), arena);
       }
     } catch (IOException e) {

@@ -45,8 +45,20 @@ public interface SegmentMemory extends AutoCloseable {
     return 0;
   }
 
-  /// Returns whether the local object may have been modified since the last call. Cached objects
-  /// are verified instead. Any thread may call this. Blocks.
+  /// Returns a check that fails with a retriable IO_FAILED if a cached file has been damaged since
+  /// this call. Any thread may call this.
+  default Runnable watchCache() {
+    return () -> {};
+  }
+
+  /// Has cached files verified again after a fault in a mapped page, and returns whether the files
+  /// are cached. Any thread may call this.
+  default boolean distrustCache() {
+    return false;
+  }
+
+  /// Returns whether the local object may have been modified since the last call. Any thread may
+  /// call this. Blocks.
   default boolean takeModified() {
     return false;
   }

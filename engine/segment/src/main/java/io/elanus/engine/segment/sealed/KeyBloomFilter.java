@@ -95,6 +95,7 @@ final class KeyBloomFilter {
         return null;
       }
       Built built = new Built(new long[count], memory.faults());
+      memory.repair(); // The count may include damage that the caller has not seen.
       Cancellation cancellation = WorkScope.cancellation();
       for (int i = 0; i < index.size; i++) {
         cancellation.check();

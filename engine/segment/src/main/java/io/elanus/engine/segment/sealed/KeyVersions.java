@@ -5,6 +5,8 @@ import io.elanus.engine.segment.PrimaryKeySorter;
 import io.elanus.engine.segment.ReadPoint;
 import io.elanus.engine.segment.format.SortedKeyIndex;
 import io.elanus.engine.segment.memory.DeletedRows;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.IntConsumer;
 import java.util.function.IntPredicate;
 import java.util.function.IntToLongFunction;
@@ -23,8 +25,16 @@ import java.util.stream.IntStream;
 ///
 /// @param index has the rows of each key in timestamp order
 record KeyVersions(SortedKeyIndex index, IntToLongFunction rowTs, DeletedRows deletes) {
+  private static final int MAX_UNCHECKED_ROWS = 4096;
+
+  private record Deletion(int row, long tick) {}
+
   /// Deletes the versions of key `i` that are older than `ticks[i]`.
-  void delete(PrimaryKeys keys, long[] ticks) {
+  ///
+  /// @param check throws unless the index has been intact so far. It runs before rows are marked,
+  ///   which cannot be undone, and also if none is found.
+  void delete(PrimaryKeys keys, long[] ticks, Runnable check) {
+    List<Deletion> unchecked = new ArrayList<>();
     int[] positions = index.positionsOf(keys);
     int[] found = IntStream.range(0, positions.length).filter(i -> positions[i] >= 0).toArray();
     // In tick order, no delete of the batch changes a row that another one has marked.
@@ -34,9 +44,19 @@ record KeyVersions(SortedKeyIndex index, IntToLongFunction rowTs, DeletedRows de
       int first = positions[i];
       int end = endOfVersions(first, keys, i, ts -> Long.compareUnsigned(ts, tick) < 0);
       for (int position = endOfDeleted(first, end, tick); position < end; position++) {
-        deletes.add(index.rowAt(position), tick);
+        unchecked.add(new Deletion(index.rowAt(position), tick));
+        if (unchecked.size() == MAX_UNCHECKED_ROWS) {
+          mark(unchecked, check);
+        }
       }
     }
+    mark(unchecked, check);
+  }
+
+  private void mark(List<Deletion> unchecked, Runnable check) {
+    check.run();
+    unchecked.forEach(deletion -> deletes.add(deletion.row, deletion.tick));
+    unchecked.clear();
   }
 
   /// Passes the rows of key `i` that are visible at `point` to `action`.

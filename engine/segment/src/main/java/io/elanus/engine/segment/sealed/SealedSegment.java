@@ -191,10 +191,17 @@ public final class SealedSegment implements Segment {
     return result;
   }
 
-  /// Quarantines the segment after a fault in a mapped page, so that its shard can go on.
+  /// Has the segment's cached files verified again, and returns false if it has none.
+  public boolean distrustCache() {
+    return memory.distrustCache();
+  }
+
+  /// Quarantines a local segment after a fault in a mapped page, so that its shard can go on.
   private void onUnreadable() {
-    damage = SegmentManifest.corrupt(path, "truncated or unreadable").getMessage();
-    isSuspect.set(true);
+    if (!distrustCache()) {
+      damage = SegmentManifest.corrupt(path, "truncated or unreadable").getMessage();
+      isSuspect.set(true);
+    }
   }
 
   /// Quarantines the segment if a file has been truncated, and returns whether it is quarantined.
@@ -414,8 +421,10 @@ public final class SealedSegment implements Segment {
     return indexes.vectorIndexIfOpen(field);
   }
 
+  /// Fails with a retriable IO_FAILED if a cached file is damaged. The caller must then repeat it.
   @Override
   public void applyDeletes(HashedKeys keys, long[] ticks) {
+    Runnable checkCache = memory.watchCache();
     try {
       // Unlike a wrong read, a wrong delete would outlast the repair of the file.
       verifyIfModified();
@@ -424,10 +433,12 @@ public final class SealedSegment implements Segment {
         int[] candidates = keyFilter.candidates(versions.index(), keys);
         versions.delete(
             keys.keys().take(candidates),
-            Arrays.stream(candidates).mapToLong(i -> ticks[i]).toArray());
+            Arrays.stream(candidates).mapToLong(i -> ticks[i]).toArray(),
+            checkCache);
       }
     } catch (InternalError | IndexOutOfBoundsException e) {
       onUnreadable();
+      checkCache.run();
     }
   }
 
@@ -467,6 +478,7 @@ public final class SealedSegment implements Segment {
 
   @Override
   public boolean mayMatch(@Nullable SegmentFilter filter) {
+    long faults = filter == null ? 0 : memory.faults();
     if (filter != null) {
       markRead();
       memory.repair();
@@ -474,7 +486,8 @@ public final class SealedSegment implements Segment {
     try {
       return damage != null
           || (filters.mayMatch(filter) && mayHaveKeys(filter))
-          || detectDamage(); // Its zone maps may be damaged too.
+          || detectDamage() // Its zone maps may be damaged too.
+          || memory.faults() != faults;
     } catch (DbException e) {
       if (e.code() != ErrorCode.DATA_INTEGRITY) {
         throw e;

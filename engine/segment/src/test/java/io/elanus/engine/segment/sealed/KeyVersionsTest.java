@@ -50,7 +50,7 @@ class KeyVersionsTest {
   void upsertsAndLookupsOfOneKeyTakeLogarithmicWork() {
     for (int pass = 0; pass < 2; pass++) { // The second pass is a replay.
       for (int ts = 1; ts <= VERSIONS; ts++) {
-        hot.delete(PrimaryKeys.of(0), new long[] {ts});
+        hot.delete(PrimaryKeys.of(0), new long[] {ts}, () -> {});
         List<Integer> visible = new ArrayList<>();
         hot.forEachVisible(PrimaryKeys.of(0), 0, ReadPoint.at(new HybridTs(ts)), visible::add);
         assertThat(visible).containsExactly(ts - 1);
@@ -64,7 +64,7 @@ class KeyVersionsTest {
   void batchInDescendingOrderMarksEachVersionOnce() {
     long[] ticks = LongStream.range(0, VERSIONS).map(i -> VERSIONS - i).toArray();
 
-    hot.delete(PrimaryKeys.of(new long[VERSIONS]), ticks);
+    hot.delete(PrimaryKeys.of(new long[VERSIONS]), ticks, () -> {});
 
     assertThat(hot.deletes().count()).isEqualTo(VERSIONS - 1);
     assertThat(hot.deletes().sizeBytes()).isLessThan(64L * VERSIONS);

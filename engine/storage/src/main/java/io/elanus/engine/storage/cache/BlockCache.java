@@ -3,6 +3,7 @@ package io.elanus.engine.storage.cache;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.fs.DiskBudget;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.loop.WorkPool;
 import io.elanus.base.time.Clock;
@@ -58,6 +59,7 @@ public final class BlockCache implements AutoCloseable {
   private final Fetcher fetcher;
   private final Clock clock;
   private final WorkPool maintenance;
+  private final DiskBudget disk = new DiskBudget();
   private final AtomicLong sizeBytes = new AtomicLong();
   private final LongAdder evictedBytes = new LongAdder();
   private final AtomicBoolean isChecking = new AtomicBoolean();
@@ -73,6 +75,9 @@ public final class BlockCache implements AutoCloseable {
   private volatile Timers.@Nullable Cancellable timer;
   private volatile long seconds;
   private volatile long diskLimitBytes = Long.MAX_VALUE;
+
+  /// The size up to which the disk stays clear of its watermark. Running reads may exceed it.
+  private volatile long budgetLimitBytes = Long.MAX_VALUE;
 
   /// After an eviction has fallen short, the size below which another one would too.
   private volatile long futileBelowBytes;
@@ -163,6 +168,15 @@ public final class BlockCache implements AutoCloseable {
         fetcher.failures.sum());
   }
 
+  public Path directory() {
+    return directory.path();
+  }
+
+  /// Returns the budget of the cache's disk, which the caller measures.
+  public DiskBudget disk() {
+    return disk;
+  }
+
   Fetcher fetcher() {
     return fetcher;
   }
@@ -173,12 +187,14 @@ public final class BlockCache implements AutoCloseable {
   }
 
   private long limitBytes() {
-    return config.maxBytes() == 0 ? diskLimitBytes : Math.min(config.maxBytes(), diskLimitBytes);
+    return config.maxBytes() == 0
+        ? budgetLimitBytes
+        : Math.min(config.maxBytes(), budgetLimitBytes);
   }
 
   /// Returns the usable space of the disk beside the cached pages, as of the last maintenance.
   long freeDiskBytes() {
-    return diskLimitBytes - sizeBytes.get();
+    return budgetLimitBytes - sizeBytes.get();
   }
 
   long maxReadAheadBytes() {
@@ -401,7 +417,9 @@ public final class BlockCache implements AutoCloseable {
   void maintain() {
     seconds = Duration.ofNanos(clock.nanoTime() - startNanos).toSeconds();
     try {
-      diskLimitBytes = directory.capacityBytes(sizeBytes.get());
+      long available = sizeBytes.get() + directory.usableBytes();
+      diskLimitBytes = directory.capacityBytes(available);
+      budgetLimitBytes = Math.clamp(available - 2 * disk.watermarkBytes(), 0, diskLimitBytes);
     } catch (IOException e) {
       log.atDebug().setCause(e).log("failed to read the free space of the cache's disk");
     }

@@ -55,6 +55,10 @@ final class CacheDirectory implements AutoCloseable {
     }
   }
 
+  Path path() {
+    return path;
+  }
+
   Path fileOf(String key, String identity) {
     return path.resolve(UUID.nameUUIDFromBytes((key + "\n" + identity).getBytes(UTF_8)) + SUFFIX);
   }
@@ -88,11 +92,14 @@ final class CacheDirectory implements AutoCloseable {
     return entries;
   }
 
-  /// Returns the size up to which a cache of `usedBytes` leaves enough of the disk free.
-  long capacityBytes(long usedBytes) throws IOException {
+  long usableBytes() throws IOException {
     Files.createDirectories(path); // In case it has been cleared by hand.
-    long available = usedBytes + disk.getUsableSpace();
-    return available - Math.min(disk.getTotalSpace() / 10, available / 2);
+    return disk.getUsableSpace();
+  }
+
+  /// Returns how much of `availableBytes` a cache can take and still leave enough of the disk free.
+  long capacityBytes(long availableBytes) throws IOException {
+    return availableBytes - Math.min(disk.getTotalSpace() / 10, availableBytes / 2);
   }
 
   @Override

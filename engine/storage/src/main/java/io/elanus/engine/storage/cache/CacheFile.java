@@ -12,7 +12,6 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
@@ -40,14 +39,11 @@ final class CacheFile implements AutoCloseable {
   private static final int VERSION = 1;
   private static final int HEADER_BYTES = 2048;
 
-  private static final ValueLayout.OfInt INT =
-      ValueLayout.JAVA_INT.withOrder(ByteOrder.LITTLE_ENDIAN);
-
   private final File path;
   private final RandomAccessFile handle;
   private final FileChannel channel;
   private final Arena arena;
-  private final MemorySegment table;
+
   private final MemorySegment data;
   private final long dataOffset;
   private final long fileBytes;
@@ -116,7 +112,7 @@ final class CacheFile implements AutoCloseable {
     this.salt = header.encode().getInt(0);
     this.arena = Arena.ofShared();
     MemorySegment file = channel.map(FileChannel.MapMode.READ_WRITE, 0, fileBytes, arena);
-    this.table = file.asSlice(HEADER_BYTES, 4L * header.pages());
+
     this.data = file.asSlice(dataOffset, (long) header.pages() * PAGE_BYTES);
     this.trailer = new Canary(file.asSlice(fileBytes - 1), new byte[1]);
     this.modifiedMs = this.path.lastModified();
@@ -129,7 +125,7 @@ final class CacheFile implements AutoCloseable {
     try {
       if (!header.equals(readHeader(channel))) {
         channel.truncate(0);
-        // The table is allocated now, so that accesses through the mapping cannot run out of space.
+        // The table is allocated now, as the size of the cache assumes.
         write(
             channel, buffer(Math.toIntExact(header.dataOffset())).put(header.encode()).clear(), 0);
       }
@@ -166,14 +162,8 @@ final class CacheFile implements AutoCloseable {
     return data.asReadOnly();
   }
 
-  /// Returns the table's entry of a page.
-  int entryOf(int page) {
-    return table.getAtIndex(INT, page);
-  }
-
-  /// Returns the entries of the pages `[first, end)`, or zeros if they cannot be read. Unlike
-  /// [#entryOf], this cannot fault in a truncated file, which a background thread would not
-  /// survive.
+  /// Returns the entries of the pages `[first, end)`, or zeros if they cannot be read. Unlike an
+  /// access to the mapping, this cannot fault in a truncated file or on a full disk.
   int[] readEntries(int first, int end) {
     int[] entries = new int[end - first];
     try {

@@ -14,6 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 
 /// Reads objects that are used together, such as those of one segment, through a [BlockCache].
 ///
@@ -49,6 +50,35 @@ public final class CacheSession implements ObjectReader {
   /// Costs a system call per file otherwise. Does not wait for the store.
   public void verifyModified() {
     mapped.forEach(CachedObject::verifyIfModified);
+  }
+
+  /// Has every page compared with its checksum before its next use, because an access has faulted.
+  public void distrust() {
+    mapped.forEach(CachedObject::distrust);
+  }
+
+  /// Returns a check for work whose result outlasts a read. It fails with a retriable IO_FAILED if
+  /// a file has been damaged since this call, and costs a system call per file.
+  public Runnable watchForDamage() {
+    return watch(mapped);
+  }
+
+  private static Runnable watch(List<CachedObject> objects) {
+    LongSupplier damages = () -> objects.stream().mapToLong(CachedObject::damages).sum();
+    long before = damages.getAsLong();
+    return () -> {
+      objects.forEach(CachedObject::verifyIfModified);
+      if (damages.getAsLong() != before) {
+        throw damaged();
+      }
+    };
+  }
+
+  /// Returns the error of work that may have read a damaged file, which does not blame its object.
+  public static DbException damaged() {
+    return DbException.withMessageSuffix(
+            ErrorCode.IO_FAILED, "a file of the block cache was damaged")
+        .asRetriable();
   }
 
   /// Returns a number that changes whenever a file is truncated or turns out to be damaged, or an
@@ -171,7 +201,9 @@ public final class CacheSession implements ObjectReader {
     CachedObject object =
         cache.enter(new CacheFile.Header(key, identity, target.byteSize()), afterCopy);
     try {
+      Runnable check = watch(List.of(object));
       PagedMemory.of(object.bytes()).copyTo(target);
+      check.run();
     } finally {
       copied.complete(true);
       cache.leave(object, afterCopy);

@@ -125,8 +125,9 @@ final class CachedObject extends RemoteMemory {
     this.task = task;
     this.flags = new byte[entry.header.pages()];
     long bytes = entry.header.dataOffset();
+    int[] entries = file.readEntries(0, flags.length);
     for (int page = 0; page < flags.length; page++) {
-      if (file.entryOf(page) != 0) {
+      if (entries[page] != 0) {
         flags[page] = PRESENT;
         bytes += PAGE_BYTES;
       }
@@ -250,10 +251,9 @@ final class CachedObject extends RemoteMemory {
 
   /// Compares pages that an earlier user of the file has left with their entries.
   private void check(int[] pages) {
-    MemorySegment data = file.data();
     for (int page : pages) {
       long damage = damages.get();
-      boolean matches = file.checksumOf(page, data, (long) page * PAGE_BYTES) == file.entryOf(page);
+      boolean matches = file.matches(page);
       synchronized (this) {
         // Another thread may have checked, evicted, fetched or distrusted the page meanwhile.
         if (has(page, PRESENT) && !has(page, VALID) && damage == damages.get()) {
@@ -430,7 +430,8 @@ final class CachedObject extends RemoteMemory {
     }
   }
 
-  private synchronized void distrust() {
+  /// Has every page compared with its entry before its next use.
+  synchronized void distrust() {
     for (int page = 0; page < flags.length; page++) {
       update(page, has(page, READABLE) ? DRAINING : 0, VALID | USED | READABLE);
     }

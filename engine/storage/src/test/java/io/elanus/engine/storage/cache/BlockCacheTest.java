@@ -523,4 +523,35 @@ class BlockCacheTest {
     assertThat(cache.stats().sizeBytes()).isZero();
     assertThat(files()).isEmpty();
   }
+
+  @Test
+  void maintenanceEvictsFromATruncatedFile() throws IOException {
+    ttl = Duration.ofSeconds(5);
+    BlockCache cache = open(0);
+    CacheSession session = session(cache, "v1");
+    PagedMemory memory =
+        PagedMemory.of(session.mapLazily("s/1/a", SIZE, Arena.global(), closers::add));
+    memory.borrow(0, MIB);
+    Files.write(files().getFirst(), new byte[0]);
+
+    advance(cache, Duration.ofSeconds(6));
+
+    assertThat(cache.stats().evictedBytes()).isGreaterThanOrEqualTo(MIB);
+    session.restore();
+    assertThat(readAll(memory)).isEqualTo(content);
+  }
+
+  @Test
+  void givesWayToTheWatermarkOfItsDiskButKeepsServing() {
+    BlockCache cache = open(0);
+    PagedMemory memory = map(cache, "s/1/a");
+    memory.borrow(0, MIB);
+
+    cache.disk().update(/* usableBytes= */ 0, /* newWatermarkBytes= */ 1L << 60);
+    cache.maintain();
+
+    assertThat(cache.stats().sizeBytes()).isLessThan(MIB);
+    memory.load(0, MIB);
+    assertHasContent(memory, 0, MIB);
+  }
 }

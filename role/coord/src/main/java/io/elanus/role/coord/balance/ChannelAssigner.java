@@ -331,6 +331,9 @@ public final class ChannelAssigner implements AutoCloseable {
       }
       ServedChannel report = served.get(channel.openRequest());
       if (report == null) {
+        if (state == State.ASSIGNED) {
+          nodes.penalties.recordFailure(channel.owner()); // Its log has failed there.
+        }
         release(channel);
         return;
       }
@@ -423,7 +426,7 @@ public final class ChannelAssigner implements AutoCloseable {
               }
               if (failure == null) {
                 channel.failedOpens = 0;
-                nodes.recordSuccess(channel.owner());
+                nodes.penalties.recordSuccess(channel.owner());
                 transition(channel, State.ASSIGNED);
               } else {
                 onOpenFailed(channel, WireStatus.classify(failure));
@@ -446,7 +449,7 @@ public final class ChannelAssigner implements AutoCloseable {
       case DEADLINE_EXCEEDED, NODE_NOT_AVAILABLE ->
           retry(channel, backoff(retries), () -> open(channel));
       default -> {
-        nodes.recordFailure(channel.owner());
+        nodes.penalties.recordFailure(channel.owner());
         boolean hasAlternative = !nodes.candidates().contains(channel.owner());
         retry(
             channel,

@@ -119,7 +119,7 @@ final class ChannelBalancer {
                 log.atWarn()
                     .addKeyValue("node", node)
                     .log("excluding a node from balancing: {}", Futures.unwrap(failure).toString());
-                nodes.recordFailure(node);
+                nodes.penalties.recordFailure(node);
               }
             },
             loop);

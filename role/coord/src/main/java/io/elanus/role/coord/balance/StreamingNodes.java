@@ -6,7 +6,7 @@ import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Deadline;
-import io.elanus.base.time.ExponentialBackoff;
+import io.elanus.role.coord.task.NodePenalties;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ServiceRegistry;
 import io.elanus.wire.service.StreamingService;
@@ -29,16 +29,9 @@ import org.jspecify.annotations.Nullable;
 final class StreamingNodes {
   private static final Duration POLL_TIMEOUT = Duration.ofSeconds(5);
 
-  /// How long a node is avoided after consecutive failures.
-  private static final ExponentialBackoff PENALTY =
-      new ExponentialBackoff(Duration.ofSeconds(5), Duration.ofMinutes(2));
-
   private static final class Node {
     final Deadline settledAt;
     boolean polling;
-
-    @Nullable Deadline avoidedUntil;
-    int failures;
 
     Node(Deadline settledAt) {
       this.settledAt = settledAt;
@@ -51,6 +44,7 @@ final class StreamingNodes {
   private final Scheduler scheduler;
   private final Duration settleTime;
   private final TreeMap<NodeId, Node> live = new TreeMap<>();
+  final NodePenalties penalties;
 
   /// Creates an empty view. A node takes part in balancing `settleTime` after it was first seen.
   StreamingNodes(
@@ -60,6 +54,7 @@ final class StreamingNodes {
     this.loop = loop;
     this.scheduler = Scheduler.onLoop(threads, loop);
     this.settleTime = settleTime;
+    this.penalties = new NodePenalties(threads.clock()::nanoTime);
   }
 
   /// Reads the membership and returns whether a node has joined.
@@ -84,16 +79,15 @@ final class StreamingNodes {
   /// Returns the best nodes there are for a channel that needs an owner: those that are neither
   /// stopping nor avoided, else those that are not stopping, else all.
   List<NodeId> candidates() {
-    List<NodeId> running = running(node -> !isAvoided(node));
-    if (running.isEmpty()) {
-      running = running(_ -> true);
-    }
+    List<NodeId> running = penalties.preferred(running(_ -> true));
     return running.isEmpty() ? List.copyOf(live.keySet()) : running;
   }
 
   /// Returns the nodes among which channels may be balanced.
   List<NodeId> settled() {
-    return running(node -> !isAvoided(node) && node.settledAt.hasPassed(threads.clock()));
+    return running(node -> node.settledAt.hasPassed(threads.clock())).stream()
+        .filter(id -> !penalties.isAvoided(id))
+        .toList();
   }
 
   private List<NodeId> running(Predicate<Node> condition) {
@@ -101,26 +95,6 @@ final class StreamingNodes {
         .filter(entry -> !isStopping(entry.getKey()) && condition.test(entry.getValue()))
         .map(Map.Entry::getKey)
         .toList();
-  }
-
-  private boolean isAvoided(Node node) {
-    return node.avoidedUntil != null && !node.avoidedUntil.hasPassed(threads.clock());
-  }
-
-  /// Avoids a node that could not take a channel. Failures during the penalty do not extend it.
-  void recordFailure(NodeId id) {
-    Node node = live.get(id);
-    if (node != null && !isAvoided(node)) {
-      node.avoidedUntil = Deadline.after(threads.clock(), PENALTY.delay(node.failures++));
-    }
-  }
-
-  void recordSuccess(NodeId id) {
-    Node node = live.get(id);
-    if (node != null) {
-      node.failures = 0;
-      node.avoidedUntil = null;
-    }
   }
 
   /// Asks a node what it serves, unless the previous poll is still in flight. `onResponse` runs on

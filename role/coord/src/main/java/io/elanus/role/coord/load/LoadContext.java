@@ -8,6 +8,7 @@ import io.elanus.role.coord.context.CoordinatorDeps;
 import io.elanus.role.coord.datacoord.DataCoord;
 import io.elanus.role.coord.task.Coalescer;
 import io.elanus.role.coord.task.DataLoop;
+import io.elanus.role.coord.task.NodePenalties;
 import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.ServiceRegistry;
@@ -40,6 +41,7 @@ final class LoadContext {
   final NodeTopology topology;
   final SegmentInventory inventory;
   final NodeWeights weights = new NodeWeights();
+  final NodePenalties penalties;
   final IdleCloser idle;
 
   /// The loads that have taken a step since a node check last found them settled.
@@ -68,6 +70,7 @@ final class LoadContext {
     this.isBeingAltered = isBeingAltered;
     this.config = config;
     this.backoff = config.backoff();
+    this.penalties = new NodePenalties(loop::nanoTime);
     this.slots = new LoadSlots(config.loadsPerNode());
     this.steps = new Coalescer<>(loop, ShardLoad::segmentCount, ShardLoad::stepNow);
     this.topology = new NodeTopology(this);

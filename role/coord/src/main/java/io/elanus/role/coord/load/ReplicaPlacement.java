@@ -153,9 +153,11 @@ final class ReplicaPlacement {
     return gap <= score(source) / TOLERANCE_DIVISOR ? 0 : (long) (gap / (OWN_FACTOR + 1.5));
   }
 
-  /// Keeps the balancer away until the given time, or until the replica's nodes change.
+  /// Keeps the balancer away at least until the given time, or until the replica's nodes change.
   void suspendBalancing(long untilNanos) {
-    suspendedUntilNanos = untilNanos;
+    if (!isBalancingSuspended(untilNanos)) {
+      suspendedUntilNanos = untilNanos;
+    }
   }
 
   boolean isBalancingSuspended(long nowNanos) {

@@ -38,7 +38,8 @@ final class SegmentBalancer {
   private static final Duration MANUAL_SUSPENSION = Duration.ofMinutes(10);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
-  private record Move(CollectionLoad load, ReplicaPlacement replica, Placed placed, long atNanos) {
+  private record Move(
+      CollectionLoad load, ReplicaPlacement replica, NodeId source, Placed placed, long atNanos) {
     /// Returns whether the segment's placement has changed again, or it needs none any longer.
     boolean isSuperseded() {
       return !placed.node().equals(replica.nodeOf(placed.segment()));
@@ -46,6 +47,11 @@ final class SegmentBalancer {
 
     boolean isFinished() {
       return isSuperseded() || load.isServed(replica, placed);
+    }
+
+    /// Returns whether the segment is back at its source because the target cannot load it.
+    boolean isReverted() {
+      return source.equals(replica.nodeOf(placed.segment()));
     }
 
     boolean hasLostTarget() {
@@ -62,7 +68,7 @@ final class SegmentBalancer {
 
   /// Starts the moves that the replicas of `loads` need, as far as the limit allows.
   void balance(List<CollectionLoad> loads) {
-    // A move that keeps failing goes on in its shard, but must not block all others.
+    // A move that takes too long goes on in its shard, but must not block all others.
     inFlight.removeIf(move -> move.isFinished() || isOverdue(move));
     if (!context.config.autoBalance() || context.inventory.isSurveying()) {
       return;
@@ -92,7 +98,9 @@ final class SegmentBalancer {
     while (!sources.isEmpty() && inFlight.size() < limit) {
       // Sources take turns, so that none gives away more than its surplus.
       NodeId source = sources.removeFirst();
-      NodeId target = replica.lowestScore(context.weights.candidates(replica.nodes()));
+      NodeId target =
+          replica.lowestScore(
+              context.penalties.preferred(context.weights.candidates(replica.nodes())));
       Placed segment = target == null ? null : choose(load, replica, source, target);
       if (target != null && segment != null) {
         inFlight.add(move(load, replica, segment, target));
@@ -125,7 +133,8 @@ final class SegmentBalancer {
         .addKeyValue("from", placed.node())
         .addKeyValue("to", target)
         .log("moving segment");
-    return new Move(load, replica, replica.move(placed, target), context.loop.nanoTime());
+    return new Move(
+        load, replica, placed.node(), replica.move(placed, target), context.loop.nanoTime());
   }
 
   /// Executes a LoadBalance request on a loaded collection. The errors have Milvus's wording.
@@ -186,7 +195,8 @@ final class SegmentBalancer {
 
   /// Returns whether a move has become impossible or all are finished, and removes finished ones.
   private static boolean haveEnded(List<Move> moves) {
-    if (moves.stream().anyMatch(move -> move.load.isReleasing() || move.hasLostTarget())) {
+    if (moves.stream()
+        .anyMatch(move -> move.load.isReleasing() || move.hasLostTarget() || move.isReverted())) {
       return true;
     }
     moves.removeIf(Move::isFinished);
@@ -200,6 +210,10 @@ final class SegmentBalancer {
       }
       if (move.hasLostTarget()) {
         throw nodeNotFound(move.placed.node(), "destination node left the replica");
+      }
+      if (move.isReverted()) {
+        throw DbException.withFields(ErrorCode.NODE_NOT_AVAILABLE, "node", move.placed.node())
+            .inContext("destination node fails to load segments");
       }
     }
     if (!remaining.isEmpty()) {

@@ -45,11 +45,15 @@ import org.slf4j.LoggerFactory;
 /// which lists the copies that its delegator reads.
 ///
 /// If a node's error names an unreadable index file, the segment is loaded without it and the index
-/// is rebuilt. Any other failure is reported and retried with backoff.
+/// is rebuilt. Any other failure is reported and retried with backoff, and raises the node's
+/// [#handicap].
 ///
 /// Confined to the coordinator's data loop.
 final class SegmentLoadScheduler {
   private static final Logger log = LoggerFactory.getLogger(SegmentLoadScheduler.class);
+
+  /// A node keeps a copy through this many failures to update it, because a move loses its cache.
+  private static final int TOLERATED_FAILURES = 3;
 
   private final LoadContext loadContext;
   private final CollectionId collection;
@@ -58,6 +62,9 @@ final class SegmentLoadScheduler {
 
   /// The segments that the last [#ensureLoaded] found due and that wait for a slot, by node.
   private final TreeMap<NodeId, Queue<SegmentId>> queued = new TreeMap<>();
+
+  /// The copies that the last [#ensureLoaded] was asked for.
+  private final Set<CopyId> targetCopies = new TreeSet<>();
 
   /// A copy that a replica needs.
   ///
@@ -75,18 +82,37 @@ final class SegmentLoadScheduler {
   void ensureLoaded(List<TargetCopy> targets) {
     queued.clear();
     long now = loadContext.loop.nanoTime();
-    Set<CopyId> targetCopies = new TreeSet<>();
+    targetCopies.clear();
+    Set<SegmentId> unfinished = new TreeSet<>();
     for (TargetCopy target : targets) {
       CopyId copy = new CopyId(target.record.id(), target.node);
       targetCopies.add(copy);
-      if (!distribution.isBusy(copy.segment(), copy.node())
-          && !isComplete(target, copy)
-          && !tryAdopt(target.record, copy)) {
+      if (distribution.isBusy(copy.segment(), copy.node())) {
+        unfinished.add(copy.segment());
+      } else if (!isComplete(target, copy) && !tryAdopt(target.record, copy)) {
+        unfinished.add(copy.segment());
         enqueueIfDue(copy, now);
       }
     }
-    distribution.failures.keySet().retainAll(targetCopies);
+    // A segment that moves on must remember where it has failed.
+    distribution
+        .failures
+        .keySet()
+        .removeIf(copy -> !targetCopies.contains(copy) && !unfinished.contains(copy.segment()));
     startQueuedLoads();
+  }
+
+  /// Returns how unfit a node is for a segment (rule R-29), which is positive if the segment should
+  /// move to a node with a lower value. Nodes on which it keeps failing thus take turns, but each
+  /// finds it corrupt only once.
+  int handicap(SegmentId segment, NodeId node) {
+    LoadFailure failure = distribution.failures.get(new CopyId(segment, node));
+    int failures = failure == null ? 0 : failure.count();
+    if (failure != null && failures > 0 && isCorruption(failure.error())) {
+      return Integer.MAX_VALUE;
+    }
+    int tolerated = distribution.copyOn(node, segment) == null ? 0 : TOLERATED_FAILURES;
+    return 2 * (failures - tolerated) + (loadContext.penalties.isAvoided(node) ? 1 : 0);
   }
 
   /// Records a copy as loaded if its node's survey shows that a load would change nothing. Like the
@@ -208,6 +234,7 @@ final class SegmentLoadScheduler {
             context -> loadContext.queryNodes.node(node).load(context, request)),
         (response, error) -> {
           if (error == null) {
+            loadContext.penalties.recordSuccess(node);
             onLoaded(request, copy, response);
           } else {
             distribution.onLoadFinished(id, node, /* loaded= */ null);
@@ -285,6 +312,9 @@ final class SegmentLoadScheduler {
     if (isCorruption(error) && RetryPolicy.isWorthLogging(count)) {
       loadContext.dataCoord.scrubber().suspect(collection, request, error);
     }
+    if (!isCorruption(error) && error.code() != ErrorCode.MEMORY_LIMIT_EXCEEDED) {
+      loadContext.penalties.recordFailure(copy.node()); // Other segments would fail there too.
+    }
     Duration delay = loadContext.backoff.delayAfterFailures(count);
     distribution.failures.put(
         copy,
@@ -306,9 +336,17 @@ final class SegmentLoadScheduler {
         || error.code() == ErrorCode.IO_KEY_NOT_FOUND;
   }
 
+  /// Returns the failures on the nodes where the segments are placed now.
+  private List<LoadFailure> currentFailures() {
+    return distribution.failures.entrySet().stream()
+        .filter(entry -> targetCopies.contains(entry.getKey()))
+        .map(Map.Entry::getValue)
+        .toList();
+  }
+
   /// Returns the error message of a failing segment load, or null if there is none.
   @Nullable String failureReason() {
-    for (LoadFailure failure : distribution.failures.values()) {
+    for (LoadFailure failure : currentFailures()) {
       if (failure.count() > 0) {
         return ErrorText.ofLoad(failure.error());
       }
@@ -318,13 +356,13 @@ final class SegmentLoadScheduler {
 
   /// Returns whether a load fails because of corrupt or missing data rather than an outage.
   boolean hasCorruptData() {
-    return distribution.failures.values().stream()
+    return currentFailures().stream()
         .anyMatch(failure -> failure.count() > 0 && isCorruption(failure.error()));
   }
 
   /// Returns the message of a load that was rejected for lack of memory, or null if there is none.
   @Nullable String memoryRejection() {
-    for (LoadFailure failure : distribution.failures.values()) {
+    for (LoadFailure failure : currentFailures()) {
       if (failure.error().code() == ErrorCode.MEMORY_LIMIT_EXCEEDED) {
         return failure.error().getMessage();
       }

@@ -22,9 +22,11 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +48,10 @@ import org.jspecify.annotations.Nullable;
 /// Confined to the coordinator's data loop.
 final class ShardReplica implements QueryViewPlanner.Availability {
   private static final Duration RETRY_DELAY = Duration.ofMillis(50);
+
+  /// Keeps the balancer from repeating a move that has failed.
+  private static final Duration BALANCE_PAUSE = Duration.ofMinutes(1);
+
   private static final Target NO_TARGET =
       new Target(Collections.emptySortedSet(), List.of(), /* reliesOnGrowingCopies= */ false);
 
@@ -159,9 +165,28 @@ final class ShardReplica implements QueryViewPlanner.Availability {
     for (SegmentRecord record : target.segments()) {
       NodeId node = placement.nodeOf(record.id());
       if (node != null) {
-        copies.add(copyOn(record, node));
+        copies.add(copyOn(record, moveIfFailing(record, node)));
       }
     }
+  }
+
+  /// Places a segment elsewhere if its `node` fails to load it and the replica has a more promising
+  /// one. Returns the node on which it is placed afterwards.
+  private NodeId moveIfFailing(SegmentRecord record, NodeId node) {
+    ToIntFunction<NodeId> handicap = each -> shard.loader().handicap(record.id(), each);
+    int current = handicap.applyAsInt(node);
+    if (current <= 0 || shard.loader().distribution.isBusy(record.id(), node)) {
+      return node;
+    }
+    List<NodeId> nodes = placement.nodes().nodes();
+    int best = nodes.stream().mapToInt(handicap).min().orElse(current);
+    if (best < current) {
+      placement.remove(record.id());
+      placement.place(
+          record, nodes.stream().filter(each -> handicap.applyAsInt(each) <= best).toList());
+      placement.suspendBalancing(context.loop.nanoTime() + BALANCE_PAUSE.toNanos());
+    }
+    return Objects.requireNonNull(placement.nodeOf(record.id()));
   }
 
   /// Places segments on nodes that hold them already, and the others largest first.

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// | outcome | effect |
 /// | --- | --- |
-/// | a [fault of the node][#isNodeFault], and another is left | moves there at once |
+/// | a [fault of the node][ErrorCode#isNodeFault], and another is left | moves there at once |
 /// | store or node unavailable, memory in use, full disk | retried indefinitely with backoff |
 /// | crash, timeout, internal error, corrupt input | counted ([TaskAttempts]) |
 /// | invalid, or above the memory budget | fails; retried once per start, as settings may differ |
@@ -78,16 +78,6 @@ public final class AttemptTracker {
     return switch (error.code()) {
       case INDEX_NOT_SUPPORTED, UNIMPLEMENTED, MEMORY_LIMIT_EXCEEDED -> true;
       default -> error.type() == ErrorType.INPUT;
-    };
-  }
-
-  /// Returns whether another node may not have this error.
-  static boolean isNodeFault(DbException error) {
-    return switch (error.code()) {
-      case NODE_NOT_AVAILABLE, NODE_NOT_FOUND, SERVICE_UNAVAILABLE, SERVICE_NOT_READY -> true;
-      case RATE_LIMIT, MEMORY_LIMIT_EXCEEDED, DISK_LIMIT_EXCEEDED, TOO_MANY_REQUESTS -> true;
-      case IO_FAILED, UNIMPLEMENTED -> true;
-      default -> false;
     };
   }
 

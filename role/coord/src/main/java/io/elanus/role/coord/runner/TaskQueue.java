@@ -8,6 +8,7 @@ import io.elanus.base.id.NodeId;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.Timers;
 import io.elanus.role.coord.task.DataLoop;
+import io.elanus.role.coord.task.NodePenalties;
 import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.ServiceRegistry;
 import java.time.Duration;
@@ -85,6 +86,7 @@ final class TaskQueue {
 
   private final DataLoop loop;
   private final ServiceRegistry<DataNodeService> nodes;
+  final NodePenalties penalties;
 
   /// Databases and collections are in round-robin order. The inner maps and sets are not empty.
   private final Map<
@@ -104,6 +106,7 @@ final class TaskQueue {
   TaskQueue(DataLoop loop, ServiceRegistry<DataNodeService> nodes) {
     this.loop = loop;
     this.nodes = nodes;
+    this.penalties = new NodePenalties(loop::nanoTime);
     nodes.onChange(() -> loop.post(this::dispatchLater));
   }
 
@@ -148,6 +151,9 @@ final class TaskQueue {
   /// node, or with memory that another database yields.
   boolean move(Ticket ticket, NodeId node, DbException error) {
     ticket.failedNodes.add(node);
+    if (error.code() == ErrorCode.IO_FAILED) {
+      penalties.recordFailure(node); // The other errors are brief, or depend on the task's size.
+    }
     return !nodes.contains(node)
         || !ticket.failedNodes.containsAll(usableNodes())
         || (error.code() == ErrorCode.RATE_LIMIT && reclaimMemory(ticket, node));
@@ -302,7 +308,7 @@ final class TaskQueue {
     return findRoom(
         ticket.kind,
         ticket.database,
-        preferring(usable, node -> !ticket.failedNodes.contains(node)),
+        penalties.preferred(preferring(usable, node -> !ticket.failedNodes.contains(node))),
         peers.stream().noneMatch(slot -> slot.ticket().collection.equals(ticket.collection)),
         QUANTUM.delay(ticket.yields));
   }

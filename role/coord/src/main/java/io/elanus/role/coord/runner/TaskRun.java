@@ -149,7 +149,13 @@ final class TaskRun<R> extends TaskQueue.Ticket {
                 task.timeout(),
                 cancellation,
                 context -> task.send(deps.nodes().node(node), context, firstId));
-    then(response, this::commit, error -> onFailed(error, node));
+    then(
+        response,
+        result -> {
+          queue.penalties.recordSuccess(node);
+          commit(result);
+        },
+        error -> onFailed(error, node));
   }
 
   private void commit(R result) {
@@ -183,8 +189,7 @@ final class TaskRun<R> extends TaskQueue.Ticket {
         .addKeyValue("node", node)
         .addKeyValue("reason", cause.getMessage())
         .log("{} failed", kind.name());
-    boolean moves =
-        node != null && AttemptTracker.isNodeFault(cause) && queue.move(this, node, cause);
+    boolean moves = node != null && cause.code().isNodeFault() && queue.move(this, node, cause);
     DbException error = moves ? cause : task.classify(cause);
     end(
         attempts.recordFailure(task.attempts, node, error, moves),
@@ -192,7 +197,9 @@ final class TaskRun<R> extends TaskQueue.Ticket {
           if (moves && !attempts.isQuarantined(task.attempts)) {
             enqueue();
           } else if (task.onFailure(error, errorCounts.merge(error.code(), 1, Integer::sum))) {
-            if (!moves) {
+            if (node != null && !cause.code().isNodeFault()) {
+              failedNodes.add(node); // A timeout or a crash may be due to the node as well.
+            } else if (!moves) {
               failedNodes.clear();
             }
             enqueueWhenDue();

@@ -454,7 +454,7 @@ class ChannelAssignerTest {
     slow.thaw();
     threads.advance(BALANCE_WAIT);
     assertThat(slow.served).hasSize(8);
-    assertThat(opens).isEqualTo(17);
+    assertThat(opens).as("the lost channel moves, and one returns").isEqualTo(16 + 2);
   }
 
   @Test
@@ -483,5 +483,30 @@ class ChannelAssignerTest {
 
     assertThat(polls).isEqualTo(16 * 10);
     assertThat(opens).isEqualTo(16);
+  }
+
+  @Test
+  void movesChannelsWhoseLogHasFailedWithoutTryingTheirOwnerAgain() {
+    Node first = join();
+    Node second = join();
+    start();
+
+    first.served.clear();
+    threads.advance(Duration.ofSeconds(2));
+    assertThat(second.served).hasSize(16);
+
+    threads.advance(BALANCE_WAIT);
+    assertThat(first.served).hasSize(8);
+  }
+
+  @Test
+  void reopensFailedChannelsOnTheOnlyNode() {
+    Node only = join();
+    start();
+
+    only.served.clear();
+    threads.advance(Duration.ofSeconds(2));
+
+    assertThat(only.served).hasSize(16);
   }
 }

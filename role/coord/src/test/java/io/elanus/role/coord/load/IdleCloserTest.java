@@ -13,6 +13,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.PropertyKeys;
 import io.elanus.role.coord.fixture.DataCoordFixture;
+import io.elanus.role.coord.fixture.FakeQueryNode;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.service.QueryCoordService.FindShards;
 import io.elanus.wire.service.QueryCoordService.FindUnservedShards;
@@ -237,5 +238,16 @@ class IdleCloserTest {
     idle();
 
     assertThat(fixture.idsInView(SHARD_0)).containsExactly(1L);
+  }
+
+  @Test
+  void reopensOnAnotherNodeIfOneFails() {
+    idle();
+    FakeQueryNode other = fixture.addQueryNode(7);
+    fixture.queryNode.loadError = ErrorCode.IO_FAILED;
+    fixture.threads.advance(Duration.ofSeconds(1));
+
+    assertThat(route()).isCompleted();
+    assertThat(other.loaded).hasSize(1);
   }
 }

@@ -212,4 +212,33 @@ class SegmentBalancerTest {
         "segment not found in source node: segment not found[segment=2]");
     assertThat(fixture.loadedIds()).containsExactly(1L);
   }
+
+  @Test
+  void segmentsReturnFromAFailingNodeAndMoveOnceItHasRecovered() {
+    load(4);
+    FakeQueryNode b = fixture.addQueryNode(B.value());
+    b.loadError = ErrorCode.IO_FAILED;
+
+    fixture.threads.advance(Duration.ofMinutes(5));
+    assertThat(a.loaded).hasSize(4);
+    assertThat(a.loadCount).isEqualTo(4);
+    assertThat(b.loadCount).isBetween(2, 10);
+
+    b.loadError = null;
+    fixture.threads.advance(Duration.ofMinutes(4));
+    assertThat(b.loaded).hasSize(2);
+  }
+
+  @Test
+  void requestedMoveFailsIfItsTargetCannotLoad() {
+    FakeQueryNode b = fixture.addQueryNode(B.value());
+    load(2);
+    b.loadError = ErrorCode.IO_FAILED;
+
+    assertRejected(
+        move(A, List.of(B)),
+        ErrorCode.NODE_NOT_AVAILABLE,
+        "destination node fails to load segments: node not available[node=7]");
+    assertThat(a.loaded).hasSize(1);
+  }
 }

@@ -355,4 +355,32 @@ class TaskRunnerTest {
     assertThat(tasks).allMatch(task -> task.log.history.equals(TaskAttempts.none(0)));
     assertThat(tasks).extracting(task -> task.nodes.size()).containsExactly(1, 1, 0);
   }
+
+  @Test
+  void laterTasksAvoidANodeWithIoErrorsForAWhile() {
+    FakeDataNode healthy = addNode();
+    submit(100, SECOND).errorOn = node -> node.equals(healthy) ? null : ErrorCode.IO_FAILED;
+    fixture.threads.advance(SECOND.multipliedBy(2));
+
+    TestTask next = submit(100, SECOND);
+    fixture.threads.advance(MINUTE);
+    TestTask last = submit(100, SECOND);
+    fixture.threads.pump();
+
+    assertThat(next.nodes).containsExactly(healthy);
+    assertThat(last.nodes).containsExactly(fixture.dataNode);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"DEADLINE_EXCEEDED", "UNEXPECTED", "DATA_INTEGRITY"})
+  void countedFailureIsRetriedOnAnotherNode(ErrorCode error) {
+    FakeDataNode healthy = addNode();
+    TestTask task = submit(100, SECOND);
+    task.errorOn = node -> node.equals(healthy) ? null : error;
+
+    fixture.threads.advance(MINUTE);
+
+    assertThat(task.nodes).containsExactly(fixture.dataNode, healthy);
+    assertThat(task.failures).isOne();
+  }
 }

@@ -16,14 +16,15 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// One read of a shard that has several replicas. It moves on to the next replica after a routing
-/// error or on corrupt data, and also sends the request there if a response is overdue. The first
-/// response wins, and the other calls are cancelled. Each replica is tried at most once. Only an
-/// input error ends the read while another call may still succeed, so hedging cannot make a slow
-/// read fail.
+/// One read of a shard that has several replicas. It moves on to the next replica after an error
+/// that may be due to the replica (rule R-29), and also sends the request there if a response is
+/// overdue. The first response wins, and the other calls are cancelled. Each replica is tried at
+/// most once. Only an input error ends the read while another call may still succeed, so hedging
+/// cannot make a slow read fail.
 ///
 /// Thread-safe.
 final class HedgedRead {
@@ -50,6 +51,9 @@ final class HedgedRead {
   @GuardedBy("this")
   private boolean decided;
 
+  /// The last failure that was not a routing error.
+  private volatile @Nullable Throwable cause;
+
   HedgedRead(
       CallContext context,
       ReadRequest request,
@@ -63,7 +67,8 @@ final class HedgedRead {
     this.retrier = retrier;
   }
 
-  /// Starts the read. It fails with the last routing error if no replica can serve it.
+  /// Starts the read. It fails with a routing error only if all replicas do, because the caller
+  /// would retry that, and a replica without nodes would then hide the error of another.
   CompletableFuture<ReadResponse> start() {
     Cancellation.Registration registration = context.cancellation().onCancel(calls::cancel);
     result.whenComplete((_, _) -> registration.close());
@@ -119,9 +124,11 @@ final class HedgedRead {
     int next = -1;
     boolean isLast = true;
     DbException error = WireStatus.classify(failure);
-    // Each replica has its own copy of the objects in S3.
-    boolean isLocal =
-        RequestRetrier.isRoutingError(failure) || error.code() == ErrorCode.DATA_INTEGRITY;
+    boolean isRouting = RequestRetrier.isRoutingError(failure);
+    boolean isLocal = isRouting || isFaultOfReplica(error);
+    if (!isRouting) {
+      cause = failure;
+    }
     if (isLocal || error.type() != ErrorType.INPUT) {
       synchronized (this) {
         if (decided) {
@@ -136,8 +143,20 @@ final class HedgedRead {
     if (!isLast) {
       send(next);
     } else if (decide(replica, /* response= */ null)) {
-      result.completeExceptionally(failure);
+      result.completeExceptionally(
+          isRouting ? Objects.requireNonNullElse(cause, failure) : failure);
     }
+  }
+
+  private static boolean isFaultOfReplica(DbException error) {
+    return error.type() != ErrorType.INPUT
+        && switch (error.code()) {
+          // Each replica has its own copy of the objects in S3.
+          case DATA_INTEGRITY, IO_KEY_NOT_FOUND, IO_UNEXPECTED_EOF, SEGMENT_LOAD_FAILED -> true;
+          case SERVICE_INTERNAL, UNEXPECTED -> true;
+          case TOO_MANY_REQUESTS -> false; // Repeating it would spread the overload.
+          default -> error.code().isNodeFault();
+        };
   }
 
   /// Ends all calls with the outcome of that to `winner`. Returns false if another came first.

@@ -22,6 +22,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /// Tests the choice among two replicas (rule R-15), whose responses the test controls.
 class HedgedReadTest {
@@ -198,5 +200,31 @@ class HedgedReadTest {
 
     assertThat(read()).isCompletedExceptionally();
     assertThat(sentTo).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @EnumSource(
+      names = {
+        "IO_FAILED",
+        "IO_KEY_NOT_FOUND",
+        "DISK_LIMIT_EXCEEDED",
+        "MEMORY_LIMIT_EXCEEDED",
+        "RATE_LIMIT",
+        "SERVICE_UNAVAILABLE",
+        "UNEXPECTED"
+      })
+  void replicaWithAFaultyNodeIsBypassedAndAvoided(ErrorCode error) {
+    replicas.set(1, failing(error));
+
+    assertThat(callsToSecondReplica()).isOne();
+  }
+
+  @Test
+  void replicaWithoutNodesDoesNotHideTheErrorOfAnother() {
+    replicas.set(0, failing(ErrorCode.CHANNEL_NOT_AVAILABLE));
+    replicas.set(1, failing(ErrorCode.IO_FAILED));
+
+    assertThat(read().exceptionNow()).hasMessage("IO failed");
+    assertThat(sentTo).containsExactly(1, 0);
   }
 }

@@ -33,7 +33,7 @@ final class FileWatcher implements Runnable {
       if ((loaded.segment().takeWasRead() || isDue) && loaded.segment().retain()) {
         try {
           loaded.segment().verifyIfModified();
-          loaded.files.verifyModifiedIndexes();
+          loaded.files.verifyModified();
         } catch (RuntimeException | InternalError e) {
           log.atWarn().addKeyValue("segment", loaded.id()).setCause(e).log("failed to check files");
         } finally {

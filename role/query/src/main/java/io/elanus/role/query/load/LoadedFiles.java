@@ -107,8 +107,12 @@ final class LoadedFiles implements SegmentMemory {
     }
   }
 
-  /// Verifies the local indexes that may have been modified, and discards the damaged ones. Blocks.
-  void verifyModifiedIndexes() {
+  /// Verifies the cached files and the local indexes that may have been modified, and discards what
+  /// is damaged. Blocks.
+  void verifyModified() {
+    if (store instanceof CacheSession session) {
+      session.verifyModified();
+    }
     watches.forEach((key, watch) -> {
       if (watch.file.arena.takeModified()) {
         discardIfDamaged(key, watch, /* verifiesAll= */ true);
@@ -179,10 +183,20 @@ final class LoadedFiles implements SegmentMemory {
   }
 
   @Override
-  public boolean takeModified() {
+  public Runnable watchCache() {
+    return store instanceof CacheSession session ? session.watchForDamage() : () -> {};
+  }
+
+  @Override
+  public boolean distrustCache() {
     if (store instanceof CacheSession session) {
-      session.verifyModified();
+      session.distrust();
     }
+    return store instanceof CacheSession;
+  }
+
+  @Override
+  public boolean takeModified() {
     return data.takeModified();
   }
 

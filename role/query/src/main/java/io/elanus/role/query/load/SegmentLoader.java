@@ -92,7 +92,11 @@ public final class SegmentLoader {
     } catch (DbException e) {
       throw loadFailed(request, e);
     } catch (InternalError e) {
-      throw loadFailed(request, unreadable(request.segment().path(), e));
+      throw loadFailed(
+          request,
+          isRemote()
+              ? CacheSession.damaged().causedBy(e)
+              : unreadable(request.segment().path(), e));
     }
   }
 
@@ -129,6 +133,7 @@ public final class SegmentLoader {
 
   private LoadedSegment open(LoadSegment request, LoadedFiles files) {
     request.segment().indexes().forEach(index -> files.announceIndex(index.path()));
+    Runnable checkCache = files.watchCache();
     try (var _ = files.reads().pin()) {
       SealedSegment segment = SealedSegment.open(files.store(), request.segment().path(), files);
       try {
@@ -142,9 +147,14 @@ public final class SegmentLoader {
         applyDeltas(loaded, request);
         segment.files().stream().filter(file -> file.kind() != StoredFile.Kind.KEY).forEach(warmUp);
         update(loaded, request);
+        checkCache.run();
         return loaded;
       } catch (RuntimeException | InternalError e) {
-        segment.release();
+        try {
+          checkCache.run(); // Otherwise the error would blame the object.
+        } finally {
+          segment.release();
+        }
         throw e;
       }
     }
@@ -352,9 +362,18 @@ public final class SegmentLoader {
             loaded.corruptIndexes.add(path);
           }
         };
+    Supplier<T> checked =
+        () -> {
+          Runnable checkCache = loaded.files.watchCache();
+          try {
+            return opener.get();
+          } finally {
+            checkCache.run(); // Neither an index nor an error may stem from a damaged cache.
+          }
+        };
     return warmup == WarmupPolicy.SYNC
-        ? LazyIndex.of(opener.get(), onFailure)
-        : new LazyIndex<>(opener, onFailure);
+        ? LazyIndex.of(checked.get(), onFailure)
+        : new LazyIndex<>(checked, onFailure);
   }
 
   /// Blames corruption on the index at `path`, so that the coordinator discards it. Opening an

@@ -58,6 +58,9 @@ public final class SegmentPins implements AutoCloseable {
       return false;
     }
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      if (cause instanceof InternalError && distrustCaches()) {
+        return false;
+      }
       if (cause instanceof InternalError
           || (cause instanceof DbException error && error.code() == ErrorCode.DATA_INTEGRITY)) {
         segments.forEach(pinned -> pinned.segment.setSuspect(true));
@@ -70,6 +73,14 @@ public final class SegmentPins implements AutoCloseable {
       }
     }
     return true;
+  }
+
+  private boolean distrustCaches() {
+    boolean isCached = false;
+    for (Pinned pinned : segments) {
+      isCached |= pinned.segment.distrustCache();
+    }
+    return isCached;
   }
 
   @Override

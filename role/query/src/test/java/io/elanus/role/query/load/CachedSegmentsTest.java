@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -20,6 +21,7 @@ import io.elanus.engine.index.vector.BuildParams;
 import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.segment.ReadPoint;
+import io.elanus.engine.segment.format.HashedKeys;
 import io.elanus.engine.storage.cache.BlockCache;
 import io.elanus.engine.storage.cache.BlockCacheConfig;
 import io.elanus.engine.storage.cache.CachedObjectStore;
@@ -34,10 +36,13 @@ import io.elanus.wire.service.QueryNodeService.LoadSegment;
 import io.elanus.wire.service.ReadRequest;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.io.UncheckedIOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -47,11 +52,13 @@ import java.util.concurrent.Executor;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// Loads segments through a block cache.
@@ -62,6 +69,7 @@ class CachedSegmentsTest {
   private final SystemThreads threads = new SystemThreads("test", (_, _) -> {});
   private @Nullable BlockCache cache;
   private volatile boolean isDown;
+  private volatile Runnable onRequest = () -> {};
 
   /// The store answers once this is complete.
   private volatile CompletableFuture<Boolean> hang = CompletableFuture.completedFuture(true);
@@ -89,6 +97,7 @@ class CachedSegmentsTest {
                 new Class<?>[] {ObjectStore.class},
                 (_, method, arguments) -> {
                   hang.join();
+                  onRequest.run();
                   if (isDown) {
                     throw DbException.of(ErrorCode.IO_FAILED).asRetriable();
                   }
@@ -287,6 +296,85 @@ class CachedSegmentsTest {
     LoadedSegment loaded = loader.load(request);
 
     assertThat(nearest(loaded, 77)).isEqualTo(77);
+    loaded.segment().release();
+  }
+
+  /// Truncates all files of the cache, or overwrites them with zeros.
+  private void damageCache(boolean truncates) {
+    try (Stream<Path> files = Files.walk(directory)) {
+      for (Path file : files.filter(each -> each.toString().endsWith(".blocks")).toList()) {
+        try (RandomAccessFile out = new RandomAccessFile(file.toFile(), "rw")) {
+          out.write(new byte[(int) out.length()]);
+          out.setLength(truncates ? 0 : out.length());
+        }
+        // A write within one tick of the file system's clock would not change the time.
+        Files.setLastModifiedTime(file, FileTime.fromMillis(1000));
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static void delete(LoadedSegment loaded, long key) {
+    loaded.segment().applyDeletes(new HashedKeys(PrimaryKeys.of(key)), new long[] {9});
+  }
+
+  private static void assertBlamesTheCache(ThrowingCallable call) {
+    assertThatThrownBy(call)
+        .hasMessageContaining("block cache was damaged")
+        .isInstanceOfSatisfying(DbException.class, e -> assertThat(e.isRetriable()).isTrue());
+  }
+
+  /// Among overwritten keys, a search for 0 would find every row, and one for 77 none.
+  @ParameterizedTest
+  @CsvSource({"0,false", "77,false", "0,true", "77,true"})
+  void deleteThatMeetsDamageFailsWithoutEffectAndCanBeRepeated(int key, boolean truncates) {
+    LoadSegment request = write(BuildParams.flat());
+    LoadedSegment loaded = start(0).load(request);
+    damageCache(truncates);
+    // The delete repairs an earlier truncation, so another one has to happen meanwhile.
+    onRequest = truncates ? () -> damageCache(true) : () -> {};
+
+    assertBlamesTheCache(() -> delete(loaded, key));
+    assertThat(loaded.segment().deletedRows()).isZero();
+
+    onRequest = () -> {};
+    delete(loaded, key);
+    assertThat(loaded.segment().deletedRows()).isOne();
+    assertThat(loaded.segment().deleteTickAt(key)).isEqualTo(9);
+    assertThat(nearest(loaded, 5)).isEqualTo(5);
+    loaded.segment().release();
+  }
+
+  @Test
+  void readThatFaultsIsRetriedAndBlamesNoSegment() {
+    LoadSegment request = write(BuildParams.ivfFlat(4));
+    LoadedSegment loaded = start(0).load(request);
+    damageCache(/* truncates= */ false);
+
+    try (SegmentPins pins = new SegmentPins(Stream.of(loaded.segment()))) {
+      assertThat(pins.validate(CompletableFuture.failedFuture(new InternalError())).exceptionNow())
+          .isInstanceOfSatisfying(DbException.class, e -> assertThat(e.isRetriable()).isTrue());
+    }
+
+    assertThat(loaded.segment().setSuspect(false)).isFalse();
+    assertThat(nearest(loaded, 77)).isEqualTo(77);
+    loaded.segment().release();
+  }
+
+  @Test
+  void keepsAnIndexWhoseCachedCopyIsDamagedWhileItIsOpened() {
+    LoadSegment request = write(BuildParams.hnsw(4, 12));
+    LoadedSegment loaded = start(/* maxBytes= */ 1).load(request);
+    evict(0);
+    loaded.files.restore();
+    onRequest = () -> damageCache(/* truncates= */ true);
+
+    assertBlamesTheCache(() -> nearest(loaded, 77));
+
+    onRequest = () -> {};
+    assertThat(nearest(loaded, 77)).isEqualTo(77);
+    assertThat(loaded.corruptIndexes).isEmpty();
     loaded.segment().release();
   }
 }
