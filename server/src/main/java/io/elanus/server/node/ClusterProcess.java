@@ -171,7 +171,8 @@ public final class ClusterProcess implements AutoCloseable {
     if (roles.contains(Role.DATA_NODE)) {
       serve(DataNodeService.class, register(host.newDataNode(cachedObjects(), settings, models)));
     }
-    if (blockCache() instanceof BlockCache cache) {
+    BlockCache cache = blockCache();
+    if (cache != null) {
       CacheMetrics.register(cache, host.metrics());
     }
     this.proxy = roles.contains(Role.PROXY) ? createProxy(models) : null;

@@ -205,15 +205,13 @@ public final class MappedFile {
     return pagesOf(section).hold();
   }
 
-  /// Like [#sectionOrFail], but copies the section of a local file to the heap, where it cannot
-  /// change.
+  /// Like [#sectionOrFail], but copies the section to the heap, where it cannot change. The caller
+  /// must [watch][SegmentMemory#watchCache] a cached file meanwhile.
   public MemorySegment copyOf(int section) {
-    MemorySegment held = sectionOrFail(section);
-    if (PagedMemory.of(bytes).isRemote()) {
-      return held;
+    byte[] copy = sectionOrFail(section).toArray(ValueLayout.JAVA_BYTE);
+    if (!PagedMemory.of(bytes).isRemote()) {
+      checksums.reverify(entry.offsetOf(section), entry.offsetOf(section) + copy.length);
     }
-    byte[] copy = held.toArray(ValueLayout.JAVA_BYTE);
-    checksums.reverify(entry.offsetOf(section), entry.offsetOf(section) + copy.length);
     return MemorySegment.ofArray(copy);
   }
 

@@ -51,6 +51,10 @@ public interface SegmentMemory extends AutoCloseable {
     return () -> {};
   }
 
+  /// Makes [#faults] reflect what other programs have written to cached files. Costs a system call
+  /// per cached file. Any thread may call this.
+  default void verifyCache() {}
+
   /// Has cached files verified again after a fault in a mapped page, and returns whether the files
   /// are cached. Any thread may call this.
   default boolean distrustCache() {

@@ -253,8 +253,12 @@ final class SealedColumns {
     if (file == null || !file.entry().has(SegmentManifest.ZONES)) {
       return null;
     }
-    return zones.computeIfAbsent(
-        field, id -> new ZoneMap(file.copyOf(SegmentManifest.ZONES), zoneCount()));
+    Runnable checkCache = memory.watchCache();
+    memory.repair();
+    ZoneMap copied = new ZoneMap(file.copyOf(SegmentManifest.ZONES), zoneCount());
+    checkCache.run();
+    zones.put(field, copied);
+    return copied;
   }
 
   int zoneCount() {

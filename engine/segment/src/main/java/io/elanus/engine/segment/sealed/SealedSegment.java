@@ -191,6 +191,11 @@ public final class SealedSegment implements Segment {
     return result;
   }
 
+  /// See [SegmentMemory#verifyCache].
+  public void verifyCache() {
+    memory.verifyCache();
+  }
+
   /// Has the segment's cached files verified again, and returns false if it has none.
   public boolean distrustCache() {
     return memory.distrustCache();
@@ -478,18 +483,15 @@ public final class SealedSegment implements Segment {
 
   @Override
   public boolean mayMatch(@Nullable SegmentFilter filter) {
-    long faults = filter == null ? 0 : memory.faults();
     if (filter != null) {
       markRead();
-      memory.repair();
     }
     try {
       return damage != null
           || (filters.mayMatch(filter) && mayHaveKeys(filter))
-          || detectDamage() // Its zone maps may be damaged too.
-          || memory.faults() != faults;
+          || detectDamage(); // Its zone maps may be damaged too.
     } catch (DbException e) {
-      if (e.code() != ErrorCode.DATA_INTEGRITY) {
+      if (e.code() != ErrorCode.DATA_INTEGRITY && e.code() != ErrorCode.IO_FAILED) {
         throw e;
       }
       return true; // The read of the segment reports it.

@@ -110,9 +110,7 @@ final class LoadedFiles implements SegmentMemory {
   /// Verifies the cached files and the local indexes that may have been modified, and discards what
   /// is damaged. Blocks.
   void verifyModified() {
-    if (store instanceof CacheSession session) {
-      session.verifyModified();
-    }
+    verifyCache();
     watches.forEach((key, watch) -> {
       if (watch.file.arena.takeModified()) {
         discardIfDamaged(key, watch, /* verifiesAll= */ true);
@@ -180,6 +178,13 @@ final class LoadedFiles implements SegmentMemory {
     }
     watches.forEach((key, watch) -> discardIfDamaged(key, watch, /* verifiesAll= */ false));
     return discardedIndexes.get();
+  }
+
+  @Override
+  public void verifyCache() {
+    if (store instanceof CacheSession session) {
+      session.verifyModified();
+    }
   }
 
   @Override

@@ -50,6 +50,7 @@ public final class SegmentPins implements AutoCloseable {
   }
 
   private boolean isIntact(@Nullable Throwable failure) {
+    segments.forEach(pinned -> pinned.segment.verifyCache());
     List<Pinned> damaged =
         segments.stream().filter(pinned -> pinned.segment.faults() != pinned.faults).toList();
     if (!damaged.isEmpty()) {

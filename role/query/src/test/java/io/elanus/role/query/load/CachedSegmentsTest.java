@@ -27,6 +27,7 @@ import io.elanus.engine.storage.cache.BlockCacheConfig;
 import io.elanus.engine.storage.cache.CachedObjectStore;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.query.QueryMetrics;
+import io.elanus.role.query.search.FilterCache;
 import io.elanus.role.query.search.RowSlice;
 import io.elanus.role.query.search.SegmentPins;
 import io.elanus.role.query.search.SegmentTarget;
@@ -50,6 +51,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.IntConsumer;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -343,6 +345,39 @@ class CachedSegmentsTest {
     assertThat(loaded.segment().deletedRows()).isOne();
     assertThat(loaded.segment().deleteTickAt(key)).isEqualTo(9);
     assertThat(nearest(loaded, 5)).isEqualTo(5);
+    loaded.segment().release();
+  }
+
+  @Test
+  void rejectsTheOutcomeOfAReadOfAnOverwrittenFile() {
+    LoadSegment request = write(BuildParams.flat());
+    LoadedSegment loaded = start(0).load(request);
+    damageCache(/* truncates= */ false);
+
+    try (SegmentPins pins = new SegmentPins(Stream.of(loaded.segment()))) {
+      assertThat(pins.validate(CompletableFuture.completedFuture(0))).isCompletedExceptionally();
+    }
+
+    assertThat(nearest(loaded, 77)).isEqualTo(77);
+    loaded.segment().release();
+  }
+
+  @Test
+  void doesNotPruneByOverwrittenZoneMaps() {
+    LoadSegment request = write(BuildParams.flat());
+    LoadedSegment loaded = start(0).load(request);
+    FilterCache filters = new FilterCache(fixture.budget.requestCache());
+    Predicate<String> mayMatch =
+        text ->
+            loaded
+                .segment()
+                .mayMatch(filters.get(loaded.collection(), QueryNodeFixture.schema(), text));
+
+    for (int round = 0; round < 2; round++) { // Before and after their first use.
+      damageCache(/* truncates= */ false);
+      assertThat(mayMatch.test("pk > 77")).isTrue();
+      assertThat(mayMatch.test("pk > " + ROWS)).isFalse();
+    }
     loaded.segment().release();
   }
 
