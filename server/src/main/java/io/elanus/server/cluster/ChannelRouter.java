@@ -15,6 +15,7 @@ import io.elanus.role.coord.balance.ChannelAssignment;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.Done;
+import io.elanus.wire.service.QueryCoordService.Shard;
 import io.elanus.wire.service.ServiceRegistry;
 import io.elanus.wire.service.StreamingService;
 import java.time.Duration;
@@ -76,6 +77,12 @@ public final class ChannelRouter implements StreamingService, AutoCloseable {
 
   private static DbException notAvailable(PChannel pchannel) {
     return DbException.withFields(ErrorCode.CHANNEL_NOT_AVAILABLE, "channel", pchannel);
+  }
+
+  /// Returns `shard` with the node to which its channel is assigned as its leader.
+  public Shard withCurrentOwner(Shard shard) {
+    Route route = routes.get(shard.vchannel().pchannel());
+    return route == null ? shard : new Shard(shard.vchannel(), route.assignment.node());
   }
 
   /// Returns a client for the channel's current owner. Throws if it is unassigned or its owner has

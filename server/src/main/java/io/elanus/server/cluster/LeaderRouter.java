@@ -19,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -82,22 +83,36 @@ public final class LeaderRouter implements AutoCloseable {
   /// @param service an interface of `wire.service` whose methods take a [CallContext] and a request
   ///   and return a future
   public <S> S client(Class<S> service) {
+    return client(service, _ -> null);
+  }
+
+  /// Like [#client(Class)], but a call does not wait for a leader if `fallback` has a response to
+  /// its request. That function returns null otherwise.
+  public <S> S client(Class<S> service, Function<Object, @Nullable CompletableFuture<?>> fallback) {
     ServiceRegistry<S> registry = members.registry(Role.COORDINATOR, service);
     return SessionGuard.intercept(
-        service, this, (arguments, call) -> callLeader(registry, arguments, call));
+        service, this, (arguments, call) -> callLeader(registry, arguments, call, fallback));
   }
 
   private CompletableFuture<?> callLeader(
       ServiceRegistry<?> registry,
       Object[] arguments,
-      Function<Object, CompletableFuture<?>> call) {
+      Function<Object, CompletableFuture<?>> call,
+      Function<Object, @Nullable CompletableFuture<?>> fallback) {
     CallContext context = (CallContext) arguments[0];
     Deadline deadline =
         context.deadline().earlier(Deadline.after(threads.clock(), MAX_LEADER_WAIT));
+    AtomicBoolean isRetry = new AtomicBoolean();
     return scheduler.retry(
-        () ->
-            awaitLeader(context, deadline)
-                .thenCompose(node -> call.apply(coordinator(registry, node))),
+        () -> {
+          boolean isAbsent = isRetry.getAndSet(true) || !leader.isDone();
+          var known = isAbsent ? fallback.apply(arguments[1]) : null;
+          return (known == null
+                  ? awaitLeader(context, deadline)
+                      .thenCompose(node -> call.apply(coordinator(registry, node)))
+                  : known)
+              .<Object>thenApply(response -> response);
+        },
         (cause, _) ->
             isSafeToRetry(cause, arguments) && !deadline.hasPassed(threads.clock())
                 ? RETRY_DELAY

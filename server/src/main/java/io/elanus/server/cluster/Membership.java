@@ -131,6 +131,11 @@ public final class Membership implements AutoCloseable {
     return List.copyOf(current.alive.values());
   }
 
+  /// Returns whether `node` is a live member.
+  public boolean contains(NodeId node) {
+    return current.alive.containsKey(node);
+  }
+
   /// Returns whether a live member has `role` and is not draining.
   public boolean hasActive(Role role) {
     return current.withRole(role).hasActive;

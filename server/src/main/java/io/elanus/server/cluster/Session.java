@@ -5,6 +5,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Threads;
+import io.elanus.engine.storage.meta.Compare;
 import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.MetaStore;
@@ -16,11 +17,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 
 /// The registration of this process in the cluster: a metadata entry bound to a lease. Every
-/// session has a new node id, so a process that restarts or [rejoins][SessionKeeper] is never
-/// mistaken for its predecessor, whose work has been reassigned.
+/// session that is not [resumed][Failsafe] has a new node id, so a process that restarts or
+/// [rejoins][SessionKeeper] is never mistaken for its predecessor, whose work has been reassigned.
 ///
 /// Thread-safe.
 public final class Session {
@@ -68,16 +68,25 @@ public final class Session {
   /// Registers `member` and keeps its lease alive on `loop`.
   ///
   /// @param ttl time after the last keepalive at which the session expires
+  /// @param conditions if one does not hold, the future fails with `NODE_OFFLINE`
   public static CompletableFuture<Session> open(
-      MetaStore meta, Threads threads, Loop loop, Member member, Duration ttl) {
-    Executor executor = loop.unlessClosed();
-    return LeaseKeeper.grant(meta, threads, executor, ttl)
+      MetaStore meta,
+      Threads threads,
+      Loop loop,
+      Member member,
+      Duration ttl,
+      Compare... conditions) {
+    Txn.Builder txn = Txn.builder();
+    List.of(conditions).forEach(txn::when);
+    return LeaseKeeper.grant(meta, threads, loop.unlessClosed(), ttl)
         .thenCompose(lease ->
-            meta.txn(
-                    Txn.builder()
-                        .put(PREFIX + member.node(), WireJson.write(member), lease.id())
-                        .build())
-                .thenApply(_ -> new Session(meta, member, lease))
+            meta.txn(txn.put(PREFIX + member.node(), WireJson.write(member), lease.id()).build())
+                .thenApply(result -> {
+                  if (!result.succeeded()) {
+                    throw DbException.of(ErrorCode.NODE_OFFLINE);
+                  }
+                  return new Session(meta, member, lease);
+                })
                 .whenComplete((_, failure) -> {
                   if (failure != null) {
                     lease.release();

@@ -6,9 +6,11 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.RetryPolicy;
 import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.ExponentialBackoff;
+import io.elanus.engine.storage.meta.Compare;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.server.cluster.Session.Member;
 import java.time.Duration;
@@ -21,6 +23,7 @@ import org.slf4j.LoggerFactory;
 
 /// Keeps a process in the cluster. When its [Session] is lost, the process is *fenced*: it rejects
 /// calls, discards the state that other nodes have taken over, and joins again under a new node id.
+/// The exception is a session that the [Failsafe] allows to resume.
 ///
 /// | State | Calls are | Next |
 /// | --- | --- | --- |
@@ -36,15 +39,21 @@ public final class SessionKeeper {
   private static final ExponentialBackoff BACKOFF =
       new ExponentialBackoff(Duration.ofMillis(20), Duration.ofMillis(500));
 
-  /// The process's reactions to the start and the end of a session. The calls alternate.
+  /// The process's reactions to the start and the end of a session.
   public interface Listener {
     /// Prepares to serve under a stored session. Calls are rejected until this returns.
-    void onJoined(Session session);
+    ///
+    /// @param isResumed whether it continues the previous session, so that no state was discarded
+    void onJoined(Session session, boolean isResumed);
 
     /// Discards all state that was valid only under the lost session.
     ///
     /// @return completes when the process may join again
     CompletableFuture<?> fence();
+
+    /// Returns the condition under which an expired session may be stored again with the same node
+    /// id, or null if the process must be fenced.
+    @Nullable Compare resumeCondition();
   }
 
   private final MetaStore meta;
@@ -138,11 +147,39 @@ public final class SessionKeeper {
       return;
     }
     id = opened.member().node();
-    listener.onJoined(opened);
+    listener.onJoined(opened, /* isResumed= */ session != null);
     session = opened;
-    opened.lost().whenComplete((_, cause) -> abandon(opened, cause));
+    opened.lost().whenComplete((_, cause) -> resumeOrAbandon(opened, cause));
     if (!joined.complete(null)) {
       log.atInfo().addKeyValue("node", id).log("rejoined the cluster");
+    }
+  }
+
+  /// A store that was frozen or cut off expires all leases, although nobody could take any work
+  /// over. Fencing every process would interrupt reads until a coordinator has rebuilt the cluster.
+  private void resumeOrAbandon(Session lost, Throwable cause) {
+    Compare condition = listener.resumeCondition();
+    if (condition == null || lost.wasEvicted() || !rejoins) {
+      abandon(lost, cause);
+      return;
+    }
+    RetryPolicy policy =
+        (failure, retries) ->
+            rejoins && Futures.errorOf(failure).code() != ErrorCode.NODE_OFFLINE
+                ? BACKOFF.delay(retries)
+                : null;
+    scheduler
+        .retry(() -> Session.open(meta, threads, loop, lost.member(), ttl, condition), policy)
+        .whenCompleteAsync((resumed, _) -> onResumed(lost, resumed, cause), executor);
+  }
+
+  private synchronized void onResumed(Session lost, @Nullable Session resumed, Throwable cause) {
+    if (resumed == null) {
+      fence(lost, Futures.unwrap(cause));
+    } else if (session == lost) {
+      onOpened(resumed);
+    } else {
+      resumed.close();
     }
   }
 

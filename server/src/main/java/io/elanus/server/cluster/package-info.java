@@ -10,8 +10,8 @@
 /// - All shared state is in the metadata store. The network is reached only through [Connector], so
 ///   this package runs unchanged in the simulator.
 /// - A process considers its lease lost before the store expires it, and [SessionGuard] then
-///   rejects calls.
-/// - Node ids are never reused.
+///   rejects calls. Only the [Failsafe] lets reads continue.
+/// - Node ids are never reused, and none returns once a coordinator may have seen it leave.
 @NullMarked
 package io.elanus.server.cluster;
 

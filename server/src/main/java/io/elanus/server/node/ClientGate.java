@@ -5,30 +5,50 @@ import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Deadline;
 import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.server.cluster.Failsafe;
 import io.elanus.server.cluster.SessionGuard;
 import io.elanus.server.cluster.SessionKeeper;
 import io.elanus.wire.service.CallContext;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 
 /// Keeps client requests away from a proxy without a valid session, whose caches may be stale (rule
 /// A request waits briefly for the session, so that clients do not notice a leader election
-/// in the metadata store or a rejoin.
+/// in the metadata store or a rejoin. Reads also pass while the [Failsafe] allows them.
 ///
 /// Thread-safe.
 ///
 /// @param executor runs the requests that have waited
 /// @param maxWait the time after which a waiting request fails with `NODE_NOT_AVAILABLE`
-record ClientGate(SessionKeeper session, Threads threads, Executor executor, Duration maxWait) {
+record ClientGate(
+    SessionKeeper session,
+    Failsafe failsafe,
+    Threads threads,
+    Executor executor,
+    Duration maxWait) {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
+
+  /// The names of the methods of [ProxyApi] that read rows, or that clients call before they do.
+  private static final Set<String> READS =
+      Set.of(
+          ("search hybridSearch query runAnalyzer connect precheck authorizeMonitoring loadStatus"
+                  + " listDatabases describeDatabase listCollections describeCollection hasCollection"
+                  + " hasPartition listIndexes describeIndexes")
+              .split(" "));
 
   /// Wraps `api` and its authenticator, since credentials are cached too.
   ProxyApi protect(ProxyApi api) {
-    Authenticator authenticator = protect(Authenticator.class, api.authenticator());
-    InvocationHandler calls = Proxy.getInvocationHandler(protect(ProxyApi.class, api));
+    Authenticator authenticator =
+        protect(Authenticator.class, api.authenticator(), failsafe::mayRead);
+    InvocationHandler calls =
+        Proxy.getInvocationHandler(protect(ProxyApi.class, api, failsafe::isAlive));
+    InvocationHandler reads =
+        Proxy.getInvocationHandler(protect(ProxyApi.class, api, failsafe::mayRead));
     return (ProxyApi)
         Proxy.newProxyInstance(
             ProxyApi.class.getClassLoader(),
@@ -36,25 +56,27 @@ record ClientGate(SessionKeeper session, Threads threads, Executor executor, Dur
             (self, method, arguments) ->
                 method.getReturnType() == Authenticator.class
                     ? authenticator
-                    : calls.invoke(self, method, arguments));
+                    : (READS.contains(method.getName()) ? reads : calls)
+                        .invoke(self, method, arguments));
   }
 
-  private <S> S protect(Class<S> service, S target) {
+  private <S> S protect(Class<S> service, S target, BooleanSupplier isOpen) {
     return SessionGuard.intercept(
         service,
         target,
         (arguments, call) ->
-            session.isAlive()
+            isOpen.getAsBoolean()
                 ? call.apply(target)
-                : whenAlive((CallContext) arguments[0]).thenCompose(_ -> call.apply(target)));
+                : whenOpen((CallContext) arguments[0], isOpen)
+                    .thenCompose(_ -> call.apply(target)));
   }
 
-  private CompletableFuture<Void> whenAlive(CallContext context) {
+  private CompletableFuture<Void> whenOpen(CallContext context, BooleanSupplier isOpen) {
     Deadline deadline = context.deadline().earlier(Deadline.after(threads.clock(), maxWait));
     return Scheduler.on(threads, executor)
         .poll(
             POLL_INTERVAL,
-            session::isAlive,
+            isOpen,
             () ->
                 session.isStopping()
                     || context.cancellation().isCancelled()

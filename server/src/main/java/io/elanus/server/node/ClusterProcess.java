@@ -11,6 +11,7 @@ import io.elanus.engine.segment.growing.GrowingRowStore;
 import io.elanus.engine.segment.search.HitWindowCache;
 import io.elanus.engine.storage.cache.BlockCache;
 import io.elanus.engine.storage.cache.CachedObjectStore;
+import io.elanus.engine.storage.meta.Compare;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.text.file.FileResourceCache;
 import io.elanus.role.coord.Coordinator;
@@ -30,6 +31,7 @@ import io.elanus.role.streaming.StreamingNode;
 import io.elanus.server.cluster.ChannelRouter;
 import io.elanus.server.cluster.Connector;
 import io.elanus.server.cluster.FailureDetector;
+import io.elanus.server.cluster.Failsafe;
 import io.elanus.server.cluster.LeaderRouter;
 import io.elanus.server.cluster.LinkMonitor;
 import io.elanus.server.cluster.Membership;
@@ -46,6 +48,7 @@ import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.Done;
+import io.elanus.wire.service.FailsafeService;
 import io.elanus.wire.service.ProbeService;
 import io.elanus.wire.service.ProxyCacheService;
 import io.elanus.wire.service.ProxyCacheService.InvalidateCache;
@@ -64,6 +67,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -112,6 +116,7 @@ public final class ClusterProcess implements AutoCloseable {
   private final LeaderRouter leader;
   private final SessionKeeper session;
   private final FailureDetector detector;
+  private final Failsafe failsafe;
   private final Map<Class<?>, Object> services = new LinkedHashMap<>();
   private final List<AutoCloseable> resources = new ArrayList<>();
   private final @Nullable ProxyNode proxy;
@@ -119,8 +124,12 @@ public final class ClusterProcess implements AutoCloseable {
   private @Nullable Delegators shardDelegators;
   private @Nullable QueryNode queryNode;
   private @Nullable QueryMetrics queryMetrics;
+  private @Nullable ProxyCacheService proxyCaches;
   private volatile @Nullable CoordinatorCandidate candidate;
   private volatile Supplier<List<String>> failingDisks = List::of;
+
+  /// The candidate of the latest session, which `candidate` replaces as soon as that is lost.
+  private volatile @Nullable CoordinatorCandidate campaigned;
 
   /// Creates the roles without starting them.
   ///
@@ -156,6 +165,9 @@ public final class ClusterProcess implements AutoCloseable {
     this.session =
         new SessionKeeper(storage.meta(), threads, ttl, id, roles, maxVersion(), new Rejoiner());
     this.detector = register(newDetector(links));
+    this.failsafe =
+        register(new Failsafe(storage.meta(), threads, loop, ttl, session, members, this::isKept));
+    services.put(FailsafeService.class, failsafe);
     if (roles.contains(Role.COORDINATOR)) {
       candidate = newCandidate();
       register(() -> candidate().close());
@@ -226,7 +238,19 @@ public final class ClusterProcess implements AutoCloseable {
   }
 
   private <S> void serve(Class<S> service, S implementation) {
-    services.put(service, SessionGuard.guard(service, implementation, this::isAlive));
+    boolean reads = service == DelegatorService.class || service == QueryNodeService.class;
+    BooleanSupplier isOpen = reads ? failsafe::mayRead : failsafe::isAlive;
+    services.put(service, SessionGuard.guard(service, implementation, isOpen));
+  }
+
+  private boolean isKept(NodeId node) {
+    CoordinatorCandidate latest = campaigned;
+    return latest == null || latest.hasKept(node);
+  }
+
+  /// Returns what decides whether the process serves reads without a valid session.
+  public Failsafe failsafe() {
+    return failsafe;
   }
 
   private <S> void serveAsLeader(Class<S> service) {
@@ -236,9 +260,10 @@ public final class ClusterProcess implements AutoCloseable {
             service, this, (arguments, call) -> candidate().serve(service, arguments, call)));
   }
 
-  /// Returns whether the session is registered and guaranteed not to have expired.
+  /// Returns whether the session is registered and guaranteed not to have expired, and the process
+  /// is not bound by a [pledge][Failsafe].
   public boolean isAlive() {
-    return session.isAlive();
+    return failsafe.isAlive();
   }
 
   private CoordinatorCandidate newCandidate() {
@@ -299,14 +324,15 @@ public final class ClusterProcess implements AutoCloseable {
   }
 
   private ProxyNode createProxy(InferenceRuntime models) {
+    CatalogMirror mirror = new CatalogMirror(leader, router, host.threads(), loop);
     ProxyNode node =
         register(
             new ProxyNode(
                 new ProxyServices(
                     leader.client(TsoService.class),
-                    leader.client(CatalogService.class),
-                    leader.client(DataCoordService.class),
-                    leader.client(QueryCoordService.class),
+                    leader.client(CatalogService.class, mirror::answer),
+                    leader.client(DataCoordService.class, mirror::answer),
+                    leader.client(QueryCoordService.class, mirror::answer),
                     router,
                     members.registry(Role.STREAMING_NODE, DelegatorService.class),
                     leader.client(ReplicationService.class)),
@@ -318,7 +344,12 @@ public final class ClusterProcess implements AutoCloseable {
                     host.memory(),
                     quotaPeers()),
                 settings.frontend().proxy()));
-    serve(ProxyCacheService.class, node);
+    proxyCaches =
+        (context, request) -> {
+          mirror.invalidate(request);
+          return node.invalidate(context, request);
+        };
+    serve(ProxyCacheService.class, proxyCaches);
     return node;
   }
 
@@ -328,7 +359,7 @@ public final class ClusterProcess implements AutoCloseable {
   }
 
   /// Returns the local services, keyed by their `wire.service` interface. Except for
-  /// [ProbeService], they reject calls unless [#isAlive].
+  /// [ProbeService], they reject calls unless [#isAlive] or the [Failsafe] allows a read.
   public Map<Class<?>, Object> services() {
     return Map.copyOf(services);
   }
@@ -342,7 +373,7 @@ public final class ClusterProcess implements AutoCloseable {
   /// [alive][#isAlive] waits for up to one session TTL and then fails with `NODE_NOT_AVAILABLE`.
   public ProxyApi clientApi() {
     ProxyApi api = Objects.requireNonNull(proxy, "this process has no proxy").clientApi();
-    return new ClientGate(session, host.threads(), waits, ttl).protect(api);
+    return new ClientGate(session, failsafe, host.threads(), waits, ttl).protect(api);
   }
 
   /// Creates an authenticator for a process without a proxy. The caller closes it.
@@ -398,6 +429,7 @@ public final class ClusterProcess implements AutoCloseable {
             router.start(),
             leader.start(),
             detector.start(),
+            failsafe.start(),
             FormatCheck.verifyVersion(storage.meta(), maxVersion()))
         .thenCompose(_ -> session.start(address));
   }
@@ -406,19 +438,25 @@ public final class ClusterProcess implements AutoCloseable {
     private int failedRecoveries;
 
     @Override
-    public void onJoined(Session joined) {
+    public void onJoined(Session joined, boolean isResumed) {
       members.setLocalSession(joined);
       detector.onJoined(joined);
       // Only now: the coordinator invalidates the caches of the proxies whose session is stored.
-      if (proxy != null) {
-        proxy.invalidate(CallContext.background("join"), InvalidateCache.EVERYTHING);
+      if (proxyCaches != null && !isResumed) {
+        proxyCaches.invalidate(CallContext.background("join"), InvalidateCache.EVERYTHING);
       }
       CoordinatorCandidate current = candidate;
+      campaigned = current;
       if (current != null) {
         current
-            .campaign(joined.member().node(), ttl)
+            .campaign(joined.member().node(), ttl, failsafe::isAlive)
             .whenComplete((_, cause) -> session.abandon(joined, cause));
       }
+    }
+
+    @Override
+    public @Nullable Compare resumeCondition() {
+      return candidate == null ? failsafe.resumeCondition() : null;
     }
 
     @Override

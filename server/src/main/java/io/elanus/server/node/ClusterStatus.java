@@ -36,9 +36,9 @@ record ClusterStatus(ClusterProcess process, ServerRuntime runtime) implements N
   public List<String> problems() {
     List<String> problems = new ArrayList<>(runtime.faults());
     problems.addAll(process.detector().readinessProblems());
-    if (!process.isAlive()) {
+    if (!process.failsafe().isReady()) {
       problems.add("no valid session in the metadata store");
-    } else if (isProxy()) {
+    } else if (isProxy() && process.isAlive()) {
       // Once its caches are filled, a proxy can serve reads without a coordinator.
       if (!process.leader().hadLeaderWithin(ChronoUnit.FOREVER.getDuration())) {
         problems.add("no coordinator has been active yet");
@@ -55,6 +55,9 @@ record ClusterStatus(ClusterProcess process, ServerRuntime runtime) implements N
     List<String> problems = new ArrayList<>(process.detector().problems());
     problems.removeAll(process.detector().readinessProblems());
     problems.addAll(runtime.storageMonitor().problems());
+    if (!process.isAlive() && process.failsafe().isReady()) {
+      problems.add("no valid session in the metadata store; only reads are served");
+    }
     return problems;
   }
 

@@ -3,7 +3,9 @@ package io.elanus.server.node;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.Scheduler;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.role.coord.context.CoordinatorDeps;
 import io.elanus.server.cluster.ChannelRouter;
@@ -38,6 +40,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -76,6 +79,7 @@ final class CoordinatorCandidate implements AutoCloseable {
   private final ConcurrentSkipListMap<Long, Runnable> abortsByCall = new ConcurrentSkipListMap<>();
   private final AtomicInteger runningDdl = new AtomicInteger();
   private volatile @Nullable LeaderElection election;
+  private volatile boolean hasWon;
   private volatile boolean recovered;
   private volatile boolean recoveryFailed;
   private volatile boolean acceptsDdl = true;
@@ -122,16 +126,20 @@ final class CoordinatorCandidate implements AutoCloseable {
 
   /// Joins the election as `self`, and starts the coordinator after winning it.
   ///
+  /// @param isAlive delays the start while the process has pledged to change nothing
   /// @return fails when the leadership is lost or recovery fails, and never completes normally
-  CompletableFuture<Void> campaign(NodeId self, Duration ttl) {
+  CompletableFuture<Void> campaign(NodeId self, Duration ttl, BooleanSupplier isAlive) {
     LeaderElection joined = new LeaderElection(storage.meta(), host.threads(), loop, self, ttl);
     election = joined;
+    Scheduler scheduler = Scheduler.onLoop(host.threads(), loop);
     CompletableFuture.anyOf(joined.lost(), coordinator.lost())
         .whenComplete((_, cause) -> fail(cause));
     members
         .start()
         .thenCompose(_ -> joined.campaign())
-        .thenCompose(_ -> coordinator.start())
+        .thenRun(() -> hasWon = true)
+        .thenCompose(_ -> scheduler.poll(ttl.dividedBy(100), isAlive, () -> resigned))
+        .thenCompose(alive -> alive ? coordinator.start() : Futures.done())
         .whenComplete((_, failure) -> {
           if (failure == null) {
             recovered = true;
@@ -156,6 +164,11 @@ final class CoordinatorCandidate implements AutoCloseable {
   /// Returns whether the coordinator failed to start although it held the leadership.
   boolean hasFailedRecovery() {
     return recoveryFailed;
+  }
+
+  /// Returns whether this coordinator is not in office, and has not seen `node` leave the cluster.
+  boolean hasKept(NodeId node) {
+    return (resigned || !hasWon) && members.contains(node);
   }
 
   boolean isElected() {

@@ -5,6 +5,7 @@ import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.DelegatorService;
+import io.elanus.wire.service.FailsafeService;
 import io.elanus.wire.service.NodeService;
 import io.elanus.wire.service.ProbeService;
 import io.elanus.wire.service.ProxyCacheService;
@@ -34,6 +35,7 @@ final class Endpoints {
               DataCoordService.class,
               DataNodeService.class,
               DelegatorService.class,
+              FailsafeService.class,
               NodeService.class,
               ProbeService.class,
               ProxyCacheService.class,

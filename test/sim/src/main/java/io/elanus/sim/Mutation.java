@@ -25,6 +25,7 @@ import io.elanus.wire.service.DataNodeService.Compact;
 import io.elanus.wire.service.DelegatorService.QueryView;
 import io.elanus.wire.service.DelegatorService.UpdateView;
 import io.elanus.wire.service.DelegatorService.WatchShard;
+import io.elanus.wire.service.FailsafeService.Vouch;
 import io.elanus.wire.service.QueryNodeService.LoadSegment;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.StreamingService.AppendRequest;
@@ -101,6 +102,12 @@ enum Mutation {
   CACHES_ARE_NOT_INVALIDATED("R-11", Scenario.COORDINATOR_CRASH, Checker.DDL_HISTORY),
   /// A proxy keeps serving after its session has expired.
   EXPIRED_PROXIES_KEEP_SERVING("R-11", Scenario.ISOLATED_PROXY, Checker.DDL_HISTORY),
+  /// Every process vouches for a peer without a session, even if it has one itself.
+  WITNESSES_ALWAYS_VOUCH("R-11", Scenario.PARTITIONED_READERS, Checker.DDL_HISTORY),
+  /// A witness acts as soon as the metadata store returns to it.
+  PLEDGES_ARE_NOT_KEPT("R-11", Scenario.PARTITIONED_READERS, Checker.DDL_HISTORY),
+  /// An expired session is resumed although a coordinator has started since.
+  SESSIONS_RESUME_TOO_LATE("R-25", Scenario.PARTITIONED_READERS, Checker.DDL_HISTORY),
   /// The second replica's delegator does not pass deletes on to its sealed segments.
   SECOND_REPLICA_MISSES_DELETES("R-15", Scenario.STEADY_LOAD, Checker.ROW_COUNT),
   /// Reads do not wait for their guarantee timestamp.
@@ -169,6 +176,7 @@ enum Mutation {
   boolean skipsCall(String method) {
     return switch (this) {
       case CACHES_ARE_NOT_INVALIDATED -> method.equals("invalidate");
+      case WITNESSES_ALWAYS_VOUCH -> method.equals("vouch");
       case HANDOVERS_SKIP_THE_CLOSE -> method.equals("close");
       case DELETES_ARE_NOT_FORWARDED -> method.equals("applyDeletes");
       case FLUSHES_ARE_NOT_REPORTED -> method.equals("reportFlushed");
@@ -181,6 +189,8 @@ enum Mutation {
   /// Returns the request to deliver in place of `request`.
   Object mutateRequest(Object request) {
     return switch (this) {
+      case PLEDGES_ARE_NOT_KEPT ->
+          request instanceof Vouch vouch ? new Vouch(vouch.node(), /* durationMs= */ 0) : request;
       case GUARANTEES_ARE_IGNORED ->
           request instanceof ReadRequest read
               ? withComponent((Record) read, new ReadRequest.Guarantee(new HybridTs(1), null))
@@ -333,6 +343,10 @@ enum Mutation {
               txn.compares().stream().filter(compare -> !isTerm(compare)).toList(),
               txn.puts(),
               txn.deletes());
+      case SESSIONS_RESUME_TOO_LATE ->
+          txn.puts().stream().anyMatch(put -> put.key().startsWith("session/node/"))
+              ? new Txn(List.of(), txn.puts(), txn.deletes())
+              : txn;
       case OLD_PROCESSES_ARE_OVERLOOKED ->
           new Txn(
               txn.compares(),

@@ -34,6 +34,10 @@ enum Scenario {
   DEPOSED_COORDINATOR_AMID_DDL(13),
   /// Every lease expires, and every process must rejoin.
   METADATA_OUTAGE(15),
+  /// An [OutageSimulation] in which all lose the metadata store, and then the coordinators.
+  CONTROL_PLANE_OUTAGE(0),
+  /// An [OutageSimulation] in which a proxy and some other processes lose the metadata store.
+  PARTITIONED_READERS(0),
   /// Each process is stopped gracefully in turn. No operation may fail or be held up for long.
   ROLLING_RESTART(90),
   /// Like [#ROLLING_RESTART], for only one StreamingNode.

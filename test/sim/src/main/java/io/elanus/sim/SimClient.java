@@ -279,7 +279,7 @@ final class SimClient {
                 /* schemaTimestamp= */ 0));
   }
 
-  private static List<NamedColumn> columns(long key, long value) {
+  static List<NamedColumn> columns(long key, long value) {
     return List.of(integers("id", key), integers("value", value), vector(key));
   }
 

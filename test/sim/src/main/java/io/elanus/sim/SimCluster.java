@@ -6,6 +6,7 @@ import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.base.trace.Tracer;
 import io.elanus.engine.log.WalBackend;
+import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
 import io.elanus.role.proxy.api.ProxyApi;
@@ -290,6 +291,21 @@ final class SimCluster implements Deployment {
   /// Returns a future that fails if a broadcast was started but has not completed.
   CompletableFuture<?> checkBroadcasts() {
     return BroadcastCompletion.check(meta, network.sentBroadcasts());
+  }
+
+  /// Returns the process on a host, or null while it awaits a restart.
+  @Nullable ClusterProcess process(String host) {
+    return slot(host).process;
+  }
+
+  /// Renews all leases, as a store does that restarts or elects a leader.
+  void extendLeases() {
+    for (String prefix : List.of("session/node/", "coord/leader")) {
+      meta.range(KeyRange.prefix(prefix))
+          .join()
+          .entries()
+          .forEach(it -> meta.keepAlive(it.lease()));
+    }
   }
 
   ChannelOwnership channels() {

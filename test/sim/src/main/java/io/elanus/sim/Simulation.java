@@ -130,6 +130,9 @@ public final class Simulation {
         || scenario == Scenario.REPLICATED_GRAY_FAILURE) {
       return ReplicationSimulation.run(seed, scenario, mutation, checkers);
     }
+    if (scenario == Scenario.CONTROL_PLANE_OUTAGE || scenario == Scenario.PARTITIONED_READERS) {
+      return OutageSimulation.run(seed, scenario, mutation, checkers);
+    }
     Simulation simulation = new Simulation(seed, scenario, mutation, checkers);
     simulation.execute();
     long operations = simulation.clients.stream().mapToLong(SimClient::operations).sum();
@@ -233,6 +236,8 @@ public final class Simulation {
       case METADATA_OUTAGE ->
           afterMs(3_000, () -> cluster().interruptMetaStore(SimCluster.TTL.multipliedBy(3)));
       case STEADY_LOAD,
+          CONTROL_PLANE_OUTAGE,
+          PARTITIONED_READERS,
           UNDROP,
           QUARANTINE,
           UPGRADE,

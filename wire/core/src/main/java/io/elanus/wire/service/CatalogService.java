@@ -43,6 +43,9 @@ public interface CatalogService {
   /// Lists the collections of a database. Fails with `DATABASE_NOT_FOUND` if it does not exist.
   CompletableFuture<CollectionList> collections(CallContext context, ListCollections request);
 
+  /// Lists the ids of the collections of all databases.
+  CompletableFuture<CollectionIds> collectionIds(CallContext context, ListCollectionIds request);
+
   /// Lists all databases.
   CompletableFuture<DatabaseList> databases(CallContext context, ListDatabases request);
 
@@ -244,6 +247,12 @@ public interface CatalogService {
 
   /// The `collections` of a database, ordered by name.
   record CollectionList(List<CollectionView> collections) {}
+
+  /// Requests the ids of at most `limit` collections.
+  record ListCollectionIds(int limit) {}
+
+  /// The requested `ids`.
+  record CollectionIds(List<CollectionId> ids) {}
 
   /// Requests all databases.
   record ListDatabases() {}

@@ -251,6 +251,13 @@ final class CatalogServiceImpl implements CatalogService {
   }
 
   @Override
+  public CompletableFuture<CollectionIds> collectionIds(
+      CallContext context, ListCollectionIds request) {
+    return ifServing(() -> catalog.collections().stream().limit(request.limit()))
+        .thenApply(found -> new CollectionIds(found.map(CollectionMeta::id).toList()));
+  }
+
+  @Override
   public CompletableFuture<DatabaseList> databases(CallContext context, ListDatabases request) {
     return ifServing(() -> new DatabaseList(catalog.databases()));
   }

@@ -36,6 +36,7 @@ public interface ProxyApi extends DataApi, CatalogApi, JobApi, AdminApi {
 
   /// Verifies that the database of a new client connection exists.
   ///
-  /// @return a newly allocated timestamp, which serves as the identifier of the connection
+  /// @return a newly allocated timestamp, which serves as the identifier of the connection, or the
+  ///   time of day if the TSO does not respond
   CompletableFuture<HybridTs> connect(CallContext context, String database);
 }

@@ -157,7 +157,8 @@ final class RequestDispatcher implements ProxyApi {
         AccessRule.anyObject(database),
         () ->
             findDatabase(context, database)
-                .thenCompose(_ -> allocTimestamp(context, AccessRule.none())));
+                .thenCompose(_ -> deps.timestamps().tryNext(context))
+                .thenApply(ts -> ts.orElse(HybridTs.of(deps.retry().clock().wallMs(), 0))));
   }
 
   @Override

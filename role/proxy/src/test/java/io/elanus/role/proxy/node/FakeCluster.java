@@ -536,6 +536,12 @@ public final class FakeCluster {
 
   /// A catalog whose methods all fail. Tests override the ones they expect to be called.
   public static class EmptyCatalog implements CatalogService {
+    @Override
+    public CompletableFuture<CollectionIds> collectionIds(
+        CallContext context, ListCollectionIds request) {
+      return CompletableFuture.completedFuture(new CollectionIds(List.of()));
+    }
+
     private static <T> CompletableFuture<T> unexpectedCall() {
       return CompletableFuture.failedFuture(new AssertionError("not expected"));
     }

@@ -20,7 +20,9 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -31,8 +33,8 @@ import org.jspecify.annotations.Nullable;
 /// ServiceTime (Milvus's tSafe) is the time tick up to which the shard has applied its WAL.
 ///
 /// A failed call is retried until it succeeds, the segment copy leaves the view, or the node leaves
-/// the cluster. Skipping a dead node is safe because node ids are never reused. Waiting for it
-/// could deadlock, since the view that replaces it may itself wait for ServiceTime.
+/// the cluster. Skipping a dead node is safe because the shard never reads from it again. Waiting
+/// for it could deadlock, since the view that replaces it may itself wait for ServiceTime.
 ///
 /// While a call is failing, ServiceTime may stand still for as long as a session lasts. Reads do
 /// not wait for that: they fail with a routing error, so that the proxy turns to another replica.
@@ -59,6 +61,9 @@ final class DeleteForwarder {
 
   private volatile @Nullable DbException failure;
   private boolean closed;
+
+  /// The nodes that have missed deletes because they had left. Thread-safe.
+  final Set<NodeId> skipped = ConcurrentHashMap.newKeySet();
 
   /// A time tick that becomes the ServiceTime once `acks` and those of all earlier ones complete.
   private record PendingTick(HybridTs tick, CompletableFuture<Void> acks) {}
@@ -105,7 +110,10 @@ final class DeleteForwarder {
     CompletableFuture<Done> call =
         Futures.call(() -> nodes.node(node).applyDeletes(context, deletes));
     call.whenComplete((_, error) -> {
-      if (error == null || isNodeGone(error)) {
+      if (error == null) {
+        ack.complete(Done.INSTANCE);
+      } else if (isNodeGone(error)) {
+        skipped.add(node);
         ack.complete(Done.INSTANCE);
       } else {
         loop.post(

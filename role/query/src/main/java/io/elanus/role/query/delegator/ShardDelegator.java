@@ -22,6 +22,7 @@ import io.elanus.wire.service.DelegatorService.ShardStatus;
 import io.elanus.wire.service.DelegatorService.UpdateView;
 import io.elanus.wire.service.DelegatorService.WatchShard;
 import io.elanus.wire.service.Done;
+import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
 import io.elanus.wire.service.WalTail;
@@ -186,6 +187,17 @@ final class ShardDelegator implements WalTail.Listener {
 
   DelegatorDeps deps() {
     return deps;
+  }
+
+  /// Returns the client for reading a node's segments. A node that has missed deletes may have
+  /// resumed its session since (rule R-25); the shard must then be watched again.
+  QueryNodeService nodeToRead(NodeId id) {
+    QueryNodeService node = deps.nodes().node(id);
+    if (forwarder.skipped.contains(id)) {
+      stop();
+      throw unavailable();
+    }
+    return node;
   }
 
   /// Holds what the latest grouping has found out.

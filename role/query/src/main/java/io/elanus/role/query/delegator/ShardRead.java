@@ -347,7 +347,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
     SortedMap<NodeId, List<SegmentId>> route = view().remote().copies();
     pendingParts.set(1 + route.size());
     route.forEach((node, segments) -> {
-      Futures.call(() -> callRemote(node, shard.deps().nodes().node(node), segments))
+      Futures.call(() -> callRemote(node, shard.nodeToRead(node), segments))
           .whenComplete((done, error) -> onPartComplete(error));
     });
   }

@@ -441,6 +441,21 @@ class RemoteSegmentsTest {
   }
 
   @Test
+  void nodeThatResumesAfterMissingDeletesIsNotRead() {
+    InterceptedQueryNode remote = new InterceptedQueryNode(shard.newQueryNode());
+    serveFrom(remote, new Row(10, 1, 1), new Row(11, 1, 5));
+    shard.nodes.remove(REMOTE_NODE);
+    shard.delete(10);
+    threads.pump();
+
+    shard.nodes.put(REMOTE_NODE, remote);
+
+    assertThatThrownBy(this::rows).hasMessageContaining("channel not available");
+    threads.pump();
+    assertThatThrownBy(this::status).hasMessageContaining("channel not available");
+  }
+
+  @Test
   void viewUpdateCompletesAfterOlderViewsDrain() {
     InterceptedQueryNode remote = new InterceptedQueryNode(shard.node);
     SegmentMeta meta = serveFrom(remote, new Row(10, 1, 1));
