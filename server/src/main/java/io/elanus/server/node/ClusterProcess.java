@@ -20,9 +20,11 @@ import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.context.ProxyServices;
 import io.elanus.role.proxy.node.ProxyNode;
 import io.elanus.role.proxy.quota.QuotaPeers;
+import io.elanus.role.query.QueryConfig;
 import io.elanus.role.query.QueryMetrics;
 import io.elanus.role.query.delegator.DelegatorDeps;
 import io.elanus.role.query.delegator.Delegators;
+import io.elanus.role.query.delegator.ParkedShards;
 import io.elanus.role.query.load.QueryNode;
 import io.elanus.role.query.load.SegmentLoader;
 import io.elanus.role.query.search.FilterCache;
@@ -47,6 +49,7 @@ import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.DelegatorService;
+import io.elanus.wire.service.DelegatorService.ParkShard;
 import io.elanus.wire.service.Done;
 import io.elanus.wire.service.FailsafeService;
 import io.elanus.wire.service.ProbeService;
@@ -56,6 +59,7 @@ import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.QuotaService;
 import io.elanus.wire.service.ReplicationService;
+import io.elanus.wire.service.ServiceRegistry;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.TsoService;
 import io.elanus.wire.service.WalRetention;
@@ -68,6 +72,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -305,19 +310,22 @@ public final class ClusterProcess implements AutoCloseable {
     StreamingNode streaming =
         register(host.newStreamingNode(storage, coordinator, growingRows, settings));
     serve(StreamingService.class, streaming);
-    Delegators delegators =
-        register(
-            new Delegators(
-                new DelegatorDeps(
-                    streaming,
-                    members.registry(Role.QUERY_NODE, QueryNodeService.class),
-                    threads,
-                    pool,
-                    filters,
-                    windows,
-                    settings.workers().query(),
-                    metrics,
-                    growingRows)));
+    QueryConfig config = settings.workers().query();
+    Function<ServiceRegistry<QueryNodeService>, DelegatorDeps> deps =
+        nodes ->
+            new DelegatorDeps(
+                streaming, nodes, threads, pool, filters, windows, config, metrics, growingRows);
+    LocalServiceRegistry<QueryNodeService> local = new LocalServiceRegistry<>();
+    SegmentLoader own = settings.workers().segmentLoader(storage.objects(), host.memory(), metrics);
+    local.add(
+        ParkShard.NODE, register(new QueryNode(own, threads, pool, filters, windows, metrics)));
+    ParkedShards parked =
+        new ParkedShards(
+            deps.apply(local),
+            streaming::term,
+            () -> isAlive() && leader.hadLeaderWithin(Duration.ZERO));
+    var queryNodes = members.registry(Role.QUERY_NODE, QueryNodeService.class);
+    Delegators delegators = register(new Delegators(deps.apply(queryNodes), parked));
     serve(DelegatorService.class, delegators);
     streamingNode = streaming;
     shardDelegators = delegators;

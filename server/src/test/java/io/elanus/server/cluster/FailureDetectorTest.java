@@ -2,6 +2,7 @@ package io.elanus.server.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elanus.engine.storage.meta.Compare;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
@@ -25,6 +26,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /// Tests the timing and the cost of failure detection (rules ). The simulator tests its
@@ -82,7 +84,12 @@ final class FailureDetectorTest {
     }
 
     @Override
-    public void onJoined(Session session) {
+    public @Nullable Compare resumeCondition() {
+      return null;
+    }
+
+    @Override
+    public void onJoined(Session session, boolean isResumed) {
       detector.onJoined(session);
     }
 

@@ -66,6 +66,12 @@ record OutageClient(SimCluster cluster, SimNetwork network, SimMachine machine) 
     return proxy(host).upsert(asRoot(Operation.UPSERT), request);
   }
 
+  CompletableFuture<?> delete(String host, String collection, long key) {
+    var request =
+        new WriteRequest.Delete(DATABASE, collection, "", "id in [" + key + "]", Map.of());
+    return proxy(host).delete(asRoot(Operation.DELETE), request);
+  }
+
   CompletableFuture<?> flush(String host, String collection) {
     return proxy(host).flushAndWait(asRoot(Operation.FLUSH), DATABASE, collection);
   }

@@ -60,13 +60,17 @@ final class OutageSimulation {
   private final OutageClient client;
   private final int replicas;
 
+  /// Whether the collection is closed when an outage begins.
+  private final boolean closesIdle;
+
   /// The number of acknowledged rows in each collection.
   private final Map<String, Long> rows = new TreeMap<>();
 
   private boolean keepsLeases;
   private long operations;
 
-  OutageSimulation(long seed, Mutation mutation, Set<Checker> checkers) {
+  OutageSimulation(long seed, Mutation mutation, Set<Checker> checkers, boolean closesIdle) {
+    this.closesIdle = closesIdle;
     this.rng = new Rng(seed);
     this.violations = new Violations(checkers);
     this.scheduler = new SimScheduler(rng.split("schedule"));
@@ -77,6 +81,10 @@ final class OutageSimulation {
     settings.put("common.security.authorizationEnabled", "true");
     // A Bounded read must not need a time tick that is newer than the last periodic one.
     settings.put("common.gracefulTime", "1000");
+    if (closesIdle) {
+      settings.putAll(SimCluster.IDLE_SETTINGS);
+      settings.put("elanus.idle.timeout", "1s");
+    }
     var identity = new SimIdentity(settings, _ -> ReplicationConnector.NONE);
     this.cluster =
         new SimCluster(scheduler, network, rng.split("cluster"), violations, mutation, identity);
@@ -86,7 +94,7 @@ final class OutageSimulation {
 
   static Simulation.Outcome run(
       long seed, Scenario scenario, Mutation mutation, Set<Checker> checkers) {
-    OutageSimulation run = new OutageSimulation(seed, mutation, checkers);
+    OutageSimulation run = new OutageSimulation(seed, mutation, checkers, /* closesIdle= */ false);
     List<String> found =
         run.play(scenario == Scenario.PARTITIONED_READERS ? run::partitions : run::outages);
     return new Simulation.Outcome(
@@ -119,7 +127,7 @@ final class OutageSimulation {
 
   // Outages that all processes share.
 
-  private void outages() {
+  void outages() {
     ddl(new DdlRequest.CreateAlias(DATABASE, "c", "alias"));
     ddl(DdlHistory.createRequest("unloaded"));
     // The routes that the proxies have seen must be out of date.
@@ -138,8 +146,13 @@ final class OutageSimulation {
     while (!outages.isEmpty()) {
       write("c");
       pass(SimCluster.TTL);
+      if (closesIdle) {
+        changeWhileClosed();
+      }
       Map<String, NodeId> before = readerIds();
       outages.remove(rng.nextInt(outages.size())).run();
+      // An earlier read would have the coordinator reopen the collection.
+      pass(closesIdle ? SimCluster.TTL : Duration.ZERO);
       requireReadsFor(OUTAGE, /* isHealed= */ false);
       heal();
       requireReadsFor(SimCluster.TTL.multipliedBy(3), /* isHealed= */ true);
@@ -149,6 +162,18 @@ final class OutageSimulation {
           "a process that serves reads was fenced");
     }
     write("c");
+  }
+
+  /// Adds one row on balance, by writes that are flushed and by one that may be only in the WAL.
+  private void changeWhileClosed() {
+    pass(SimCluster.TTL);
+    await("a write", () -> client.write(WRITER, "c", /* key= */ 1_000));
+    await("a flush", () -> client.flush(WRITER, "c"));
+    await("a delete", () -> client.delete(WRITER, "c", /* key= */ 1_000));
+    pass(Duration.ofMillis(rng.nextInt(3_000)));
+    write("c");
+    CompletableFuture<LoadStatus> status = client.loadStatus(WRITER, "c");
+    require(!fails(status) && status.join().closed(), Checker.LIVENESS, "the collection is open");
   }
 
   /// Checks that reads continue for two minutes, but not beyond their limit.

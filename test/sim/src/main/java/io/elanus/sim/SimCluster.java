@@ -530,7 +530,7 @@ final class SimCluster implements Deployment {
   }
 
   static boolean isReady(ClusterProcess process) {
-    return process.isAlive() && process.detector().readinessProblems().isEmpty();
+    return process.failsafe().isReady() && process.detector().readinessProblems().isEmpty();
   }
 
   @Override

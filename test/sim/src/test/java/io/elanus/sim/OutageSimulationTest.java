@@ -28,10 +28,24 @@ class OutageSimulationTest {
     assertThat(SimRuns.outcome(seed, Scenario.PARTITIONED_READERS).violations()).isEmpty();
   }
 
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void closedCollectionsCanBeRead(long seed) {
+    var simulation =
+        new OutageSimulation(
+            seed, Mutation.NONE, EnumSet.allOf(Checker.class), /* closesIdle= */ true);
+
+    assertThat(simulation.play(simulation::outages)).isEmpty();
+  }
+
   @Test
   void readsWithoutTheMetadataStoreEndAtTheirLimit() {
     var simulation =
-        new OutageSimulation(SimRuns.firstSeed(), Mutation.NONE, EnumSet.allOf(Checker.class));
+        new OutageSimulation(
+            SimRuns.firstSeed(),
+            Mutation.NONE,
+            EnumSet.allOf(Checker.class),
+            /* closesIdle= */ false);
 
     assertThat(simulation.play(simulation::longOutage)).isEmpty();
   }

@@ -378,6 +378,11 @@ public final class StreamingNode implements StreamingService, WalTail, AutoClose
     return require(vchannel.pchannel()).sequencer().lastTick();
   }
 
+  /// Returns the term of a channel. Throws `CHANNEL_NOT_AVAILABLE` unless this node serves it.
+  public long term(PChannel pchannel) {
+    return require(pchannel).term();
+  }
+
   private OwnedChannel require(PChannel pchannel) {
     OwnedChannel channel = serving.get(pchannel);
     if (channel == null) {

@@ -48,6 +48,25 @@ public interface DelegatorService {
   /// Returns the state of a shard. Fails with `CHANNEL_NOT_AVAILABLE` if it is not served here.
   CompletableFuture<ShardStatus> status(CallContext context, FindShardStatus request);
 
+  /// Describes a shard of a closed collection, so that the node can open it while there is no
+  /// coordinator (rule C-09). That holds until the next watch, unwatch or park of the shard, or
+  /// until its channel moves. A standalone server ignores it.
+  default CompletableFuture<Done> park(CallContext context, ParkShard request) {
+    return CompletableFuture.completedFuture(Done.INSTANCE);
+  }
+
+  /// All that a StreamingNode needs to serve a shard by itself.
+  ///
+  /// @param version orders the request among the shard's views
+  /// @param watch has a view of the version [#VIEW_VERSION], whose segments are on [#NODE]
+  /// @param segments the segments of that view
+  record ParkShard(long version, WatchShard watch, List<QueryNodeService.LoadSegment> segments) {
+    public static final long VIEW_VERSION = Long.MAX_VALUE;
+
+    /// Stands for the StreamingNode itself.
+    public static final NodeId NODE = new NodeId(0);
+  }
+
   /// The initial state of a delegator.
   ///
   /// @param recovery the shard's checkpoint and persisted data

@@ -1,25 +1,31 @@
 package io.elanus.role.coord.load;
 
 import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.ErrorText;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PartitionId;
+import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.RetryPolicy;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.task.DataLoop;
+import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.DelegatorService.FindShardStatus;
+import io.elanus.wire.service.DelegatorService.ParkShard;
 import io.elanus.wire.service.DelegatorService.ShardStatus;
 import io.elanus.wire.service.DelegatorService.UnwatchShard;
 import io.elanus.wire.service.DelegatorService.UpdateView;
 import io.elanus.wire.service.DelegatorService.WatchShard;
+import io.elanus.wire.service.Done;
 import io.elanus.wire.service.ServiceRegistry;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -95,10 +101,15 @@ final class DelegatorSession {
   /// if there is none.
   private @Nullable PlannedView unconfirmed;
 
+  private record Parked(PlannedView view, List<DeltaLogMeta> deltas) {}
+
+  /// What the owner of the channel knows of the closed shard, or null.
+  private @Nullable Parked parked;
+
   private boolean needsDiscovery;
   private boolean inherited;
 
-  /// The target of the last watch or discovery, whether or not it succeeded.
+  /// The target of the last watch, park or discovery, whether or not it succeeded.
   private @Nullable NodeId node;
 
   /// Identifies the call in flight, or is null.
@@ -244,6 +255,7 @@ final class DelegatorSession {
     viewNodes = new TreeSet<>();
     unconfirmed = null;
     inherited = false;
+    parked = null;
   }
 
   /// Returns the tick up to which the delegator had consumed the WAL when it was last polled.
@@ -287,6 +299,40 @@ final class DelegatorSession {
               .addKeyValue("node", target)
               .addKeyValue("segments", view.segments().size())
               .log("shard is watched");
+          onAcked.run();
+        });
+  }
+
+  /// Returns whether a closed shard has not been described to `owner` yet.
+  boolean needsPark(@Nullable NodeId owner) {
+    return owner != null && !owner.equals(node);
+  }
+
+  /// Returns whether the owner of the channel can read `segment` while the shard is closed.
+  boolean hasParked(SegmentId segment) {
+    return parked != null && parked.view.segments().containsKey(segment);
+  }
+
+  /// Describes a closed shard to `target`, unless that already has `view` and the delta logs.
+  void park(NodeId target, ParkShard request, PlannedView view, Runnable onAcked) {
+    Parked next = new Parked(view, request.watch().recovery().deltas());
+    if (next.equals(parked)) {
+      return;
+    }
+    node = target;
+    call(
+        "park " + vchannel,
+        // A node of an earlier release lacks the call.
+        context ->
+            delegators
+                .node(target)
+                .park(context, request)
+                .exceptionallyCompose(failure ->
+                    Futures.errorOf(failure).code() == ErrorCode.UNIMPLEMENTED
+                        ? CompletableFuture.completedFuture(Done.INSTANCE)
+                        : CompletableFuture.failedFuture(failure)),
+        _ -> {
+          parked = next;
           onAcked.run();
         });
   }
@@ -340,7 +386,9 @@ final class DelegatorSession {
   /// @param channelOwner the node to assume if this session has never sent a watch
   @Nullable NodeId nodeToUnwatch(@Nullable NodeId channelOwner) {
     NodeId target = node == null ? channelOwner : node;
-    return state != State.UNWATCHED && target != null && delegators.contains(target)
+    return (state != State.UNWATCHED || parked != null)
+            && target != null
+            && delegators.contains(target)
         ? target
         : null;
   }

@@ -6,6 +6,7 @@ import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.LoadMeta;
+import io.elanus.wire.service.DelegatorService.ParkShard;
 import io.elanus.wire.service.DelegatorService.QueryView;
 import io.elanus.wire.service.DelegatorService.ViewSegment;
 import java.util.ArrayList;
@@ -98,6 +99,13 @@ record PlannedView(
         indexes,
         deltaTick,
         truncationTick);
+  }
+
+  /// Like [#toQueryView], for a [ParkShard].
+  QueryView toParkedView(HybridTs readableFrom) {
+    var local = segments.keySet().stream().map(id -> new ViewSegment(id, ParkShard.NODE)).toList();
+    return new QueryView(
+        ParkShard.VIEW_VERSION, local, List.copyOf(replaced), deltaTick, readableFrom);
   }
 
   /// Converts this view to its RPC form. `readableFrom` is the earliest timestamp at which it can

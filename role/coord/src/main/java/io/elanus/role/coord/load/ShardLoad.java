@@ -146,7 +146,8 @@ final class ShardLoad {
             .filter(
                 replica -> replica.session.isWatched() || replica.session.unconfirmedView() != null)
             .toList();
-    return (!answering.isEmpty() || load.isClosed())
+    return (!answering.isEmpty()
+            || (load.isClosed() && replicas.getFirst().session.hasParked(segment)))
         && answering.stream().allMatch(replica -> replica.view().segments().containsKey(segment));
   }
 
@@ -197,7 +198,9 @@ final class ShardLoad {
 
   /// Returns whether a replica has not caught up with the current nodes.
   boolean needsStep() {
-    return !stopped && replicas.stream().anyMatch(ShardReplica::needsStep);
+    return !stopped
+        && (replicas.stream().anyMatch(ShardReplica::needsStep)
+            || (load.isClosed() && replicas.getFirst().session.needsPark(channelOwner())));
   }
 
   /// Returns whether the shard needs no step until an event or a change of nodes occurs.
@@ -302,6 +305,9 @@ final class ShardLoad {
     replicas.forEach(replica -> replica.plan(copies));
     loader.ensureLoaded(copies);
     replicas.forEach(replica -> replica.reconcile(owner));
+    if (load.isClosed() && replicas.stream().allMatch(ShardReplica::isIdle)) {
+      replicas.getFirst().tryWatch(owner);
+    }
     releaseAllExcept(
         (segment, node) -> replicas.stream().anyMatch(replica -> replica.needs(segment, node)));
     updateReplicated();

@@ -13,10 +13,14 @@ import io.elanus.role.coord.load.QueryViewPlanner.Target;
 import io.elanus.role.coord.load.SegmentLoadScheduler.TargetCopy;
 import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.wire.meta.LoadMeta;
+import io.elanus.wire.meta.LoadModes;
+import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataCoordService.ChannelRecovery;
+import io.elanus.wire.service.DelegatorService.ParkShard;
 import io.elanus.wire.service.DelegatorService.QueryView;
 import io.elanus.wire.service.DelegatorService.UpdateView;
 import io.elanus.wire.service.DelegatorService.WatchShard;
+import io.elanus.wire.service.QueryNodeService.LoadSegment;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -43,6 +47,7 @@ import org.jspecify.annotations.Nullable;
 /// | loading | a committed import is registering its segments | wait |
 /// | wanted, not watched | all live segments loaded, collection not being altered | `watch` |
 /// | watched | segments, partitions or indexes changed | `updateView` |
+/// | closed, no replica is watched | the segments or the checkpoint changed | `park` |
 /// | not wanted | another replica serves, this one cannot, or the collection is closed | `unwatch` |
 ///
 /// Confined to the coordinator's data loop.
@@ -321,8 +326,8 @@ final class ShardReplica implements QueryViewPlanner.Availability {
   }
 
   /// Makes the delegator on `owner` consume and serve the shard, once all target segments are
-  /// loaded.
-  private void tryWatch(@Nullable NodeId owner) {
+  /// loaded. If the collection is closed, it only describes the shard to `owner`.
+  void tryWatch(@Nullable NodeId owner) {
     if (owner == null) {
       session.deferWatch("no node serves channel " + vchannel.pchannel());
       return;
@@ -345,25 +350,37 @@ final class ShardReplica implements QueryViewPlanner.Availability {
       session.deferWatch(e.getMessage()); // The collection was just dropped; its release follows.
       return;
     }
+    Target initial =
+        load.isClosed()
+            ? planner.target(load.partitions(), /* underMemoryPressure= */ false)
+            : target;
     PlannedView next =
         planner.initialView(
-            target,
+            initial,
             load.meta().wholeCollection(),
             context.catalog.indexes(load.id()),
             recovery.checkpoint());
+    long version = context.nextVersion();
     QueryView queryView =
-        next.toQueryView(context.nextVersion(), planner.readableFrom(next), planner::partitionOf);
-    session.watch(
-        owner,
+        load.isClosed()
+            ? next.toParkedView(planner.requiredServiceTime(next))
+            : next.toQueryView(version, planner.readableFrom(next), planner::partitionOf);
+    HybridTs reset = context.dataCoord.timeline().reset();
+    WatchShard watch =
         new WatchShard(
-            recovery,
-            loadOf(next),
-            next.indexes(),
-            queryView,
-            placement.number(),
-            context.dataCoord.timeline().reset()),
-        next,
-        shard::notifyUsageChanged);
+            recovery, loadOf(next), next.indexes(), queryView, placement.number(), reset);
+    if (load.isClosed()) {
+      List<LoadSegment> segments = initial.segments().stream().map(this::withoutIndexes).toList();
+      session.park(owner, new ParkShard(version, watch, segments), next, shard::notifyUsageChanged);
+    } else {
+      session.watch(owner, watch, next, shard::notifyUsageChanged);
+    }
+  }
+
+  /// A closed collection is small enough for brute force, and its index files may be replaced.
+  private LoadSegment withoutIndexes(SegmentRecord record) {
+    SegmentMeta segment = record.meta().withIndexes(List.of());
+    return new LoadSegment(segment, shard.stored().deltasFor(segment), LoadModes.UNSPECIFIED);
   }
 
   /// Sends the next query view if it has changed or lets the delegator trim its delete buffer. If

@@ -1,6 +1,7 @@
 package io.elanus.role.query.delegator;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.elanus.base.error.DbException;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Futures;
@@ -24,6 +25,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 
 /// Implements [DelegatorService] by routing each call to the [ShardDelegator] of its VChannel and
 /// replica. There is one instance per StreamingNode. The replicas of a shard share the memory of
@@ -43,6 +45,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
   private static final int MAX_FENCES = 16_384;
 
   private final DelegatorDeps deps;
+  private final @Nullable ParkedShards parked;
   private final WorkPool deleteWorkers;
   private final GrowingEncoder encoder;
   private final KernelWarmer warmer;
@@ -66,7 +69,13 @@ public final class Delegators implements DelegatorService, AutoCloseable {
   /// The shards of one PChannel, and the gauge of their largest lag.
   private record Served(Set<ShardDelegator> shards, Meter lagGauge) {}
 
+  /// Creates the delegators of a node that ignores [#park].
   public Delegators(DelegatorDeps deps) {
+    this(deps, /* parked= */ null);
+  }
+
+  public Delegators(DelegatorDeps deps, @Nullable ParkedShards parked) {
+    this.parked = parked;
     this.deps = deps;
     this.deleteWorkers =
         deps.threads().pool("query/deletes", DELETE_THREADS, MAX_QUEUED_DELETE_TASKS);
@@ -153,6 +162,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
     if (isFenced(key, request.view().version())) {
       return CompletableFuture.failedFuture(ShardDelegator.unavailable(vchannel));
     }
+    unpark(vchannel, request.view().version());
     ShardDelegator existing = shards.get(key);
     if (existing == null) {
       ShardDelegator created =
@@ -197,8 +207,35 @@ public final class Delegators implements DelegatorService, AutoCloseable {
   @Override
   public CompletableFuture<Done> unwatch(CallContext context, UnwatchShard request) {
     fence(new Key(request.vchannel(), request.replica()), request.version());
+    unpark(request.vchannel(), request.version());
     return Futures.allOf(select(request.vchannel(), request.replica()), ShardDelegator::stop)
         .thenApply(_ -> Done.INSTANCE);
+  }
+
+  @Override
+  public CompletableFuture<Done> park(CallContext context, ParkShard request) {
+    VChannel vchannel = request.watch().recovery().checkpoint().vchannel();
+    return Futures.call(() -> {
+      // A delayed request may arrive after the shard has been reopened.
+      if (parked != null
+          && select(vchannel, ALL_REPLICAS).isEmpty()
+          && !isFenced(new Key(vchannel, 0), request.version())) {
+        parked.park(vchannel, request);
+      }
+      return CompletableFuture.completedFuture(Done.INSTANCE);
+    });
+  }
+
+  private void unpark(VChannel vchannel, long version) {
+    if (parked != null) {
+      parked.discard(vchannel, version);
+    }
+  }
+
+  private ShardDelegator startParked(WatchShard request, DelegatorDeps local) {
+    ShardDelegator shard = new ShardDelegator(request, local, encoder, deleteWorkers, _ -> {});
+    shard.start(request);
+    return shard;
   }
 
   @Override
@@ -222,9 +259,19 @@ public final class Delegators implements DelegatorService, AutoCloseable {
   public CompletableFuture<ReadResponse> read(CallContext context, ReadRequest request) {
     ShardDelegator shard =
         shards.get(new Key(request.scope().vchannel(), request.scope().replica()));
-    if (shard == null) {
-      return CompletableFuture.failedFuture(ShardDelegator.unavailable(request.scope().vchannel()));
+    if (shard != null) {
+      return read(shard, context, request);
     }
+    DbException unavailable = ShardDelegator.unavailable(request.scope().vchannel());
+    return Futures.call(() ->
+            parked == null
+                ? CompletableFuture.<ShardDelegator>failedFuture(unavailable)
+                : parked.open(request, this::startParked))
+        .thenCompose(opened -> read(opened, context, request));
+  }
+
+  private CompletableFuture<ReadResponse> read(
+      ShardDelegator shard, CallContext context, ReadRequest request) {
     Span span =
         context
             .span()

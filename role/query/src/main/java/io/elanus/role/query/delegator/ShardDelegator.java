@@ -15,6 +15,7 @@ import io.elanus.role.query.load.LoadedSegment;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.DelegatorService.GrowingStatus;
 import io.elanus.wire.service.DelegatorService.QueryView;
 import io.elanus.wire.service.DelegatorService.Serving;
@@ -147,7 +148,9 @@ final class ShardDelegator implements WalTail.Listener {
       // An earlier load may have included more partitions.
       this.partitionRemovedAt = request.load().createdTs();
     }
-    this.catchUpTo = deps.tail().lastTick(vchannel).plus(1);
+    // A parked shard opens without a TSO, so no further tick will come.
+    boolean isParked = queryView.version() == DelegatorService.ParkShard.VIEW_VERSION;
+    this.catchUpTo = deps.tail().lastTick(vchannel).plus(isParked ? 0 : 1);
     this.activeNanos = deps.threads().clock().nanoTime();
   }
 

@@ -1,0 +1,115 @@
+package io.elanus.role.query.delegator;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.PChannel;
+import io.elanus.base.id.VChannel;
+import io.elanus.base.loop.Futures;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.DelegatorService.ParkShard;
+import io.elanus.wire.service.DelegatorService.WatchShard;
+import io.elanus.wire.service.QueryNodeService;
+import io.elanus.wire.service.QueryNodeService.LoadSegment;
+import io.elanus.wire.service.QueryNodeService.ReleaseSegments;
+import io.elanus.wire.service.ReadRequest;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
+import java.util.function.ToLongFunction;
+
+/// Serves the shards of closed collections while no coordinator can reopen them (rule C-09).
+///
+/// It keeps the coordinator's last description of each shard. A read then loads the segments into
+/// this process and replays the WAL from their checkpoint. No QueryNode takes part, so the next
+/// coordinator has nothing to reconcile: its first call for the shard discards the delegator.
+///
+/// Thread-safe.
+public final class ParkedShards {
+  private static final int MAX_SHARDS = 16_384;
+
+  private static final class Parked {
+    final ParkShard plan;
+    final long term;
+
+    /// Has failed unless the shard is open or opening.
+    CompletableFuture<ShardDelegator> opened =
+        CompletableFuture.failedFuture(DbException.of(ErrorCode.CHANNEL_NOT_AVAILABLE));
+
+    Parked(ParkShard plan, long term) {
+      this.plan = plan;
+      this.term = term;
+    }
+  }
+
+  private final DelegatorDeps deps;
+  private final ToLongFunction<PChannel> terms;
+  private final BooleanSupplier hasCoordinator;
+
+  @GuardedBy("this")
+  private final Map<VChannel, Parked> shards = new HashMap<>();
+
+  /// Creates an empty set.
+  ///
+  /// @param deps has a QueryNode of its own, under the id [ParkShard#NODE]
+  /// @param terms returns the term of a channel, or throws if this node does not own it
+  public ParkedShards(
+      DelegatorDeps deps, ToLongFunction<PChannel> terms, BooleanSupplier hasCoordinator) {
+    this.deps = deps;
+    this.terms = terms;
+    this.hasCoordinator = hasCoordinator;
+  }
+
+  synchronized void park(VChannel vchannel, ParkShard plan) {
+    long term = terms.applyAsLong(vchannel.pchannel());
+    discard(vchannel, plan.version());
+    // Loading another partition does not wait for the new plan, so the old one could lack its rows.
+    if (plan.watch().load().wholeCollection() && shards.size() < MAX_SHARDS) {
+      shards.putIfAbsent(vchannel, new Parked(plan, term));
+      deps.tail().demandTick(vchannel, plan.watch().view().readableFrom());
+    }
+  }
+
+  /// Forgets a shard and stops its delegator, unless it was parked after `version`.
+  synchronized void discard(VChannel vchannel, long version) {
+    Parked parked = shards.get(vchannel);
+    if (parked != null && parked.plan.version() <= version) {
+      shards.remove(vchannel);
+      parked.opened.thenAccept(ShardDelegator::stop);
+    }
+  }
+
+  /// Returns the delegator for a read, or fails with `CHANNEL_NOT_AVAILABLE` so that the proxy asks
+  /// the coordinator.
+  synchronized CompletableFuture<ShardDelegator> open(
+      ReadRequest read, BiFunction<WatchShard, DelegatorDeps, ShardDelegator> start) {
+    VChannel vchannel = read.scope().vchannel();
+    Parked parked = shards.get(vchannel);
+    // An owner in between may have been told of imported rows, which are not in the WAL.
+    if (parked == null || parked.term != terms.applyAsLong(vchannel.pchannel())) {
+      return CompletableFuture.failedFuture(ShardDelegator.unavailable(vchannel));
+    }
+    // A proxy that gets no timestamp knows of the outage before the leader's lease has expired.
+    if (parked.opened.isCompletedExceptionally()
+        && (read.guarantee().latest() || !hasCoordinator.getAsBoolean())) {
+      QueryNodeService node = deps.nodes().node(ParkShard.NODE);
+      CallContext context = CallContext.background("open " + vchannel);
+      List<LoadSegment> segments = parked.plan.segments();
+      var release =
+          new ReleaseSegments(
+              segments.stream().map(each -> each.segment().id()).toList(), /* epoch= */ 0);
+      // The delegator has its own references to the segments, so they are freed when it stops.
+      parked.opened =
+          Futures.allOf(segments, segment -> node.load(context, segment))
+              .thenApply(_ -> start.apply(parked.plan.watch(), deps))
+              .thenCompose(shard -> shard.caughtUp().thenApply(_ -> shard))
+              .whenComplete((_, _) -> node.release(context, release));
+    }
+    return parked.opened.exceptionally(failure -> {
+      throw ShardDelegator.unavailable(vchannel).causedBy(failure);
+    });
+  }
+}
