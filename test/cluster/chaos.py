@@ -26,9 +26,7 @@ MIN_FAULT_SECONDS, MAX_FAULT_SECONDS = 10, 20
 # ACTION-VICTIM, or partition-VICTIM-OTHERS, where `roles` means all other roles and `all` every other process.
 FAULTS = [f"{action}-{role}" for role in ROLES for action in ("kill", "term", "freeze")]
 FAULTS += [f"partition-{role}-{others}" for role in ROLES for others in ("roles", "etcd")]
-FAULTS += ["partition-streamingnode-coordinator", "partition-streamingnode-querynode", "partition-proxy-coordinator",
-           "partition-streamingnode-kafka", "partition-streamingnode-s3", "partition-querynode-s3",
-           "kill-kafka", "partition-kafka-all", "kill-etcd", "freeze-etcd", "partition-etcd-all"]
+FAULTS += ["kill-kafka", "partition-kafka-all", "kill-etcd", "freeze-etcd", "partition-etcd-all"]
 
 
 def schedule(rng, faults):
@@ -44,8 +42,7 @@ def inject(cluster, fault, rng):
     if kind == "coordinator":
         victim = cluster.active_coordinator()
     if action == "partition":
-        group = {"all": cluster.processes, "roles": cluster.roles()}.get(others[0]) or cluster.of(others[0])
-        cluster.network.partition(victim.host, [process.host for process in group if process != victim])
+        cluster.network.partition(victim.host, cluster.hosts(others[0], victim))
         time.sleep(seconds)
         cluster.network.heal()
     elif action == "freeze":

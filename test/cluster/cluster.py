@@ -2,6 +2,8 @@
 
 $ELANUS names the launcher. The stores are found as by `elanus cluster`; run that once to download Kafka.
 """
+import base64
+import contextlib
 import json
 import os
 import secrets
@@ -14,7 +16,8 @@ from harness.process import STARTUP_SECONDS, Process, Workspace, is_listening, w
 
 # Small enough for 17 processes on two cores. $JAVA_OPTS is appended for the roles.
 JVM_OPTIONS = ["-Xmx384m", "-XX:TieredStopAtLevel=1"]
-PORT, PEER_PORT, MANAGEMENT_PORT = 25000, 25001, 25002
+PORT, PEER_PORT, MANAGEMENT_PORT, DEBUG_PORT = 25000, 25001, 25002, 25003
+TWO_OF_EACH = {"coordinator": 2, "streamingnode": 2, "querynode": 2, "datanode": 2, "proxy": 2}
 
 
 def find_program(*names):
@@ -25,14 +28,31 @@ def find_program(*names):
     raise Failure(f"{' or '.join(names)} is not on the PATH")
 
 
+def find_java():
+    return Path(os.environ["JAVA_HOME"], "bin/java") if "JAVA_HOME" in os.environ else find_program("java")[1]
+
+
 def kafka_command():
     cache = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache"), "elanus")
     libs = os.environ.get("ELANUS_KAFKA_LIBS") or max(cache.glob("kafka-*"), default=None)
     if not libs:
         raise Failure("Kafka's jars are missing: run `bin/elanus cluster` once, or set ELANUS_KAFKA_LIBS")
-    java = Path(os.environ["JAVA_HOME"], "bin/java") if "JAVA_HOME" in os.environ else find_program("java")[1]
-    return [java, *JVM_OPTIONS, "-XX:+UseSerialGC", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
+    return [find_java(), *JVM_OPTIONS, "-XX:+UseSerialGC", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
             "-Dorg.slf4j.simpleLogger.showDateTime=true", "-cp", f"{libs}/*"]
+
+
+def debug_option(port=DEBUG_PORT):
+    """Returns the JVM option that `blocked_loop` needs."""
+    return f"-agentlib:jdwp=transport=dt_socket,server=y,suspend=n,quiet=y,address=127.0.0.1:{port}"
+
+
+@contextlib.contextmanager
+def blocked_loop(process, pattern, port=DEBUG_PORT, enter=()):
+    """Blocks one event loop or network thread of `process` whose name matches the regular expression."""
+    command = [*enter, find_java(), "-XX:TieredStopAtLevel=1", Path(__file__).with_name("BlockLoop.java"), port, pattern]
+    with Process(command, process.log.with_name("debugger.log")) as debugger:
+        wait_for(f"{pattern} to run in {process.name}", lambda: debugger.require_alive() or "blocked" in debugger.output(), 60)
+        yield
 
 
 class Member(Process):
@@ -41,15 +61,23 @@ class Member(Process):
     def __init__(self, kind, name, host, directory):
         super().__init__([], directory / f"{name}.log")
         self.kind, self.host, self.address, self.data = kind, host, host.address, directory / name
-        self.environment, self.is_role = {}, False
+        self.environment, self.is_role, self.management_uri = {}, False, f"http://{self.address}:{MANAGEMENT_PORT}"
 
     def start(self, command=None):
         self.options["env"] = os.environ | self.environment
         super().start([*self.host.enter, *(command or self.command)])
 
-    def get(self, path):
+    def get(self, path, timeout=3):
         """Returns the body of a successful response from the management port, or None."""
-        return rest.get(f"http://{self.address}:{MANAGEMENT_PORT}{path}")
+        return rest.get(self.management_uri + path, timeout)
+
+    def metric(self, name):
+        """Returns the value of each series of a metric by its labels, and nothing if the process does not respond."""
+        return {labels: value for (each, labels), value in rest.samples(self.get("/metrics") or b"").items() if each == name}
+
+    def withdrawals(self):
+        """Returns how often the role was evicted, drained or taken out of the load balancer since its start."""
+        return int(sum(self.metric("elanus_health_withdrawals_total").values()))
 
     def is_ready(self):
         return self.get("/readyz") is not None if self.is_role else is_listening(PORT, self.address)
@@ -89,6 +117,10 @@ class Cluster(Workspace):
 
     def roles(self):
         return [process for process in self.processes if process.is_role]
+
+    def hosts(self, kind, except_for):
+        """Returns the hosts of a kind of process, of all `roles` or of `all` processes."""
+        return [each.host for each in {"all": self.processes, "roles": self.roles()}.get(kind) or self.of(kind) if each != except_for]
 
     def endpoints(self, kind):
         return ",".join(f"{process.address}:{PORT}" for process in self.of(kind))
@@ -159,13 +191,33 @@ class Cluster(Workspace):
         for process in self.processes:
             process.await_ready()
 
+    def await_healthy(self):
+        """Waits until every role is a member without problems, and every streaming node has channels."""
+        def is_healthy():
+            reports = json.loads(self.of("proxy")[-1].get("/api/v1/_cluster/nodes") or "[]")
+            return (len(reports) == len(self.roles()) and not any(each["problems"] or each["clusterProblems"] for each in reports)
+                    and len(counts := self.channel_counts()) == len(self.of("streamingnode")) and counts[-1] - counts[0] <= 2)
+
+        wait_for("the cluster to be healthy", is_healthy, STARTUP_SECONDS, interval=1)
+
     def active_coordinator(self):
         def find():
             return next((each for each in self.of("coordinator") if each.get("/api/v1/_cluster/channels")), None)
 
         return wait_for("an active coordinator", find, STARTUP_SECONDS)
 
+    def node_ids(self):
+        """Returns the node id of each role that has a session in etcd. An evicted process gets a new one."""
+        first, end = (base64.b64encode(b"by-dev/meta/session/node" + last).decode() for last in (b"/", b"0"))
+        query = json.dumps({"key": first, "range_end": end}).encode()
+        with rest.HTTP.open(f"http://{self.of('etcd')[0].address}:{PORT}/v3/kv/range", query, STARTUP_SECONDS) as response:
+            sessions = {each["key"]: base64.b64decode(each.get("value", "")) for each in json.load(response).get("kvs", [])}
+        return {process: int(base64.b64decode(key).split(b"/")[-1]) for key, member in sessions.items() for process in self.roles()
+                if f'"{process.address}:{PEER_PORT}"'.encode() in member}
+
+    def channels(self):
+        return json.loads(self.active_coordinator().get("/api/v1/_cluster/channels") or "[]")
+
     def channel_counts(self):
         """Returns the number of open channels of each streaming node that has any, in ascending order."""
-        channels = json.loads(self.active_coordinator().get("/api/v1/_cluster/channels") or "[]")
-        return sorted(Counter(channel["node"] for channel in channels if channel["open"]).values())
+        return sorted(Counter(channel["node"] for channel in self.channels() if channel["open"]).values())

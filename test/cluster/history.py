@@ -66,12 +66,13 @@ class History:
         call()
         write.end = time.monotonic()
 
-    def read(self, keys, call):
-        start = time.monotonic()
+    def read(self, keys, call, staleness=0):
+        """Records a read that may miss the writes of the last `staleness` seconds."""
+        start = time.monotonic() - staleness
         self.reads.append(Read(keys, call(), start, time.monotonic()))
 
-    def count(self, keys, call):
-        start = time.monotonic()
+    def count(self, keys, call, staleness=0):
+        start = time.monotonic() - staleness
         self.reads.append(Count(keys, call(), start, time.monotonic()))
 
     def violations(self):

@@ -1,19 +1,27 @@
 """Gives each process of a test cluster its own address, on loopback or in its own network namespace."""
+import collections
 import contextlib
+import fcntl
 import itertools
 import os
+import select
 import socket
+import struct
 import subprocess
 import sys
 import threading
+import time
 from typing import NamedTuple
 
 from harness.process import BOUND_TO_PARENT, wait_for
+
+TUNSETIFF, IFF_TUN, IFF_NO_PI = 0x400454CA, 0x0001, 0x1000
 
 
 class Host(NamedTuple):
     address: str
     enter: tuple = ()  # The command prefix that runs a program on this host.
+    pid: int = 0  # A process in its network namespace.
 
 
 class Loopback:
@@ -27,7 +35,7 @@ class Loopback:
 
 
 class Namespaces:
-    """Hosts are network namespaces on a bridge, which can be partitioned with nftables.
+    """Hosts are network namespaces on a bridge, which can be partitioned with nftables and delayed.
 
     The bridge is in a namespace too, and no namespace has a name. The machine's own interfaces and rules are therefore
     never touched, and everything disappears with the processes.
@@ -36,14 +44,18 @@ class Namespaces:
     SUBNET = "10.77.0"
 
     @staticmethod
+    def is_isolated():
+        return os.environ.get("ISOLATED_PID") == str(os.getpid())
+
+    @staticmethod
     def isolate_this_process():
         """Restarts the script in a new network namespace, unless that has happened."""
-        if os.environ.get("ISOLATED_PID") != str(os.getpid()):
+        if not Namespaces.is_isolated():
             as_root = [] if os.geteuid() == 0 else ["--map-root-user"]
             os.execvpe("unshare", ["unshare", "--net", *as_root, *sys.orig_argv], os.environ | {"ISOLATED_PID": str(os.getpid())})
 
     def __init__(self):
-        assert os.environ.get("ISOLATED_PID") == str(os.getpid()), "call isolate_this_process first"
+        assert self.is_isolated(), "call isolate_this_process first"
         self.numbers, self.holders, self.partitioned = itertools.count(2), [], set()
         ip((), "link set lo up", "link add hub type bridge", f"address add {self.SUBNET}.1/24 dev hub", "link set hub up")
 
@@ -53,23 +65,53 @@ class Namespaces:
         self.holders.append(holder)
         namespace = f"/proc/{holder.pid}/ns/net"
         wait_for("a new namespace", lambda: os.readlink(namespace) != os.readlink("/proc/self/ns/net"), interval=0.01)
-        host = Host(f"{self.SUBNET}.{number}", ("nsenter", f"--net={namespace}"))
+        host = Host(f"{self.SUBNET}.{number}", ("nsenter", f"--net={namespace}"), holder.pid)
         ip((), f"link add host{number} type veth peer name eth0 netns {holder.pid}", f"link set host{number} master hub up")
         ip(host.enter, "link set lo up", f"address add {host.address}/24 dev eth0", "link set eth0 up")
         return host
 
-    def partition(self, host, others):
-        """Silently drops all packets between `host` and `others`."""
-        # Both sides drop on input, because a drop on output would be reported to the sender.
-        for receiver, senders in [(host, others)] + [(other, [host]) for other in others]:
-            addresses = ", ".join(sender.address for sender in senders)
+    def drop(self, senders, receivers, except_from_port=0):
+        """Silently drops the packets from `senders` to `receivers`, until `heal`."""
+        addresses = ", ".join(sender.address for sender in senders)
+        for receiver in receivers:
+            # On input, because a drop on output would be reported to the sender.
             nft(receiver, "add table ip faults", "add chain ip faults input { type filter hook input priority 0; }",
-                f"add rule ip faults input ip saddr {{ {addresses} }} drop")
+                f"add rule ip faults input ip saddr {{ {addresses} }} tcp sport != {except_from_port} drop")
             self.partitioned.add(receiver)
+
+    def partition(self, host, others):
+        self.drop([host], others)
+        self.drop(others, [host])
 
     def heal(self):
         while self.partitioned:
             nft(self.partitioned.pop(), "delete table ip faults")
+
+    @contextlib.contextmanager
+    def delayed(self, host, seconds):
+        """Delays every packet that `host` sends. Many kernels lack netem, so a thread relays them from a TUN device."""
+        def relay():
+            packets = collections.deque()
+            while not ended.is_set():
+                if select.select([device], [], [], max(0, packets[0][0] - time.monotonic()) if packets else 0.1)[0]:
+                    packets.append((time.monotonic() + seconds, device.read(1 << 16)))
+                while packets and (packets[0][0] <= time.monotonic() or ended.is_set()):
+                    if (packet := packets.popleft()[1])[0] >> 4 == 4:  # The kernel also sends IPv6 solicitations.
+                        bridge.sendto(packet, (socket.inet_ntoa(packet[16:20]), 0))
+
+        ended, thread = threading.Event(), threading.Thread(target=relay, daemon=True)
+        with open("/dev/net/tun", "r+b", 0) as device, socket.socket(type=socket.SOCK_RAW, proto=socket.IPPROTO_RAW) as bridge:
+            fcntl.ioctl(device, TUNSETIFF, struct.pack("16sH22x", b"delay", IFF_TUN | IFF_NO_PI))
+            ip((), f"link set delay netns {host.pid}")
+            # The responses still arrive on eth0, which a reverse path filter would reject.
+            subprocess.run([*host.enter, "sh", "-c", "echo 0 | tee /proc/sys/net/ipv4/conf/*/rp_filter >/dev/null"], check=True)
+            ip(host.enter, "link set delay txqueuelen 10000 up", f"route prepend {self.SUBNET}.0/24 dev delay src {host.address}")
+            thread.start()
+            try:
+                yield
+            finally:
+                ended.set()
+                thread.join()
 
 
 def ip(enter, *commands):

@@ -11,14 +11,13 @@ import signal
 import subprocess
 import time
 
-from cluster import Cluster
+from cluster import TWO_OF_EACH, Cluster
 from harness import ELANUS, Failure
 from harness.cli import run_script, workspace_parser
 from harness.process import wait_for
 from network import Loopback
 from workload import Workload, print_errors, print_header, print_row
 
-ROLES = {"coordinator": 2, "streamingnode": 2, "querynode": 2, "datanode": 2, "proxy": 2}
 CALL_TIMEOUT_SECONDS = 30
 
 
@@ -57,7 +56,7 @@ def upgrade(cluster, workload, previous):
     restart(cluster, workload, cluster.roles(), "upgraded")
     # The standby coordinator is rolled back, and leads once the active one has restarted.
     active = cluster.active_coordinator()
-    sample = [next(each for each in cluster.of(role) if each != active) for role in ROLES]
+    sample = [next(each for each in cluster.of(role) if each != active) for role in TWO_OF_EACH]
     restart(cluster, workload, sample, "rolled back", previous)
     restart(cluster, workload, [active])
     restart(cluster, workload, [each for each in sample if each.kind != "datanode"], "upgraded again")
@@ -84,7 +83,7 @@ def main():
     parser.add_argument("--previous", metavar="LAUNCHER", help="bin/elanus of a build with the preceding cluster version")
     options = parser.parse_args()
     print(f"seed {options.seed}", flush=True)
-    with Cluster(Loopback(), ROLES, store_replicas=1, settings=options.set, keep=options.keep) as cluster:
+    with Cluster(Loopback(), TWO_OF_EACH, store_replicas=1, settings=options.set, keep=options.keep) as cluster:
         for process in cluster.roles():
             process.command[0] = options.previous or ELANUS
         late = cluster.of("streamingnode")[1]

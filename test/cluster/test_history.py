@@ -70,6 +70,15 @@ def test_failed_call_has_an_unknown_outcome():
     assert history.violations() == []
 
 
+@pytest.mark.parametrize("staleness, expected", [(0, ["lost"]), (3600, [])])
+def test_bounded_read_may_miss_recent_writes(staleness, expected):
+    history = History("test")
+    history.write([1], "a", lambda: None)
+    history.read([1], lambda: [], staleness)
+
+    assert [violation.kind for violation in history.violations()] == expected
+
+
 def simulate(seed, loss_rate):
     """Returns the overlapping operations on a store that silently drops a share of its writes."""
     rng, rows, operations = random.Random(seed), {}, []

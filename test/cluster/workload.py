@@ -12,6 +12,7 @@ from harness.process import STARTUP_SECONDS, wait_for
 from history import History
 
 BATCH = 10
+STALENESS_SECONDS = {"Strong": 0, "Bounded": 5}  # The default of common.gracefulTime.
 COLUMNS = ["writes", "reads, 1 replica", "reads, 2 replicas", "DDL"]
 
 
@@ -21,6 +22,13 @@ class Table:
     def __init__(self, name):
         self.name, self.history = name, History(name)
         self.new_keys, self.versions, self.inserted = itertools.count(), itertools.count(1), []
+
+    def create(self, client, replicas):
+        client.create(self.name, shards=2)
+        self.insert(client, 2000)
+        client.flush(self.name)
+        client.index_and_load(self.name, replicas)
+        wait_for(f"{self.name} to load", lambda: client.is_loaded(self.name), STARTUP_SECONDS)
 
     def insert(self, client, count=BATCH):
         keys, version = [next(self.new_keys) for _ in range(count)], next(self.versions)
@@ -42,28 +50,28 @@ class Table:
         keys = sorted({*recent, *rng.sample(self.inserted, BATCH)})
         method = rng.choice([client.query, client.search, client.count])
         record = self.history.count if method == client.count else self.history.read
-        record(keys, lambda: method(self.name, keys))
+        record(keys, lambda: method(self.name, keys), STALENESS_SECONDS[client.level])
 
     def read_all(self, client):
         end = next(self.new_keys)
         for first in range(0, end, 200):
             keys = list(range(first, min(first + 200, end)))
-            self.history.read(keys, lambda: client.query(self.name, keys))
-            self.history.count(keys, lambda: client.count(self.name, keys))
+            self.history.read(keys, lambda: client.query(self.name, keys), STALENESS_SECONDS[client.level])
+            self.history.count(keys, lambda: client.count(self.name, keys), STALENESS_SECONDS[client.level])
 
 
 class Catalog:
     """Creates and drops collections. Each is a key of the history, whose value is True while it exists."""
 
-    def __init__(self):
-        self.history, self.names, self.to_drop = History("catalog"), [], []
+    def __init__(self, prefix):
+        self.prefix, self.history, self.names, self.to_drop = prefix, History("catalog"), [], []
 
     def change(self, client, _):
         if self.to_drop:
             self.history.write(self.to_drop[-1:], None, lambda: client.drop(self.to_drop[-1]))
             self.to_drop.pop()
         else:
-            name = f"temporary_{len(self.names)}"
+            name = f"{self.prefix}temporary_{len(self.names)}"
             self.names.append(name)
             self.to_drop.append(name)
             self.history.write([name], True, lambda: client.create(name))
@@ -79,15 +87,17 @@ class Worker(threading.Thread):
     def __init__(self, column, operation, pause, client, rng):
         super().__init__(daemon=True)
         self.column, self.operation, self.pause, self.client, self.rng = column, operation, pause, client, rng
-        self.successes, self.failures, self.stopping = [], [], threading.Event()
+        self.successes, self.failures, self.latencies, self.stopping = [], [], [], threading.Event()
 
     def run(self):
         while not self.stopping.wait(self.pause):
+            start = time.monotonic()
             try:
                 self.operation(self.client, self.rng)
                 self.successes.append(time.monotonic())
             except CallFailed as error:
                 self.failures.append((time.monotonic(), str(error)))
+            self.latencies.append((start, time.monotonic() - start))
 
     def is_steady(self, since):
         """Returns whether the operation has succeeded for three seconds after `since` and after its last failure."""
@@ -97,43 +107,56 @@ class Worker(threading.Thread):
         recent = [at for at in self.successes[-100:] if at > since]
         return bool(recent) and recent[-1] - recent[0] > 3
 
-    def unavailable(self, start, end):
-        """Returns the total length of the gaps between successes that had a failure, or the longest gap if that is more."""
+    def gaps(self, start, end):
+        """Returns the periods between successes, without the pauses, and those of them that had a failure."""
         marks = [start, *(at for at in self.successes if start < at < end), end]
-        failures = [at for at, _ in self.failures if start < at <= end]
-        gaps = [(max(0, b - a - self.pause), any(a < at <= b for at in failures)) for a, b in zip(marks, marks[1:])]
-        return max(max(gaps)[0], sum(length for length, has_failure in gaps if has_failure))
+        gaps = [(min(a + self.pause, b), b, any(a < at <= b for at, _ in self.failures)) for a, b in zip(marks, marks[1:])]
+        return [(a, b) for a, b, _ in gaps], [(a, b) for a, b, has_failure in gaps if has_failure]
+
+    def unavailable(self, start, end):
+        """Returns the total length of the gaps that had a failure, or the longest gap if that is more."""
+        gaps, failed = self.gaps(start, end)
+        return max(sum(b - a for a, b in failed), *(b - a for a, b in gaps))
+
+    def outage(self, start, end):
+        """Returns the time from the first gap with a failure to the end of the last one, or the longest gap if that is more."""
+        gaps, failed = self.gaps(start, end)
+        return max(failed[-1][1] - failed[0][0] if failed else 0, *(b - a for a, b in gaps))
 
 
 class Workload:
     """Runs against the load balancer of a cluster, with one collection of one replica and one of two."""
 
-    def __init__(self, cluster, seed, call_timeout):
-        self.directory, endpoint = cluster.directory, cluster.endpoints("haproxy")
-        self.patient = Client(endpoint, STARTUP_SECONDS)
-        self.tables, self.catalog = [Table("one_replica"), Table("two_replicas")], Catalog()
-        operations = [("DDL", self.catalog.change, 0.5), ("flushes", self.flush, 10)]
-        for table, reads in zip(self.tables, COLUMNS[1:]):
-            operations += [("writes", table.write, 0.25), (reads, table.read, 0.25)] * 2
-        self.workers = [Worker(*operation, Client(endpoint, call_timeout), random.Random(f"{seed}/{i}"))
-                        for i, operation in enumerate(operations)]
+    def __init__(self, cluster, seed, call_timeout, prefix=""):
+        self.directory, self.endpoint, self.seed, self.call_timeout = cluster.directory, cluster.endpoints("haproxy"), seed, call_timeout
+        self.patient, self.workers = Client(self.endpoint, STARTUP_SECONDS), []
+        self.tables, self.catalog = [Table(prefix + "one_replica"), Table(prefix + "two_replicas")], Catalog(prefix)
+        self.add("DDL", self.catalog.change, 0.5)
+        self.add("flushes", self.flush, 10)
+        for table, reads in zip(self.tables * 2, COLUMNS[1:3] * 2):
+            self.add("writes", table.write)
+            self.add(reads, table.read)
+
+    def add(self, column, operation, pause=0.25, level="Strong"):
+        """Adds a client before the start."""
+        client, rng = Client(self.endpoint, self.call_timeout, level), random.Random(f"{self.seed}/{len(self.workers)}")
+        self.workers.append(Worker(column, operation, pause, client, rng))
+
+    def of(self, *columns):
+        return [worker for worker in self.workers if worker.column in columns]
 
     def flush(self, client, rng):
         client.flush(rng.choice(self.tables).name)
 
     def start(self):
         for replicas, table in enumerate(self.tables, 1):
-            self.patient.create(table.name, shards=2)
-            table.insert(self.patient, 2000)
-            self.patient.flush(table.name)
-            self.patient.index_and_load(table.name, replicas)
-        wait_for("the collections to load", lambda: all(self.patient.is_loaded(each.name) for each in self.tables), STARTUP_SECONDS)
+            table.create(self.patient, replicas)
         for worker in self.workers:
             worker.start()
         self.await_steady()
 
     def await_steady(self, seconds=120):
-        since, measured = time.monotonic(), [worker for worker in self.workers if worker.column in COLUMNS]
+        since, measured = time.monotonic(), self.of(*COLUMNS)
         try:
             wait_for("all clients to succeed", lambda: all(worker.is_steady(since) for worker in measured), seconds)
         except Failure:
@@ -143,7 +166,7 @@ class Workload:
     def unavailable(self, start):
         """Returns the seconds of unavailability since `start` of the worst client in each of the COLUMNS."""
         end = time.monotonic()
-        return [max(each.unavailable(start, end) for each in self.workers if each.column == column) for column in COLUMNS]
+        return [max(each.unavailable(start, end) for each in self.of(column)) for column in COLUMNS]
 
     def errors(self, since=0):
         return [message for worker in self.workers for at, message in worker.failures if at > since]

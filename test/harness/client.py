@@ -13,7 +13,6 @@ from pymilvus.grpc_gen import schema_pb2 as schema
 from harness import CallFailed
 
 DIMENSION = 8
-STRONG = {"consistency_level": common.Strong, "use_default_consistency": False}
 
 
 def vector(key, version):
@@ -48,12 +47,12 @@ def by_name(fields):
 
 
 class Client:
-    """Works on collections with the fields id, version and vector."""
+    """Works on collections with the fields id, version and vector, and reads them at the consistency `level`."""
 
-    def __init__(self, endpoint, timeout):
+    def __init__(self, endpoint, timeout, level="Strong"):
         options = {"grpc.enable_http_proxy": 0, "grpc.enable_retries": 0, "grpc.use_local_subchannel_pool": 1}
         self.stub = milvus_pb2_grpc.MilvusServiceStub(grpc.insecure_channel(endpoint, list(options.items())))
-        self.timeout = timeout
+        self.timeout, self.level = timeout, level
 
     def call(self, method, request):
         try:
@@ -64,6 +63,12 @@ class Client:
         if status.code or status.error_code:
             raise CallFailed(f"{method}: error {status.code}: {status.reason}")
         return response
+
+    def connect(self):
+        self.call("Connect", milvus.ConnectRequest())
+
+    def problems(self):
+        return list(self.call("CheckHealth", milvus.CheckHealthRequest()).reasons)
 
     def create(self, name, shards=1):
         fields = [schema.FieldSchema(name="id", data_type=schema.Int64, is_primary_key=True),
@@ -78,14 +83,23 @@ class Client:
     def collections(self):
         return list(self.call("ShowCollections", milvus.ShowCollectionsRequest()).collection_names)
 
-    def index_and_load(self, name, replicas):
-        # Exact, so that a search can be checked like a query.
-        index = pairs(index_type="FLAT", metric_type="L2")
+    def index(self, name, index_type):
+        index = pairs(index_type=index_type, metric_type="L2")
         self.call("CreateIndex", milvus.CreateIndexRequest(collection_name=name, field_name="vector", extra_params=index))
+
+    def indexed_rows(self, name):
+        return self.call("DescribeIndex", milvus.DescribeIndexRequest(collection_name=name)).index_descriptions[0].indexed_rows
+
+    def index_and_load(self, name, replicas):
+        self.index(name, "FLAT")  # Exact, so that a search can be checked like a query.
         self.call("LoadCollection", milvus.LoadCollectionRequest(collection_name=name, replica_number=replicas))
 
     def is_loaded(self, name):
         return self.call("GetLoadState", milvus.GetLoadStateRequest(collection_name=name)).state == common.LoadStateLoaded
+
+    def nodes_with_segments(self, name):
+        segments = self.call("GetQuerySegmentInfo", milvus.GetQuerySegmentInfoRequest(collectionName=name)).infos
+        return {node for segment in segments for node in segment.nodeIds}
 
     def flush(self, name):
         self.call("Flush", milvus.FlushRequest(collection_names=[name]))
@@ -104,7 +118,7 @@ class Client:
         return self.call("AllocTimestamp", milvus.AllocTimestampRequest()).timestamp
 
     def select(self, name, keys, *outputs):
-        request = milvus.QueryRequest(collection_name=name, expr=f"id in {keys}", output_fields=outputs, **STRONG)
+        request = milvus.QueryRequest(collection_name=name, expr=f"id in {keys}", output_fields=outputs, consistency_level=self.level)
         return by_name(self.call("Query", request).fields_data)
 
     def query(self, name, keys):
@@ -119,6 +133,6 @@ class Client:
         request = milvus.SearchRequest(
             collection_name=name, dsl=f"id in {keys}", dsl_type=common.BoolExprV1, nq=1, output_fields=["version", "vector"],
             placeholder_group=common.PlaceholderGroup(placeholders=[origin]).SerializeToString(),
-            search_params=pairs(anns_field="vector", topk=2 * len(keys), metric_type="L2", params="{}"), **STRONG)
+            search_params=pairs(anns_field="vector", topk=2 * len(keys), metric_type="L2", params="{}"), consistency_level=self.level)
         results = self.call("Search", request).results
         return rows(results.ids.int_id.data, by_name(results.fields_data))

@@ -19,6 +19,12 @@ def get(url, timeout=3):
         return None
 
 
+def samples(metrics):
+    """Returns the value of each series in the body of a response from /metrics, by its name and its labels without braces."""
+    lines = re.findall(r"^(\w+)(?:\{(.*)\})? (\S+)", metrics.decode(), re.MULTILINE)
+    return {(name, labels): float(value) for name, labels, value in lines}
+
+
 def post(uri, route, body, headers=None, timeout=TIMEOUT_SECONDS):
     """Calls the REST API and returns the whole response, whatever its code. Raises CallFailed if there is none.
 

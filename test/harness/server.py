@@ -2,7 +2,6 @@
 import contextlib
 import json
 import os
-import re
 import signal
 import subprocess
 from pathlib import Path
@@ -56,8 +55,7 @@ class Server(Process):
     def metric(self, name, label=""):
         """Returns the values of those series of a metric whose labels contain the text `label`."""
         with rest.HTTP.open(f"{self.management_uri}/metrics", timeout=self.call_timeout) as response:
-            series = re.findall(rf"^{name}(\{{.*\}})? (\S+)", response.read().decode(), re.MULTILINE)
-        return [float(value) for labels, value in series if label in labels]
+            return [value for series, value in rest.samples(response.read()).items() if series[0] == name and label in series[1]]
 
     def rest(self, route, idempotency_key=None, /, **body):
         """Calls the REST API once and returns the data of the response. Raises CallFailed unless the call succeeds."""
