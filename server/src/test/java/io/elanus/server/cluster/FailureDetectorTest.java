@@ -2,11 +2,11 @@ package io.elanus.server.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elanus.engine.storage.meta.Compare;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.Scheduler;
+import io.elanus.engine.storage.meta.Compare;
 import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
 import io.elanus.server.cluster.HealthReport.State;
