@@ -2,10 +2,11 @@
 """Makes one of two processes of each role sick, and measures how soon the cluster works around it while the fault lasts.
 
 ROLE-to-PEER, ROLE-from-PEER and ROLE-both-PEER cut it from all processes of a role, from all other `roles` or from a store.
+ROLE-unused cuts all the links at once on which it neither makes nor receives calls.
 ROLE-blocked-LOOP blocks one of its event loops, and ROLE-delayed delays its packets by 500 ms.
 
 A case fails if clients are interrupted for more than 10 s, or 15 s by a blocked loop; if the delay still doubles their p99
-at the end; if the history has a violation; or if CheckHealth or the metrics do not name the fault. All cases take about four
+at the end; if the history has a violation; or if CheckHealth or the metrics do not name the fault. All cases take over two
 hours. Requires what chaos.py requires, /dev/net/tun and a JDK.
 """
 import contextlib
@@ -27,14 +28,14 @@ from harness.process import wait_for
 from network import Namespaces
 from workload import COLUMNS, Workload, print_errors
 
-CALL_TIMEOUT_SECONDS, DELAY_SECONDS, P99_WINDOW_SECONDS, WARMUP_SECONDS = 3, 0.5, 30, 25
+CALL_TIMEOUT_SECONDS, DELAY_SECONDS, P99_WINDOW_SECONDS, WARMUP_SECONDS = 3, 0.5, 30, 18
 CUT_LIMIT_SECONDS, BLOCKED_LIMIT_SECONDS, TASK_LIMIT_SECONDS = 10, 15, 45
 SERVICES = {"Writes": ["writes"], "Strong reads": COLUMNS[1:3], "Bounded reads": ["Bounded"], "DDL": ["DDL"], "Tasks": ["tasks"]}
 HEADER = ["Case", *SERVICES, "p99 (ms)", "Evictions", "Health", "Metric", "Result"]
 TASK_ROWS = 1100  # Smaller segments get no index.
 
 STORES = {"etcd": "metadata store", "kafka": "WAL", "s3": "object store"}
-# What each role calls. The other links are cut too, but a fault on them need not be reported.
+# What each role calls. A fault on another link need not be reported.
 CALLS = {"coordinator": ["proxy", "streamingnode", "querynode", "datanode", "etcd", "s3"],
          "streamingnode": ["coordinator", "querynode", *STORES],
          "querynode": ["etcd", "s3"],
@@ -55,6 +56,8 @@ class Case(NamedTuple):
 
     def symptom(self):
         """Returns a regular expression for what a report must contain besides the victim, or None if the link is not used."""
+        if self.fault == "unused":
+            return None
         if self.fault == "delayed":
             return "slow|unreachable"
         if self.fault == "blocked":
@@ -67,8 +70,9 @@ class Case(NamedTuple):
         return f"(?=.*({'|'.join(used)})).*unreachable" if used else None
 
 
-CASES = [Case(role, way, peer) for role in TWO_OF_EACH for peer in [*TWO_OF_EACH, "roles", *STORES] if peer != role
-         for way in ("to", "from", "both")]
+CUTS = [Case(role, way, peer) for role in TWO_OF_EACH for peer in [*TWO_OF_EACH, "roles", *STORES] if peer != role
+        for way in ("to", "from", "both")]
+CASES = [cut for cut in CUTS if cut.symptom()] + [Case(role, "unused") for role in TWO_OF_EACH]
 CASES += [Case(role, "blocked", loop) for role in LOOPS for loop in LOOPS[role]] + [Case(role, "delayed") for role in TWO_OF_EACH]
 
 
@@ -77,10 +81,10 @@ class Trial:
 
     def __init__(self, cluster, case, seed):
         self.cluster, self.case, self.names = cluster, case, itertools.count()
-        self.workload = Workload(cluster, seed, CALL_TIMEOUT_SECONDS, prefix=str(case).replace("-", "_") + "_")
+        self.workload = Workload(cluster, seed, CALL_TIMEOUT_SECONDS, prefix=str(case).replace("-", "_") + "_", clients=1)
         for table in self.workload.tables:
-            self.workload.add("Bounded", table.read, level="Bounded")
-        self.workload.add("tasks", self.flush_and_index, 2)
+            self.workload.add("Bounded", table.read, 0.5, "Bounded")
+        self.workload.add("tasks", self.flush_and_index, 4)
         self.observer = Client(f"{cluster.of('proxy')[-1].address}:{PORT}", 5)
         self.ids, self.reported = cluster.node_ids(), {}
         self.seen_ids = set(self.ids.items())
@@ -125,14 +129,16 @@ class Trial:
         if fault == "blocked":
             pattern = LOOPS[role][target].format(channel=self.channel["name"], shard=self.shard["name"])
             return blocked_loop(self.victim, pattern, enter=host.enter)
-        peers, healing = self.cluster.hosts(target, self.victim), contextlib.ExitStack()
+        healing = contextlib.ExitStack()
         healing.callback(network.heal)
-        if fault == "both":
-            network.partition(host, peers)
-        else:
-            # Without its responses, the receiver's own calls would fail too. A store makes no calls, so it loses its responses.
-            senders, receivers = ([host], peers) if fault == "to" else (peers, [host])
-            network.drop(senders, receivers, except_from_port=PEER_PORT)
+        for cut in [cut for cut in CUTS if cut.role == role and not cut.symptom()] if fault == "unused" else [self.case]:
+            peers = self.cluster.hosts(cut.target, self.victim)
+            if cut.fault == "both":
+                network.partition(host, peers)
+            else:
+                # Without its responses, the receiver's own calls would fail too. A store makes no calls, so it loses its responses.
+                senders, receivers = ([host], peers) if cut.fault == "to" else (peers, [host])
+                network.drop(senders, receivers, except_from_port=PEER_PORT)
         return healing
 
     def health(self):

@@ -127,13 +127,14 @@ class Worker(threading.Thread):
 class Workload:
     """Runs against the load balancer of a cluster, with one collection of one replica and one of two."""
 
-    def __init__(self, cluster, seed, call_timeout, prefix=""):
+    def __init__(self, cluster, seed, call_timeout, prefix="", clients=2):
+        """Each collection has `clients` writers and as many readers."""
         self.directory, self.endpoint, self.seed, self.call_timeout = cluster.directory, cluster.endpoints("haproxy"), seed, call_timeout
         self.patient, self.workers = Client(self.endpoint, STARTUP_SECONDS), []
         self.tables, self.catalog = [Table(prefix + "one_replica"), Table(prefix + "two_replicas")], Catalog(prefix)
         self.add("DDL", self.catalog.change, 0.5)
         self.add("flushes", self.flush, 10)
-        for table, reads in zip(self.tables * 2, COLUMNS[1:3] * 2):
+        for table, reads in zip(self.tables * clients, COLUMNS[1:3] * clients):
             self.add("writes", table.write)
             self.add(reads, table.read)
 

@@ -182,7 +182,7 @@ public final class FailureDetector implements AutoCloseable {
     states.putAll(faults);
     // After an eviction, the report's lease shows whether the keepalives are still late.
     unconfirmedRounds =
-        current.isUnconfirmed() || reports.isUnconfirmed() ? unconfirmedRounds + 1 : 0;
+        keeper.isUnconfirmed() || reports.isUnconfirmed() ? unconfirmedRounds + 1 : 0;
     if (unconfirmedRounds > UNCONFIRMED_ROUNDS) {
       states.put("the metadata store", State.STALLED);
     }

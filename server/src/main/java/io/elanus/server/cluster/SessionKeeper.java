@@ -73,6 +73,7 @@ public final class SessionKeeper {
   private volatile NodeId id;
   private volatile String address = "";
   private volatile boolean rejoins = true;
+  private volatile boolean isJoining;
 
   @GuardedBy("this")
   private boolean left;
@@ -132,6 +133,7 @@ public final class SessionKeeper {
   }
 
   private void joinAfter(Duration delay, int attempt) {
+    isJoining = true;
     scheduler.schedule(
         delay,
         () -> {
@@ -146,6 +148,7 @@ public final class SessionKeeper {
       opened.close();
       return;
     }
+    isJoining = false;
     id = opened.member().node();
     listener.onJoined(opened, /* isResumed= */ session != null);
     session = opened;
@@ -163,6 +166,7 @@ public final class SessionKeeper {
       abandon(lost, cause);
       return;
     }
+    isJoining = true;
     RetryPolicy policy =
         (failure, retries) ->
             rejoins && Futures.errorOf(failure).code() != ErrorCode.NODE_OFFLINE
@@ -193,6 +197,7 @@ public final class SessionKeeper {
       return;
     }
     session = null;
+    isJoining = false;
     lost.close();
     log.atWarn()
         .addKeyValue("node", id)
@@ -209,6 +214,12 @@ public final class SessionKeeper {
   public boolean isAlive() {
     Session current = session;
     return current != null && current.isAlive();
+  }
+
+  /// Returns whether the process is waiting for the store to confirm a session or to store the next.
+  boolean isUnconfirmed() {
+    Session current = session;
+    return isJoining || (current != null && current.isUnconfirmed());
   }
 
   /// Returns whether [#markStopping] or [#leave] has been called.

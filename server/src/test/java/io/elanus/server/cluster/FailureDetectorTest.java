@@ -7,6 +7,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.Scheduler;
 import io.elanus.engine.storage.meta.Compare;
+import io.elanus.engine.storage.meta.FaultyMetaStore;
 import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
 import io.elanus.server.cluster.HealthReport.State;
@@ -39,7 +40,8 @@ final class FailureDetectorTest {
 
   private final TestThreads threads = new TestThreads();
   private final Scheduler scheduler = Scheduler.on(threads, Runnable::run);
-  private final MemoryMetaStore meta = new MemoryMetaStore(threads.clock(), threads.timers());
+  private final FaultyMetaStore meta =
+      new FaultyMetaStore(new MemoryMetaStore(threads.clock(), threads.timers()));
 
   /// The pairs of a caller's and a callee's address whose packets are dropped.
   private final Set<List<String>> cuts = new HashSet<>();
@@ -60,6 +62,7 @@ final class FailureDetectorTest {
     final LinkMonitor links = new LinkMonitor(this, threads);
     final FailureDetector detector;
     final SessionKeeper keeper;
+    Session session;
     int calls;
 
     Node(String address, Role role) {
@@ -90,6 +93,7 @@ final class FailureDetectorTest {
 
     @Override
     public void onJoined(Session session, boolean isResumed) {
+      this.session = session;
       detector.onJoined(session);
     }
 
@@ -215,6 +219,22 @@ final class FailureDetectorTest {
     assertThat(threads.await(meta.range(KeyRange.prefix(HealthReports.PREFIX))).entries())
         .isEmpty();
     assertThat(streamA.metrics.find("elanus_health_problem").gauges()).isEmpty();
+  }
+
+  @Test
+  void processThatCannotRejoinReportsTheMetadataStore() {
+    threads.advance(LONG);
+    meta.hold();
+    queryA.keeper.abandon(queryA.session, DbException.of(ErrorCode.NODE_OFFLINE));
+    threads.advance(Duration.ofSeconds(6));
+
+    assertThat(queryA.metrics.get("elanus_health_problem").gauge().getId().getTag("subject"))
+        .isEqualTo("the metadata store");
+
+    meta.release();
+    threads.advance(LONG);
+    assertThat(queryA.metrics.find("elanus_health_problem").gauges()).isEmpty();
+    assertThat(withdrawals()).isZero();
   }
 
   /// Returns the seconds for which a stall keeps a process out although it ends at once.
