@@ -102,6 +102,7 @@ final class KeyBloomFilter {
         long hash = index.hashAt(i);
         built.words[wordOf(hash, count)] |= bitsOf(hash);
       }
+      memory.verifyCache(); // A read that this filter prunes checks nothing.
       cache.put(key, built, bytes);
       return built.words;
     }

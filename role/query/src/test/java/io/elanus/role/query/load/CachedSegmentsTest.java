@@ -381,6 +381,26 @@ class CachedSegmentsTest {
     loaded.segment().release();
   }
 
+  /// A pruned segment is not pinned, so no later check would reject the read.
+  @Test
+  void doesNotPruneByAFilterOfOverwrittenKeys() {
+    LoadSegment request = write(BuildParams.flat());
+    LoadedSegment loaded = start(0).load(request);
+    FilterCache filters = new FilterCache(fixture.budget.requestCache());
+    var zero = filters.get(loaded.collection(), QueryNodeFixture.schema(), "pk == 0");
+    var present = filters.get(loaded.collection(), QueryNodeFixture.schema(), "pk == 77");
+    assertThat(loaded.segment().mayMatch(present)).isTrue();
+    damageCache(/* truncates= */ false);
+
+    try (var _ = new SegmentPins(Stream.of(loaded.segment()))) {
+      for (int i = 0; i < ROWS / 8; i++) { // Enough lookups to build the filter.
+        loaded.segment().select(ReadPoint.of(new HybridTs(9), 0), zero);
+        assertThat(loaded.segment().mayMatch(present)).isTrue();
+      }
+    }
+    loaded.segment().release();
+  }
+
   @Test
   void readThatFaultsIsRetriedAndBlamesNoSegment() {
     LoadSegment request = write(BuildParams.ivfFlat(4));
