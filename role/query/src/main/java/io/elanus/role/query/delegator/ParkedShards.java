@@ -6,6 +6,8 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Futures;
+import io.elanus.base.time.Clock;
+import io.elanus.base.time.Deadline;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DelegatorService.ParkShard;
 import io.elanus.wire.service.DelegatorService.WatchShard;
@@ -13,6 +15,7 @@ import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.QueryNodeService.LoadSegment;
 import io.elanus.wire.service.QueryNodeService.ReleaseSegments;
 import io.elanus.wire.service.ReadRequest;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,9 +34,13 @@ import java.util.function.ToLongFunction;
 public final class ParkedShards {
   private static final int MAX_SHARDS = 16_384;
 
+  /// The time that a coordinator has to reopen a shard after a read was rejected.
+  private static final Duration REOPEN_GRACE = Duration.ofSeconds(1);
+
   private static final class Parked {
     final ParkShard plan;
     final long term;
+    Deadline grace = Deadline.NONE;
 
     /// Has failed unless the shard is open or opening.
     CompletableFuture<ShardDelegator> opened =
@@ -92,9 +99,12 @@ public final class ParkedShards {
     if (parked == null || parked.term != terms.applyAsLong(vchannel.pchannel())) {
       return CompletableFuture.failedFuture(ShardDelegator.unavailable(vchannel));
     }
-    // A proxy that gets no timestamp knows of the outage before the leader's lease has expired.
-    if (parked.opened.isCompletedExceptionally()
-        && (read.guarantee().latest() || !hasCoordinator.getAsBoolean())) {
+    // A proxy that gets no timestamp knows of the outage before the leader's lease has expired. A
+    // client's own timestamp looks the same, and only a rejection makes the coordinator reopen.
+    Clock clock = deps.threads().clock();
+    parked.grace = parked.grace.earlier(Deadline.after(clock, REOPEN_GRACE));
+    boolean isOverdue = read.guarantee().latest() && parked.grace.hasPassed(clock);
+    if (parked.opened.isCompletedExceptionally() && (isOverdue || !hasCoordinator.getAsBoolean())) {
       QueryNodeService node = deps.nodes().node(ParkShard.NODE);
       CallContext context = CallContext.background("open " + vchannel);
       List<LoadSegment> segments = parked.plan.segments();

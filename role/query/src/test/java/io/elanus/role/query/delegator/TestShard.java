@@ -51,6 +51,7 @@ import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
 import io.elanus.wire.service.DataCoordService.ChannelRecovery;
+import io.elanus.wire.service.DelegatorService.ParkShard;
 import io.elanus.wire.service.DelegatorService.QueryView;
 import io.elanus.wire.service.DelegatorService.UpdateView;
 import io.elanus.wire.service.DelegatorService.ViewSegment;
@@ -138,6 +139,8 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
 
   HybridTs truncationTick = HybridTs.ZERO;
   long version = 1;
+  long term = 1;
+  boolean hasCoordinator = true;
   private long nextDelta = 1;
 
   private record Deleted(long key, long tick) {}
@@ -160,18 +163,10 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
     this.nodeFactory = () -> new QueryNode(loader, threads, pool, filters, windows, metrics);
     this.node = nodeFactory.get();
     nodes.put(NODE, node);
-    this.delegators =
-        new Delegators(
-            new DelegatorDeps(
-                tail,
-                this,
-                threads,
-                pool,
-                filters,
-                windows,
-                config,
-                metrics,
-                new GrowingRowStore(memory)));
+    GrowingRowStore rows = new GrowingRowStore(memory);
+    DelegatorDeps deps =
+        new DelegatorDeps(tail, this, threads, pool, filters, windows, config, metrics, rows);
+    this.delegators = new Delegators(deps, new ParkedShards(deps, _ -> term, () -> hasCoordinator));
   }
 
   /// Creates a QueryNode that loads its own copies of segments.
@@ -407,6 +402,20 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
     return delegators.watch(
         CallContext.background("watch"),
         new WatchShard(recovery, load, indexes, view(), replica, /* clockReset= */ null));
+  }
+
+  /// Describes the shard as closed, with `segment` and the WAL from here on.
+  CompletableFuture<Done> park(SegmentMeta segment) {
+    nodes.putIfAbsent(ParkShard.NODE, node);
+    var checkpoint = new ChannelCheckpoint(VCHANNEL, tail.end(), tail.lastTick(), truncationTick);
+    var recovery = new ChannelRecovery(collection(), checkpoint, List.of(), deltas);
+    var placed = List.of(new ViewSegment(segment.id(), ParkShard.NODE));
+    var view = new QueryView(ParkShard.VIEW_VERSION, placed, List.of(), deltaTick, readableFrom);
+    var watch =
+        new WatchShard(recovery, load(), indexes, view, /* replica= */ 0, /* clockReset= */ null);
+    var segments = List.of(new LoadSegment(segment, deltas, LoadModes.UNSPECIFIED));
+    return delegators.park(
+        CallContext.background("park"), new ParkShard(version++, watch, segments));
   }
 
   /// Sends the next view version, built from `viewSegments` and `replaced`.
