@@ -12,8 +12,7 @@ import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
-import io.elanus.server.cluster.ChannelRouter;
-import io.elanus.server.cluster.LeaderRouter;
+import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
@@ -48,6 +47,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -62,14 +62,22 @@ final class CatalogMirror {
   private static final Duration PAUSE = Duration.ofMillis(10);
   private static final Duration RETRY_DELAY = Duration.ofMillis(200);
 
+  /// Doubles with every third poll, so a change is noticed within a third of the time that it took.
+  private static final ExponentialBackoff POLLS =
+      new ExponentialBackoff(RETRY_DELAY, Duration.ofMinutes(2));
+
   /// A collection, whose `shards` are null unless it can be read.
   private record Entry(
-      CollectionView view, IndexList indexes, LoadStatus load, @Nullable ShardList shards) {}
+      CollectionView view,
+      IndexList indexes,
+      LoadStatus load,
+      @Nullable ShardList shards,
+      int polls) {}
 
   private final CatalogService catalog;
   private final DataCoordService data;
   private final QueryCoordService query;
-  private final ChannelRouter router;
+  private final UnaryOperator<Shard> router;
   private final Scheduler scheduler;
   private final Clock clock;
 
@@ -78,7 +86,7 @@ final class CatalogMirror {
   private @Nullable RbacMeta access;
   private @Nullable DatabaseList databases;
 
-  /// The collections to fetch: those without an entry, and those that were still loading.
+  /// The collections to fetch: those without an entry, and those that are due for a poll.
   private final SequencedSet<CollectionId> due = new LinkedHashSet<>();
 
   /// Counts the invalidations, so that a response that one has overtaken is discarded.
@@ -88,10 +96,14 @@ final class CatalogMirror {
   private boolean isFetching;
 
   /// Creates an empty mirror, which starts to fetch on `loop` after the first invalidation.
-  CatalogMirror(LeaderRouter leader, ChannelRouter router, Threads threads, Loop loop) {
-    this.catalog = leader.client(CatalogService.class);
-    this.data = leader.client(DataCoordService.class);
-    this.query = leader.client(QueryCoordService.class);
+  ///
+  /// @param clients returns the coordinator's client for a service interface
+  /// @param router gives a shard the current owner of its channel as its leader
+  CatalogMirror(
+      Function<Class<?>, Object> clients, UnaryOperator<Shard> router, Threads threads, Loop loop) {
+    this.catalog = (CatalogService) clients.apply(CatalogService.class);
+    this.data = (DataCoordService) clients.apply(DataCoordService.class);
+    this.query = (QueryCoordService) clients.apply(QueryCoordService.class);
     this.router = router;
     this.scheduler = Scheduler.onLoop(threads, loop);
     this.clock = threads.clock();
@@ -112,6 +124,10 @@ final class CatalogMirror {
     views(view -> isAll || matches(view, request.database(), request.names()))
         .toList()
         .forEach(view -> forget(view.meta().id()));
+    startFetching();
+  }
+
+  private void startFetching() {
     if (!isFetching) {
       isFetching = true;
       scheduler.schedule(Duration.ZERO, this::fetchNext);
@@ -148,7 +164,7 @@ final class CatalogMirror {
     }
   }
 
-  /// Returns the action that stores the response and tells whether that was final.
+  /// Returns the action that stores the response and tells whether there was one.
   private CompletableFuture<BooleanSupplier> fetch(CallContext context) {
     if (access == null) {
       var found = catalog.access(context, new FindAccess());
@@ -167,8 +183,9 @@ final class CatalogMirror {
     // A request for the placement leaves an idle collection closed.
     var placement = new FindShards(id, /* withPlacement= */ true);
     var shards = load.thenCompose(_ -> query.shards(context, placement)).exceptionally(_ -> null);
+    int polls = entries.containsKey(id) ? entries.get(id).polls + 1 : 0;
     BooleanSupplier put =
-        () -> put(new Entry(view.join(), indexes.join(), load.join(), shards.join()));
+        () -> put(new Entry(view.join(), indexes.join(), load.join(), shards.join(), polls));
     return CompletableFuture.allOf(view, indexes, load, shards)
         .handle((_, failure) -> failure == null ? put : () -> isDropped(failure) && due.remove(id));
   }
@@ -189,12 +206,24 @@ final class CatalogMirror {
     return true;
   }
 
-  /// No invalidation announces the end of a load, so a loading collection stays due.
+  /// No invalidation announces the end of a load or of a denial of writes, so those are polled.
   private boolean put(Entry entry) {
     CollectionId id = entry.view.meta().id();
     entries.put(id, entry);
     LoadState settled = entry.shards == null ? LoadState.NOT_LOADED : LoadState.LOADED;
-    return entry.load.state() == settled && due.remove(id);
+    if (entry.load.state() != settled
+        || entry.view.writeDenial() != null
+        || entry.view.fence() != null) {
+      scheduler.schedule(POLLS.delay(entry.polls / 3), () -> poll(id, entry));
+    }
+    return due.remove(id);
+  }
+
+  private synchronized void poll(CollectionId id, Entry known) {
+    if (known.equals(entries.get(id))) {
+      due.add(id);
+      startFetching();
+    }
   }
 
   /// Returns the coordinator's response to `request`, or null if it is not known.
@@ -249,7 +278,7 @@ final class CatalogMirror {
       var notLoaded = DbException.withFields(ErrorCode.COLLECTION_NOT_LOADED, "collection", id);
       return entry.load.state() == LoadState.NOT_LOADED ? notLoaded : null;
     }
-    List<Shard> shards = known.shards().stream().map(router::withCurrentOwner).toList();
+    List<Shard> shards = known.shards().stream().map(router).toList();
     return new ShardList(
         shards, known.loadedPartitions(), known.replicas(), known.loadingPartitions());
   }

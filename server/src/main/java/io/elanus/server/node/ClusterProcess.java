@@ -332,7 +332,8 @@ public final class ClusterProcess implements AutoCloseable {
   }
 
   private ProxyNode createProxy(InferenceRuntime models) {
-    CatalogMirror mirror = new CatalogMirror(leader, router, host.threads(), loop);
+    CatalogMirror mirror =
+        new CatalogMirror(leader::client, router::withCurrentOwner, host.threads(), loop);
     ProxyNode node =
         register(
             new ProxyNode(
