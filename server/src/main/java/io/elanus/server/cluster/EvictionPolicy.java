@@ -65,9 +65,6 @@ final class EvictionPolicy {
   private final Map<NodeId, HealthReport> reports = new LinkedHashMap<>();
   private final List<Problem> problems = new ArrayList<>();
 
-  /// The subjects other than peers with which each process has a problem.
-  private final Map<Member, Set<String>> ownFaults = new HashMap<>();
-
   private final Optional<Verdict> verdict;
 
   /// Evaluates `reports`. Both collections must be in the order of the node ids.
@@ -89,9 +86,6 @@ final class EvictionPolicy {
             Member peer = known.get(subject);
             if (state.isProblem() && (peer != null || !HealthReport.isPeer(subject))) {
               problems.add(new Problem(report.member(), subject, state, peer));
-              if (peer == null) {
-                ownFaults.computeIfAbsent(report.member(), _ -> new HashSet<>()).add(subject);
-              }
             }
           });
     }
@@ -156,21 +150,36 @@ final class EvictionPolicy {
 
   private boolean isBlamed(Member suspect, Problem problem) {
     return substitutesOf(suspect)
-        .filter(other -> faultsOf(suspect).containsAll(faultsOf(other)))
-        .map(other ->
-            problem.source.equals(suspect)
-                ? stateOf(other, problem.subject)
-                : stateOf(problem.source, subjectOf(other)))
-        .anyMatch(witnessed ->
-            switch (problem.state) {
-              case UNREACHABLE -> witnessed == State.FAST || witnessed == State.REACHABLE;
-              case SLOW -> witnessed == State.FAST;
-              case STALLED, FAILING, FAST, REACHABLE -> witnessed == null;
-            });
+        .filter(other -> {
+          State witnessed = stateFor(other, suspect, problem);
+          return switch (problem.state) {
+            case UNREACHABLE -> witnessed == State.FAST || witnessed == State.REACHABLE;
+            case SLOW -> witnessed == State.FAST;
+            case STALLED, FAILING, FAST, REACHABLE -> witnessed == null;
+          };
+        })
+        .anyMatch(other ->
+            faultsOf(suspect, problem).containsAll(faultsOf(other, problem))
+                && (hasSevereProblem(suspect) || !hasSevereProblem(other)));
   }
 
-  private Set<String> faultsOf(Member process) {
-    return ownFaults.getOrDefault(process, Set.of());
+  /// Returns the state of a problem's link with `other` in the place of `process`.
+  private @Nullable State stateFor(Member other, Member process, Problem problem) {
+    return problem.source.equals(process)
+        ? stateOf(other, problem.subject)
+        : stateOf(problem.source, subjectOf(other));
+  }
+
+  /// Returns the subjects other than peers with which `process` has a problem as severe as `least`.
+  private Set<String> faultsOf(Member process, Problem least) {
+    return problemsOf(process)
+        .filter(each -> each.peer == null && (each.state.isSevere() || !least.state.isSevere()))
+        .map(Problem::subject)
+        .collect(Collectors.toSet());
+  }
+
+  private boolean hasSevereProblem(Member process) {
+    return problemsOf(process).anyMatch(each -> each.state.isSevere());
   }
 
   private @Nullable State stateOf(Member observer, String subject) {
@@ -206,14 +215,21 @@ final class EvictionPolicy {
   }
 
   /// Returns whether a process that has withdrawn should return. That is so if nothing else fills
-  /// its role, or if it has no problem left and has either served its backoff or is needed sooner.
+  /// its role. Otherwise it must have no severe problem. Then it returns if every substitute has
+  /// one, or if they all share its problems and it has served its backoff or is needed sooner.
   boolean mayReturn(Member process, boolean isBackoffOver) {
     if (!hasWithdrawn(process)) {
       return false; // Its report is not stored yet.
     }
-    return substitutesOf(process).findAny().isEmpty()
-        || (!hasProblems(process)
-            && (isBackoffOver || substitutesOf(process).allMatch(this::hasProblems)));
+    List<Member> others = substitutesOf(process).toList();
+    if (hasSevereProblem(process)) {
+      return others.isEmpty();
+    }
+    Predicate<Problem> isShared =
+        each -> others.stream().allMatch(other -> stateFor(other, process, each) == each.state);
+    return others.stream().allMatch(this::hasSevereProblem)
+        || (problemsOf(process).allMatch(isShared)
+            && (isBackoffOver || others.stream().allMatch(this::hasProblems)));
   }
 
   private boolean hasProblems(Member process) {

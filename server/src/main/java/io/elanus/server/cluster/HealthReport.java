@@ -36,6 +36,11 @@ public record HealthReport(
       return this != FAST && this != REACHABLE;
     }
 
+    /// Returns whether requests fail in this state, rather than being slower or at risk.
+    boolean isSevere() {
+      return this == UNREACHABLE || this == STALLED;
+    }
+
     String label() {
       return name().toLowerCase(Locale.ROOT);
     }

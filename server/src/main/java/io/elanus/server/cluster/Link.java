@@ -39,6 +39,7 @@ final class Link {
 
   private final Clock clock;
   private final Supplier<CompletableFuture<?>> probe;
+  private final boolean isTimed;
   private final AtomicInteger probes = new AtomicInteger();
 
   /// 0 if no call was sent after the last response, and otherwise 1 plus the rounds since then.
@@ -54,6 +55,12 @@ final class Link {
 
   /// Creates a link whose `probe` succeeds if the other end works.
   Link(Clock clock, Supplier<CompletableFuture<?>> probe) {
+    this(clock, probe, /* isTimed= */ true);
+  }
+
+  /// Creates a link on which every response counts as prompt unless it `isTimed`.
+  Link(Clock clock, Supplier<CompletableFuture<?>> probe, boolean isTimed) {
+    this.isTimed = isTimed;
     this.clock = clock;
     this.probe = probe;
     this.promptAtNanos = clock.nanoTime() - EVIDENCE_NANOS;
@@ -68,7 +75,7 @@ final class Link {
     call.thenRun(() -> {
       long now = clock.nanoTime();
       silence.set(0);
-      if (now - sentNanos < PROMPT_NANOS) {
+      if (!isTimed || now - sentNanos < PROMPT_NANOS) {
         delay.set(0);
         promptAtNanos = now;
       }

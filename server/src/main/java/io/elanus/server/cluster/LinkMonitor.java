@@ -1,5 +1,6 @@
 package io.elanus.server.cluster;
 
+import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.Futures;
@@ -8,6 +9,7 @@ import io.elanus.base.loop.WorkPool;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.engine.log.WalBackend;
+import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.server.cluster.HealthReport.State;
 import io.elanus.server.cluster.Session.Member;
@@ -22,6 +24,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +38,11 @@ import org.jspecify.annotations.Nullable;
 /// starts, and the rest is confined to its event loop.
 public final class LinkMonitor implements Connector, AutoCloseable {
   private static final String WAL = "the WAL";
+
+  /// A store that answers the cheap probe may still reject downloads or uploads. Those are billed,
+  /// so this link is probed only after a request has failed, and while it is disputed.
+  private static final String OBJECT_DATA = "the data in the object store";
+
   private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
   private static final long STORE_IDLE_NANOS = Duration.ofMillis(1_750).toNanos();
   private static final long PEER_IDLE_NANOS = Duration.ofSeconds(4).toNanos();
@@ -51,6 +59,8 @@ public final class LinkMonitor implements Connector, AutoCloseable {
   private final Map<String, Link> stores = new TreeMap<>();
   private final Map<NodeId, Peer> peers = new ConcurrentSkipListMap<>();
   private @Nullable WorkPool blockingProbes;
+  private LongSupplier objectFailures = () -> 0;
+  private long seenObjectFailures;
   private long round;
 
   public LinkMonitor(Connector connector, Threads threads) {
@@ -65,13 +75,33 @@ public final class LinkMonitor implements Connector, AutoCloseable {
   }
 
   /// Starts to monitor the object store.
-  public void add(ObjectStore objects) {
+  ///
+  /// @param writes whether this process stores objects
+  public void add(ObjectStore objects, boolean writes) {
     // A pool of its own, so that closing can interrupt a probe.
-    WorkPool pool = threads.pool("cluster/probe", Link.MAX_PROBES, Link.MAX_PROBES);
+    WorkPool pool = threads.pool("cluster/probe", 2 * Link.MAX_PROBES, 2 * Link.MAX_PROBES);
     blockingProbes = pool;
     stores.put(
         "the object store",
         new Link(clock, () -> CompletableFuture.runAsync(objects::probe, pool)));
+    Runnable transfer = () -> transfer(objects, writes);
+    stores.put(
+        OBJECT_DATA,
+        new Link(clock, () -> CompletableFuture.runAsync(transfer, pool), /* isTimed= */ false));
+    objectFailures = objects::failedRequests;
+  }
+
+  private static void transfer(ObjectStore objects, boolean writes) {
+    if (writes) {
+      objects.put(ObjectKeys.PROBE, new byte[0]);
+    }
+    try {
+      objects.get(ObjectKeys.IDENTITY);
+    } catch (DbException e) {
+      if (e.code() != ErrorCode.IO_KEY_NOT_FOUND) {
+        throw e;
+      }
+    }
   }
 
   @Override
@@ -124,9 +154,14 @@ public final class LinkMonitor implements Connector, AutoCloseable {
         connector.disconnect(peer.member); // A probe may have connected after it left.
       }
     }
+    long failures = objectFailures.getAsLong();
+    boolean hasFailed = failures > seenObjectFailures;
+    seenObjectFailures = failures;
     stores.forEach((store, link) -> {
       states.compute(store, (_, _) -> link.check(disputed.contains(store)));
-      if (link.unprobedNanos() > STORE_IDLE_NANOS) {
+      if (store.equals(OBJECT_DATA)
+          ? hasFailed && link.unprobedNanos() > 0
+          : link.unprobedNanos() > STORE_IDLE_NANOS) {
         link.probe();
       }
     });

@@ -201,7 +201,7 @@ public final class ClusterProcess implements AutoCloseable {
       links.add(storage.wal());
     }
     if (!roles.equals(List.of(Role.PROXY))) {
-      links.add(storage.objects());
+      links.add(storage.objects(), /* writes= */ !roles.equals(List.of(Role.QUERY_NODE)));
     }
     services.put(
         ProbeService.class,

@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -270,6 +271,44 @@ final class EvictionPolicyTest {
 
     assertThat(policy().mayReturn(queryA, /* isBackoffOver= */ false)).isFalse();
     assertThat(policy().mayReturn(queryA, /* isBackoffOver= */ true)).isTrue();
+  }
+
+  @Test
+  void impairmentThatAllShareKeepsNobodyOut() {
+    left.add(streamA);
+    withdrawn.add(streamA);
+    for (State state : List.of(SLOW, FAILING)) {
+      states.clear();
+      report(streamA, OBJECTS, state);
+      assertThat(policy().mayReturn(streamA, /* isBackoffOver= */ true)).isFalse();
+
+      report(streamB, OBJECTS, state);
+      assertThat(policy().mayReturn(streamA, /* isBackoffOver= */ true)).isTrue();
+
+      report(proxyA, streamA, SLOW);
+      assertThat(policy().mayReturn(streamA, /* isBackoffOver= */ true)).isFalse();
+    }
+  }
+
+  @Test
+  void impairedProcessReplacesOneThatCannotWork() {
+    for (Runnable disable :
+        List.<Runnable>of(
+            () -> report(streamB, WAL, UNREACHABLE),
+            () -> report(streamB, "the event loop cluster", STALLED),
+            () -> report(proxyA, streamB, UNREACHABLE))) {
+      states.clear();
+      withdrawn.add(streamA);
+      report(streamA, "the local disk", FAILING);
+      report(streamA, WAL, FAST);
+      disable.run();
+      assertThat(policy().mayReturn(streamA, /* isBackoffOver= */ false)).isTrue();
+
+      withdrawn.clear();
+      assertThat(policy().verdict()).map(Verdict::node).isNotEqualTo(Optional.of(streamA.node()));
+      report(proxyA, streamA, FAST);
+      assertVerdict(streamB, Action.EVICT);
+    }
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.elanus.server.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -10,6 +11,10 @@ import io.elanus.engine.storage.meta.Compare;
 import io.elanus.engine.storage.meta.FaultyMetaStore;
 import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
+import io.elanus.engine.storage.object.MemoryObjectStore;
+import io.elanus.engine.storage.object.ObjectStat;
+import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.engine.storage.object.ObjectWriter;
 import io.elanus.server.cluster.HealthReport.State;
 import io.elanus.server.cluster.Session.Member;
 import io.elanus.testkit.TestThreads;
@@ -18,12 +23,16 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.Done;
 import io.elanus.wire.service.ProbeService;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -54,12 +63,85 @@ final class FailureDetectorTest {
   private final Node queryA = new Node("query-a", Role.QUERY_NODE);
   private final Node queryB = new Node("query-b", Role.QUERY_NODE);
 
+  /// An empty remote store that answers requests for sizes, but may reject all transfers.
+  private static final class Bucket implements ObjectStore {
+    private final ObjectStore empty = new MemoryObjectStore();
+    boolean rejectsReads;
+    boolean rejectsWrites;
+    int transfers;
+    private long failures;
+
+    private void transfer(boolean isRejected) {
+      transfers++;
+      if (isRejected) {
+        failures++;
+        throw DbException.withMessageSuffix(ErrorCode.IO_FAILED, "access denied");
+      }
+    }
+
+    @Override
+    public long failedRequests() {
+      return failures;
+    }
+
+    @Override
+    public void put(String key, ByteBuffer content) {
+      transfer(rejectsWrites);
+    }
+
+    @Override
+    public void put(String key, ObjectWriter writer) {
+      transfer(rejectsWrites);
+    }
+
+    @Override
+    public boolean putIfAbsent(String key, ByteBuffer content) {
+      transfer(rejectsWrites);
+      return true;
+    }
+
+    @Override
+    public byte[] get(String key) {
+      transfer(rejectsReads);
+      return empty.get(key);
+    }
+
+    @Override
+    public void readInto(String key, long offset, MemorySegment target) {
+      get(key);
+    }
+
+    @Override
+    public MemorySegment map(String key, Arena arena) {
+      return MemorySegment.ofArray(get(key));
+    }
+
+    @Override
+    public List<ObjectStat> list(String prefix) {
+      return List.of();
+    }
+
+    @Override
+    public boolean delete(String key) {
+      return false;
+    }
+
+    @Override
+    public OptionalLong size(String key) {
+      return OptionalLong.empty();
+    }
+
+    @Override
+    public void close() {}
+  }
+
   /// A process without the services of its role.
   private final class Node implements FailureDetector.Local, SessionKeeper.Listener, Connector {
     final String address;
     final Map<String, State> faults = new HashMap<>();
     final SimpleMeterRegistry metrics = new SimpleMeterRegistry();
     final LinkMonitor links = new LinkMonitor(this, threads);
+    final Bucket bucket = new Bucket();
     final FailureDetector detector;
     final SessionKeeper keeper;
     Session session;
@@ -67,6 +149,7 @@ final class FailureDetectorTest {
 
     Node(String address, Role role) {
       this.address = address;
+      links.add(bucket, /* writes= */ role != Role.QUERY_NODE);
       NodeId id = threads.await(Session.newNodeId(meta));
       keeper =
           new SessionKeeper(meta, threads, TTL, id, List.of(role), ClusterVersion.LATEST, this);
@@ -167,6 +250,7 @@ final class FailureDetectorTest {
     assertThat(revision()).isEqualTo(revision);
     assertThat(leader.calls).isBetween(104, 121);
     assertThat(queryA.calls).isZero();
+    assertThat(leader.bucket.transfers).isZero();
     assertThat(leader.detector.problems()).isEmpty();
   }
 
@@ -277,6 +361,56 @@ final class FailureDetectorTest {
     assertThat(queryA.keeper.id()).isNotEqualTo(first);
     assertThat(queryA.detector.readinessProblems()).isEmpty();
     assertThat(queryB.detector.withdrawals()).isOne();
+  }
+
+  private static void failAWrite(Node node) {
+    assertThatThrownBy(() -> node.bucket.put("a", new byte[1])).isInstanceOf(DbException.class);
+  }
+
+  @Test
+  void processWhoseWritesAreRejectedStaysOutUntilTheySucceed() {
+    threads.advance(LONG);
+    streamA.bucket.rejectsWrites = true;
+    failAWrite(streamA);
+
+    assertThat(timeUntil(() -> !streamA.keeper.isAlive())).isLessThan(Duration.ofSeconds(7));
+    threads.advance(LONG);
+    assertThat(streamA.keeper.isAlive()).isFalse();
+    assertThat(streamA.detector.problems())
+        .singleElement()
+        .asString()
+        .contains("the object store", "access denied");
+
+    streamA.bucket.rejectsWrites = false;
+    timeUntil(streamA.keeper::isAlive);
+    int transfers = streamA.bucket.transfers + streamB.bucket.transfers;
+    threads.advance(LONG);
+    assertThat(streamA.bucket.transfers + streamB.bucket.transfers).isEqualTo(transfers);
+    assertThat(withdrawals()).isOne();
+  }
+
+  @Test
+  void queryNodeWhoseReadsAreRejectedDrains() {
+    threads.advance(LONG);
+    queryB.bucket.rejectsWrites = true; // It needs no such permission.
+    queryA.bucket.rejectsReads = true;
+    assertThatThrownBy(() -> queryA.bucket.get("a")).isInstanceOf(DbException.class);
+
+    assertThat(timeUntil(() -> queryA.detector.withdrawals() > 0))
+        .isLessThan(Duration.ofSeconds(7));
+  }
+
+  @Test
+  void storeThatRejectsAllWritesIsReportedButEvictsNobody() {
+    threads.advance(LONG);
+    streamA.bucket.rejectsWrites = true;
+    streamB.bucket.rejectsWrites = true;
+    failAWrite(streamA);
+
+    threads.advance(LONG);
+
+    assertThat(streamA.detector.problems()).hasSize(1);
+    assertThat(withdrawals()).isZero();
   }
 
   @Test

@@ -21,7 +21,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// pass all checkers without it.
 class MutationTest {
   /// The first seed usually suffices. The rarest mutations show on a third of the seeds, which this
-  /// many miss about once in a million runs.
+  /// many miss about once in a million runs. A seed also selects the [GrayFailure], and any this
+  /// many consecutive ones include a cut from the object store, which exposes the detector's
+  /// mutations.
   private static final long MAX_SEEDS = 32;
 
   /// Matches the rule and mutation columns of the specification's table.

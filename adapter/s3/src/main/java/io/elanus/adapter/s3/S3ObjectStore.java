@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
@@ -78,6 +79,7 @@ public final class S3ObjectStore implements ObjectStore {
   private final S3Client client;
   private final S3FileUploader uploader;
   private final String root;
+  private final AtomicLong failures = new AtomicLong();
 
   private S3ObjectStore(S3Config config, TempFiles temp, S3Client client) {
     this.config = config;
@@ -170,8 +172,14 @@ public final class S3ObjectStore implements ObjectStore {
     return e instanceof SdkServiceException service ? service.statusCode() : 0;
   }
 
-  /// Returns an IO_FAILED error that is retriable unless the status is 4xx.
+  @Override
+  public long failedRequests() {
+    return failures.get();
+  }
+
+  /// Counts a failure, and returns an IO_FAILED error that is retriable unless the status is 4xx.
   private DbException ioFailed(String operation, SdkException e) {
+    failures.incrementAndGet();
     boolean rejected = statusOf(e) >= 400 && statusOf(e) < 500;
     String reason =
         e instanceof NoSuchBucketException

@@ -140,6 +140,20 @@ class S3RetryTest {
   }
 
   @Test
+  void countsOnlyTheRequestsThatFailForGood() {
+    faults.add(Fault.THROTTLE);
+    store.get("a");
+    assertThat(store.failedRequests()).isZero();
+
+    faults.addAll(List.of(Fault.DENY, Fault.DENY));
+    assertReadFails(ErrorCode.IO_FAILED);
+    assertThatThrownBy(() -> store.put("a", new byte[0])).isInstanceOf(DbException.class);
+    store.probe();
+
+    assertThat(store.failedRequests()).isEqualTo(2);
+  }
+
+  @Test
   void doesNotRepeatARejectedRequest() {
     faults.addAll(List.of(Fault.DENY, Fault.OUT_OF_RANGE));
 

@@ -25,9 +25,13 @@ public final class ObjectKeys {
   /// The directory for the uploads of `elanus restore --collection`.
   public static final String STAGING = ".staging";
 
+  /// The empty object that a process writes to find out whether the store accepts its writes.
+  public static final String PROBE = ".probe";
+
   /// The top-level names that the server manages.
   public static final List<String> SERVER_DIRECTORIES =
-      List.of("segments", "indexes", "deltas", "file-resources", IDENTITY, QUARANTINE, STAGING);
+      List.of(
+          "segments", "indexes", "deltas", "file-resources", IDENTITY, QUARANTINE, STAGING, PROBE);
 
   /// The name of the manifest in the directory of an exported snapshot.
   public static final String SNAPSHOT_MANIFEST = "snapshot.json";

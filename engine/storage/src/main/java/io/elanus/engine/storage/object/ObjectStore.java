@@ -178,6 +178,12 @@ public interface ObjectStore extends ObjectReader, AutoCloseable {
     size("probe");
   }
 
+  /// Returns the number of requests that a remote service has failed for good, which it can do
+  /// although [#probe] succeeds. Does not block.
+  default long failedRequests() {
+    return 0;
+  }
+
   /// Returns a view of the whole bucket if this store is a directory in one, and otherwise this
   /// store. The view shares this store's connections and must not be closed.
   default ObjectStore bucket() {
