@@ -124,7 +124,7 @@ public final class ChannelAssigner implements AutoCloseable {
     this.nodes = new StreamingNodes(registry, runtime.threads(), loop, settleTime);
     this.balancer =
         new ChannelBalancer(
-            config, channels, nodes, runtime.threads().clock(), onLoop, this::handOver);
+            config, channels, nodes, store, runtime.threads().clock(), onLoop, this::handOver);
     for (int i = 0; i < config.count(); i++) {
       pchannels.add(PChannel.of(config.prefix(), i));
     }

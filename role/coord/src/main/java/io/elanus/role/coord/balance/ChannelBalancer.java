@@ -5,6 +5,8 @@ import io.elanus.base.id.PChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
+import io.elanus.engine.storage.meta.Txn;
+import io.elanus.role.coord.context.FencedStore;
 import io.elanus.role.coord.balance.BalancePolicy.ChannelLoad;
 import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.wire.service.StreamingService.FindOpenChannels;
@@ -20,8 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Starts the moves that the [BalancePolicy] proposes (rule W-14). A round first checks that the
-/// nodes involved respond and reach the WAL, so that a working channel is not given to a node that
-/// cannot open it.
+/// nodes involved respond and reach the WAL, and that the metadata store accepts the coordinator's
+/// writes, so that a working channel is not closed when it cannot be opened again.
 ///
 /// Confined to the event loop of the [ChannelAssigner].
 final class ChannelBalancer {
@@ -31,6 +33,7 @@ final class ChannelBalancer {
   private final CoordConfig.Channels config;
   private final SortedMap<PChannel, Channel> channels;
   private final StreamingNodes nodes;
+  private final FencedStore store;
   private final Clock clock;
   private final Executor loop;
   private final Consumer<Channel> handOver;
@@ -44,12 +47,14 @@ final class ChannelBalancer {
       CoordConfig.Channels config,
       SortedMap<PChannel, Channel> channels,
       StreamingNodes nodes,
+      FencedStore store,
       Clock clock,
       Executor loop,
       Consumer<Channel> handOver) {
     this.config = config;
     this.channels = channels;
     this.nodes = nodes;
+    this.store = store;
     this.clock = clock;
     this.loop = loop;
     this.handOver = handOver;
@@ -84,6 +89,7 @@ final class ChannelBalancer {
     long version = version();
     probing = true;
     Futures.allOf(involved, this::probe)
+        .thenCompose(_ -> store.commit(Txn.builder()))
         .whenCompleteAsync(
             (_, failure) -> {
               probing = false;

@@ -255,6 +255,21 @@ class ChannelAssignerTest {
   }
 
   @Test
+  void closesNoChannelWhileTheMetadataStoreIsUnavailable() {
+    Node first = join();
+    start();
+    meta.hold();
+
+    join();
+    threads.advance(BALANCE_WAIT);
+    assertThat(first.served).hasSize(16);
+
+    meta.release();
+    threads.advance(BALANCE_WAIT);
+    assertThat(first.served).hasSize(8);
+  }
+
+  @Test
   void movesNothingIfRebalancingIsOff() {
     settings.put("streaming.walBalancer.balancePolicy.allowRebalance", "false");
     Node first = join();
