@@ -73,7 +73,7 @@ class Case(NamedTuple):
 CUTS = [Case(role, way, peer) for role in TWO_OF_EACH for peer in [*TWO_OF_EACH, "roles", *STORES] if peer != role
         for way in ("to", "from", "both")]
 CASES = [cut for cut in CUTS if cut.symptom()] + [Case(role, "unused") for role in TWO_OF_EACH]
-CASES += [Case(role, "blocked", loop) for role in LOOPS for loop in LOOPS[role]] + [Case(role, "delayed") for role in TWO_OF_EACH]
+CASES += [Case(role, "delayed") for role in TWO_OF_EACH] + [Case(role, "blocked", loop) for role in LOOPS for loop in LOOPS[role]]
 
 
 class Trial:
@@ -223,17 +223,22 @@ def print_table(rows):
         print("|", " | ".join(map(str, cells)), "|", flush=True)
 
 
-def run(cases, options, rows):
+def run(network, cases, options, rows):
     def record(row, errors):
         rows[row["Case"]] = row | {"Result": "**Failed:** " + ", ".join(errors) if errors else "Passed"}
         print("   ", rows[row["Case"]], flush=True)
         if options.results:
             options.results.write_text(json.dumps(rows, indent=1))
 
-    with Cluster(Namespaces(), TWO_OF_EACH, store_replicas=1, settings=options.set, keep=options.keep) as cluster:
-        for process in cluster.roles():
+    with Cluster(network, TWO_OF_EACH, store_replicas=1, settings=options.set, keep=options.keep) as cluster:
+        # With a debugger, the JVMs cannot use their AOT cache, and start too slowly to do so all at once.
+        debugged = cluster.roles() if cases[0].fault == "blocked" else []
+        for process in debugged:
             process.environment["JAVA_OPTS"] += " " + debug_option()
-        cluster.start()
+        cluster.start(except_for=debugged[1::2])
+        for process in debugged[1::2]:
+            process.start()
+        cluster.await_ready()
         for case in cases:
             print(time.strftime("%H:%M:%S", time.gmtime()), case, flush=True)
             cluster.await_healthy()
@@ -263,11 +268,13 @@ def main():
     if options.list:
         return print(*cases, sep="\n")
     Namespaces.isolate_this_process()
+    network = Namespaces()
     print(f"seed {options.seed}", flush=True)
     rows = json.loads(options.results.read_text()) if options.results and options.results.exists() else {}
     try:
-        if pending := [case for case in cases if f"`{case}`" not in rows]:
-            run(pending, options, rows)
+        pending = (case for case in cases if f"`{case}`" not in rows)
+        for _, group in itertools.groupby(pending, lambda case: case.fault == "blocked"):
+            run(network, list(group), options, rows)
     finally:
         table = [rows[name] for case in cases if (name := f"`{case}`") in rows]
         print_table(table)

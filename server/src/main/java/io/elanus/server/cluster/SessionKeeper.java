@@ -216,7 +216,8 @@ public final class SessionKeeper {
     return current != null && current.isAlive();
   }
 
-  /// Returns whether the process is waiting for the store to confirm a session or to store the next.
+  /// Returns whether the process is waiting for the store to confirm a session or to store the
+  /// next.
   boolean isUnconfirmed() {
     Session current = session;
     return isJoining || (current != null && current.isUnconfirmed());
