@@ -184,7 +184,7 @@ def poor_index(site):
         yield
 
 
-@scenario("IndexFailed", "TasksFailing", "FlushFailing")
+@scenario("IndexFailed", "TasksFailing", "FlushFailing", is_slow=True)
 def unwritable_objects(site):
     server = site.standalone()
     yield
