@@ -545,7 +545,7 @@ class BlockCacheTest {
   void givesWayToTheWatermarkOfItsDiskButKeepsServing() {
     BlockCache cache = open(0);
     PagedMemory memory = map(cache, "s/1/a");
-    memory.borrow(0, MIB);
+    memory.borrow(0, SIZE); // All of it, so that no read-ahead is in flight.
 
     cache.disk().update(/* usableBytes= */ 0, /* newWatermarkBytes= */ 1L << 60);
     cache.maintain();
