@@ -18,6 +18,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,6 +31,9 @@ final class ChannelBalancer {
   private static final Logger log = LoggerFactory.getLogger(ChannelBalancer.class);
   private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(5);
 
+  /// A new coordinator must first measure the weights, and should not prolong the interruption.
+  private static final Duration WEIGHING_TIME = Duration.ofSeconds(20);
+
   private final CoordConfig.Channels config;
   private final SortedMap<PChannel, Channel> channels;
   private final StreamingNodes nodes;
@@ -38,6 +42,7 @@ final class ChannelBalancer {
   private final Executor loop;
   private final Consumer<Channel> handOver;
   private boolean probing;
+  private @Nullable Deadline weighedAt;
 
   /// Whether the counts are uneven, or a round had to be skipped.
   private boolean unfinished;
@@ -70,6 +75,7 @@ final class ChannelBalancer {
   /// Runs a round, unless one is running or a channel is changing owners.
   void balance() {
     unfinished = true;
+    weighedAt = weighedAt == null ? Deadline.after(clock, WEIGHING_TIME) : weighedAt;
     if (!config.allowRebalance() || probing || !isStable()) {
       return;
     }
@@ -81,7 +87,7 @@ final class ChannelBalancer {
             ? BalancePolicy.evenWeights(settled, loads)
             : BalancePolicy.rampUp(byCount, loads);
     unfinished = !byCount.isEmpty();
-    if (moves.isEmpty()) {
+    if (moves.isEmpty() || (byCount.isEmpty() && !weighedAt.hasPassed(clock))) {
       return;
     }
     TreeSet<NodeId> involved = new TreeSet<>(moves.values());

@@ -290,6 +290,8 @@ class ChannelAssignerTest {
     List<PChannel> busy = List.copyOf(first.served.keySet()).subList(0, 2);
 
     busy.forEach(pchannel -> bytesPerSecond.put(pchannel, 1L << 20));
+    threads.advance(Duration.ofSeconds(15));
+    assertThat(opens).as("a new coordinator only measures").isEqualTo(16);
     threads.advance(BALANCE_WAIT);
 
     assertThat(first.served).hasSize(8).containsKey(busy.get(1));
