@@ -113,8 +113,9 @@ class Trial:
         wait_for("a task", lambda: workload.of("tasks")[0].successes)
         wait_for("the failure detectors, which ignore the first seconds", lambda: all(
             sum(process.metric("process_uptime_seconds").values()) > WARMUP_SECONDS for process in cluster.roles()), interval=2)
-        self.channel, self.shard = next((channel, shard) for channel in cluster.channels() for shard in channel["shards"]
-                                        if shard["collection"] == f"default.{table}")
+        self.channel, self.shard = wait_for("an open channel", lambda: next((
+            (channel, shard) for channel in cluster.channels() for shard in channel["shards"]
+            if channel["open"] and shard["collection"] == f"default.{table}"), None))
         by_id = {number: process for process, number in self.ids.items()}
         self.victim = {"coordinator": cluster.active_coordinator(), "proxy": cluster.of("proxy")[0],
                        "streamingnode": by_id[self.channel["node"]],

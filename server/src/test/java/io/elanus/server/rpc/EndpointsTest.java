@@ -14,6 +14,7 @@ import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.DelegatorService;
+import io.elanus.wire.service.FailsafeService;
 import io.elanus.wire.service.NodeService;
 import io.elanus.wire.service.ProbeService;
 import io.elanus.wire.service.ProxyCacheService;
@@ -110,6 +111,7 @@ class EndpointsTest {
             DelegatorService.class,
             DataNodeService.class,
             ProbeService.class,
+            FailsafeService.class,
             ProxyCacheService.class,
             DataCoordService.class,
             QueryNodeService.class,
