@@ -232,12 +232,11 @@ def run(network, cases, options, rows):
             options.results.write_text(json.dumps(rows, indent=1))
 
     with Cluster(network, TWO_OF_EACH, store_replicas=1, settings=options.set, keep=options.keep) as cluster:
-        # With a debugger, the JVMs cannot use their AOT cache, and start too slowly to do so all at once.
-        debugged = cluster.roles() if cases[0].fault == "blocked" else []
-        for process in debugged:
+        for process in cluster.roles() if cases[0].fault == "blocked" else []:  # A debugger disables the AOT cache.
             process.environment["JAVA_OPTS"] += " " + debug_option()
-        cluster.start(except_for=debugged[1::2])
-        for process in debugged[1::2]:
+        later = cluster.roles()[1::2]  # If ten JVMs start at once on a busy machine, their first calls to etcd time out.
+        cluster.start(except_for=later)
+        for process in later:
             process.start()
         cluster.await_ready()
         for case in cases:
