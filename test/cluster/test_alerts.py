@@ -205,7 +205,9 @@ def unknown_segments(site):
     server = site.standalone("dataCoord.gc.interval=100ms", "dataCoord.gc.missingTolerance=1s")
     yield
     for segment in range(100):
-        server.put_object(f"segments/1/2/{segment}/compound", b"lost")
+        server.put_object(f"lost/1/2/{segment}/compound", b"lost")
+    (server.data / "objects/segments").mkdir(exist_ok=True)
+    (server.data / "objects/lost/1").rename(server.data / "objects/segments/1")  # At once, because a few would be deleted.
 
 
 @scenario("ClockStepped", "TimestampsAhead")
