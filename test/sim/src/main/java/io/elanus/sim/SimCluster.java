@@ -344,7 +344,7 @@ final class SimCluster implements Deployment {
     switch (faults.nextInt(8)) {
       case 7 -> {
         GrayFailure.ALL.get(faults.nextInt(GrayFailure.ALL.size())).inject(this, faults);
-        scheduler.after(FaultInjector.randomDelayNanos(faults, 8_000), this::mend);
+        scheduler.after(FaultInjector.randomDelayNanos(faults, 8_000), this::repair);
       }
       case 4, 5 -> terminate(slot(hosts().get(faults.nextInt(slots.size()))));
       case 6 -> interruptMetaStore(Duration.ofNanos(FaultInjector.randomDelayNanos(faults, 2_000)));
@@ -486,12 +486,12 @@ final class SimCluster implements Deployment {
   @Override
   public void heal() {
     network.heal();
-    mend();
+    repair();
   }
 
   /// Ends the [GrayFailure]s.
-  private void mend() {
-    network.mend();
+  private void repair() {
+    network.repair();
     slots.values().stream()
         .map(slot -> slot.machine)
         .filter(Objects::nonNull)

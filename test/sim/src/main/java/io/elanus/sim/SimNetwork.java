@@ -95,19 +95,19 @@ final class SimNetwork {
     partitions.add(pair(first, second));
   }
 
-  /// Drops the packets of the connections that `from` opens to `to`, until [#mend]. Connections in
+  /// Drops the packets of the connections that `from` opens to `to`, until [#repair]. Connections in
   /// the other direction still work.
   void cut(String from, String to) {
     cuts.add(connection(from, to));
   }
 
-  /// Adds 500 ms to every call from or to an address, until [#mend].
+  /// Adds 500 ms to every call from or to an address, until [#repair].
   void delay(String address) {
     delayed.add(address);
   }
 
   /// Lets the keepalives of a process arrive, but holds their responses back for longer than a
-  /// lease lasts, until [#mend].
+  /// lease lasts, until [#repair].
   void delayKeepAlives(String machine) {
     withLateKeepAlives.add(machine);
   }
@@ -117,7 +117,7 @@ final class SimNetwork {
   }
 
   /// Ends the cuts and delays, which outlast [#heal].
-  void mend() {
+  void repair() {
     cuts.clear();
     delayed.clear();
     withLateKeepAlives.clear();
