@@ -95,8 +95,8 @@ final class SimNetwork {
     partitions.add(pair(first, second));
   }
 
-  /// Drops the packets of the connections that `from` opens to `to`, until [#repair]. Connections in
-  /// the other direction still work.
+  /// Drops the packets of the connections that `from` opens to `to`, until [#repair]. Connections
+  /// in the other direction still work.
   void cut(String from, String to) {
     cuts.add(connection(from, to));
   }
