@@ -9,7 +9,6 @@ import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.trace.Tracer;
 import io.elanus.engine.storage.cache.BlockCache;
-import io.elanus.engine.storage.object.LocalObjectStore;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.proxy.node.ProxyNode;
 import io.elanus.server.cluster.Role;
@@ -54,6 +53,7 @@ import org.slf4j.LoggerFactory;
 public final class ClusterNode extends ServerNode {
   private static final Logger log = LoggerFactory.getLogger(ClusterNode.class);
   private static final long STARTUP_TIMEOUT_SECONDS = 60;
+  private static final int CONNECT_ATTEMPTS = 4;
   private static final long LEAVE_TIMEOUT_SECONDS = 1;
 
   /// The time allowed for winning the election before a coordinator runs the [StandbyWarmup].
@@ -162,8 +162,12 @@ public final class ClusterNode extends ServerNode {
   /// Precedes the first write, so that unsupported stores stay as they are.
   private void checkFormats(StorageBackends storage) throws StartupException {
     int maxVersion = settings.frontend().cluster().maxVersion();
-    int version =
-        await(FormatCheck.verifyVersion(storage.meta(), maxVersion), "the metadata store");
+    // On a busy machine, a new JVM can take longer to connect than one request may last.
+    CompletableFuture<Integer> read = FormatCheck.verifyVersion(storage.meta(), maxVersion);
+    for (int attempt = 1; attempt < CONNECT_ATTEMPTS; attempt++) {
+      read = read.exceptionallyCompose(_ -> FormatCheck.verifyVersion(storage.meta(), maxVersion));
+    }
+    int version = await(read, "the metadata store");
     if (!settings.frontend().server().forceStart()) {
       await(FormatCheck.verifyHasIdentity(storage.meta()), "the metadata store");
     }
@@ -206,11 +210,8 @@ public final class ClusterNode extends ServerNode {
 
   private void monitorDisks(StorageBackends storage, StorageMonitor monitor) {
     int minFreeMb = settings.frontend().server().minFreeMb();
-    // Objects in a shared directory are on the local disk, whose budget then also limits inserts.
     DiskBudget local =
-        !roles.equals(List.of(Role.PROXY)) && storage.objects() instanceof LocalObjectStore objects
-            ? objects.disk()
-            : new DiskBudget();
+        roles.equals(List.of(Role.PROXY)) ? new DiskBudget() : storage.objects().stagingDisk();
     storage
         .spillDirectory()
         .ifPresent(path ->

@@ -38,6 +38,10 @@ final class Interceptors {
         Proxy.newProxyInstance(
             type.getClassLoader(),
             new Class<?>[] {type},
-            (_, method, arguments) -> interceptor.intercept(new Call(target, method, arguments))));
+            (proxy, method, arguments) -> {
+              Object result = interceptor.intercept(new Call(target, method, arguments));
+              // A view that is the target itself must be intercepted too.
+              return type.isInstance(result) && target.equals(result) ? proxy : result;
+            }));
   }
 }

@@ -2,6 +2,7 @@ package io.elanus.adapter.s3;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.fs.DiskBudget;
 import io.elanus.engine.storage.object.CloseShieldChannel;
 import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectStat;
@@ -79,12 +80,18 @@ public final class S3ObjectStore implements ObjectStore {
   private final S3Client client;
   private final S3FileUploader uploader;
   private final String root;
-  private final AtomicLong failures = new AtomicLong();
+  private final Shared shared;
+  private final boolean isForFlushes;
 
-  private S3ObjectStore(S3Config config, TempFiles temp, S3Client client) {
+  /// The state that a store shares with its views.
+  private record Shared(TempFiles temp, S3Client client, DiskBudget disk, AtomicLong failures) {}
+
+  private S3ObjectStore(S3Config config, Shared shared, boolean isForFlushes) {
     this.config = config;
-    this.temp = temp;
-    this.client = client;
+    this.shared = shared;
+    this.isForFlushes = isForFlushes;
+    this.temp = shared.temp;
+    this.client = shared.client;
     this.uploader = new S3FileUploader(client, config.bucket());
     this.root = config.rootPath().isEmpty() ? "" : config.rootPath() + "/";
   }
@@ -120,7 +127,8 @@ public final class S3ObjectStore implements ObjectStore {
                         .retryOnException(S3ObjectStore::isTransientConflict)
                         .build()))
             .build();
-    S3ObjectStore store = new S3ObjectStore(config, temp, client);
+    Shared shared = new Shared(temp, client, new DiskBudget(), new AtomicLong());
+    S3ObjectStore store = new S3ObjectStore(config, shared, /* isForFlushes= */ false);
     try {
       store.ensureBucket();
       return store;
@@ -174,12 +182,12 @@ public final class S3ObjectStore implements ObjectStore {
 
   @Override
   public long failedRequests() {
-    return failures.get();
+    return shared.failures.get();
   }
 
   /// Counts a failure, and returns an IO_FAILED error that is retriable unless the status is 4xx.
   private DbException ioFailed(String operation, SdkException e) {
-    failures.incrementAndGet();
+    shared.failures.incrementAndGet();
     boolean rejected = statusOf(e) >= 400 && statusOf(e) < 500;
     String reason =
         e instanceof NoSuchBucketException
@@ -226,7 +234,9 @@ public final class S3ObjectStore implements ObjectStore {
     try {
       try (FileChannel out =
           FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-        writer.writeTo(new CloseShieldChannel(out));
+        DiskBudget disk = shared.disk;
+        writer.writeTo(
+            new CloseShieldChannel(out, isForFlushes ? disk.forFlush() : disk.forTask()));
       }
       call(
           key,
@@ -371,7 +381,17 @@ public final class S3ObjectStore implements ObjectStore {
 
   @Override
   public ObjectStore bucket() {
-    return new S3ObjectStore(config.withLocation(config.address(), ""), temp, client);
+    return new S3ObjectStore(config.withLocation(config.address(), ""), shared, isForFlushes);
+  }
+
+  @Override
+  public ObjectStore forFlushes() {
+    return new S3ObjectStore(config, shared, /* isForFlushes= */ true);
+  }
+
+  @Override
+  public DiskBudget stagingDisk() {
+    return shared.disk;
   }
 
   @Override

@@ -10,11 +10,14 @@ import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.fs.DiskBudget;
+import io.elanus.engine.storage.object.ObjectWriter;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.ValueLayout;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
@@ -164,6 +167,17 @@ class S3RetryTest {
   @Test
   void reportsARangeThatEndsBeyondTheObject() {
     assertReadFails(ErrorCode.IO_UNEXPECTED_EOF);
+  }
+
+  @Test
+  void stagesOnlyFlushesFarBelowTheWatermark() {
+    store.stagingDisk().update(/* usableBytes= */ 20 << 20, /* newWatermarkBytes= */ 100 << 20);
+    ObjectWriter writer = out -> out.write(ByteBuffer.allocate(10));
+
+    assertThatThrownBy(() -> store.put("a", writer)).hasMessageContaining(DiskBudget.SETTING);
+    assertThat(lastAttempt).isEmpty();
+    store.forFlushes().put("a", writer);
+    assertThat(lastAttempt).isNotEmpty();
   }
 
   private void assertReadFails(ErrorCode code) {

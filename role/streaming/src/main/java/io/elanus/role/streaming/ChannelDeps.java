@@ -1,7 +1,6 @@
 package io.elanus.role.streaming;
 
 import io.elanus.base.loop.Threads;
-import io.elanus.engine.storage.object.LocalObjectStore;
 import io.elanus.role.streaming.flush.FlushMetrics;
 import io.elanus.role.streaming.flush.FlusherDeps;
 import io.elanus.role.streaming.memory.WalMemory;
@@ -38,7 +37,7 @@ record ChannelDeps(
                 .threads()
                 .pool("streaming/flush", WalMemory.MAX_CONCURRENT_IO, WalMemory.MAX_CONCURRENT_IO),
             process.rng().split("streaming/flush"),
-            LocalObjectStore.forFlushes(deps.storage().objects()),
+            deps.storage().objects().forFlushes(),
             new FlusherDeps.Coordinator(
                 deps.coordinator().dataCoord(),
                 deps.coordinator().tso(),

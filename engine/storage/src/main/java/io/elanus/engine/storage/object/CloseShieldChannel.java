@@ -18,7 +18,7 @@ public final class CloseShieldChannel implements WritableByteChannel {
   }
 
   /// Creates a channel that grows `claim` before each write.
-  CloseShieldChannel(WritableByteChannel file, DiskBudget.FileClaim claim) {
+  public CloseShieldChannel(WritableByteChannel file, DiskBudget.FileClaim claim) {
     this.claim = claim;
     this.file = file;
   }

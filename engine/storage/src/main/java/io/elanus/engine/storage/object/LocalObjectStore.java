@@ -104,10 +104,14 @@ public final class LocalObjectStore implements ObjectStore {
     return new LocalObjectStore(root, LocalDirectory::force, /* isReadOnly= */ true);
   }
 
-  /// Returns a view of `store` whose writes are [those of a flush][DiskBudget#forFlush] if it is
-  /// local. The view must not be closed.
-  public static ObjectStore forFlushes(ObjectStore store) {
-    return store instanceof LocalObjectStore local ? new LocalObjectStore(local) : store;
+  @Override
+  public ObjectStore forFlushes() {
+    return new LocalObjectStore(this);
+  }
+
+  @Override
+  public DiskBudget stagingDisk() {
+    return disk;
   }
 
   private static DbException ioFailed(String operation, IOException cause) {

@@ -32,6 +32,18 @@ public interface ObjectStore extends ObjectReader, AutoCloseable {
     return DiskBudget.UNLIMITED;
   }
 
+  /// Returns the budget of the local disk to which streamed content is written first. The caller
+  /// may update it.
+  default DiskBudget stagingDisk() {
+    return new DiskBudget();
+  }
+
+  /// Returns a view whose writes are [those of a flush][DiskBudget#forFlush]. The view must not be
+  /// closed.
+  default ObjectStore forFlushes() {
+    return this;
+  }
+
   /// Returns the free local space for a task's copies of remote objects, or `Long.MAX_VALUE` if it
   /// makes none.
   default long scratchBytes() {
