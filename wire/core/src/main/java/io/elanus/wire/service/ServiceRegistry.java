@@ -27,6 +27,11 @@ public interface ServiceRegistry<S> {
     return false;
   }
 
+  /// Returns whether the nodes can outlive this process.
+  default boolean isRemote() {
+    return false;
+  }
+
   /// Adds a listener that runs after any node has joined, left or started to stop. It runs on an
   /// arbitrary thread and must not block.
   default void onChange(Runnable listener) {}

@@ -153,11 +153,13 @@ final class CollectionLoad {
   }
 
   /// Returns whether the collection may be closed while it is idle. A large one would make its
-  /// first read wait for too long.
+  /// first read wait for too long. A partial load could not be [parked][ShardReplica#tryWatch] for
+  /// reads without a coordinator, because loading another partition does not wait for that.
   boolean mayClose() {
     CollectionMeta collection = context.catalog.collection(id);
     if (context.config.idleTimeout().isZero()
         || collection == null
+        || (!meta.wholeCollection() && context.delegators.isRemote())
         || Booleans.isFalse(collection.options().properties().get(PropertyKeys.IDLE_CLOSE))) {
       return false;
     }

@@ -82,6 +82,14 @@ class IdleCloserTest {
   }
 
   @Test
+  void partialLoadStaysOpenInACluster() {
+    fixture.delegators.isRemote = true;
+    idle();
+
+    assertThat(fixture.delegator.shards).hasSize(2);
+  }
+
+  @Test
   void closedCollectionLooksLoadedAndPollingLeavesItClosed() {
     idle();
 
