@@ -151,10 +151,7 @@ class Trial:
             yield from (f"{process.kind}{self.ids[process]}: {labels}" for labels in process.metric("elanus_health_problem"))
 
     def reporters(self):
-        if not self.case.symptom():
-            return {}
-        # Without etcd, a process is no member, and CheckHealth cannot tell that from a process that was removed.
-        return {"Metric": self.metrics} | ({} if self.case.target == "etcd" else {"Health": self.health})
+        return {"Metric": self.metrics, "Health": self.health} if self.case.symptom() else {}
 
     def watch(self, start, seconds):
         """Notes all node ids, and the time after which the fault was reported."""
@@ -234,7 +231,7 @@ def run(network, cases, options, rows):
     with Cluster(network, TWO_OF_EACH, store_replicas=1, settings=options.set, keep=options.keep) as cluster:
         for process in cluster.roles() if cases[0].fault == "blocked" else []:  # A debugger disables the AOT cache.
             process.environment["JAVA_OPTS"] += " " + debug_option()
-        later = cluster.roles()[1::2]  # If ten JVMs start at once on a busy machine, their first calls to etcd time out.
+        later = cluster.roles()[1::2]  # Ten JVMs that start at once would starve each other.
         cluster.start(except_for=later)
         for process in later:
             process.start()

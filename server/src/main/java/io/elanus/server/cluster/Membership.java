@@ -31,10 +31,13 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: readers see immutable snapshots.
 public final class Membership implements AutoCloseable {
+  private static final int MAX_LOST = 64;
+
   private final Connector connector;
   private final PrefixWatcher watcher;
   private volatile Snapshot current = Snapshot.of(Map.of(), Set.of());
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+  private final ConcurrentSkipListMap<NodeId, Member> lost = new ConcurrentSkipListMap<>();
   private volatile @Nullable Session localSession;
   private volatile IntSupplier clusterVersion = () -> ClusterVersion.INITIAL;
 
@@ -121,14 +124,32 @@ public final class Membership implements AutoCloseable {
     before.alive.forEach((node, member) -> {
       if (!updated.containsKey(node)) {
         connector.disconnect(member);
+        if (!before.stopping.contains(node)) {
+          lost.put(node, member);
+        }
       }
     });
+    lost.keySet().removeIf(updated::containsKey);
+    lost().reversed().stream().skip(MAX_LOST).forEach(this::forget);
     listeners.forEach(Runnable::run);
   }
 
   /// Returns all live members, ordered by node id.
   public List<Member> all() {
     return List.copyOf(current.alive.values());
+  }
+
+  /// Returns the latest members that have left without draining. Those that have only lost the
+  /// metadata store still respond to their former ids.
+  public List<Member> lost() {
+    return List.copyOf(lost.values());
+  }
+
+  /// Removes a member from those that are [#lost], and disconnects from it.
+  public void forget(Member member) {
+    if (lost.remove(member.node()) != null) {
+      connector.disconnect(member);
+    }
   }
 
   /// Returns whether `node` is a live member.
@@ -202,6 +223,11 @@ public final class Membership implements AutoCloseable {
     @Override
     public boolean isStopping(NodeId id) {
       return current.stopping.contains(id);
+    }
+
+    @Override
+    public boolean isRemote() {
+      return true;
     }
 
     @Override

@@ -19,6 +19,7 @@ import io.elanus.wire.status.WireStatus;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
@@ -41,40 +42,60 @@ final class MemberSurvey {
     this.clock = clock;
   }
 
-  /// Returns one report per member, in which a failure to respond is a problem, and one per evicted
-  /// process. Concurrent callers share a survey, so that clients cannot multiply the traffic by the
-  /// size of the cluster.
+  /// Returns one report per member, in which a failure to respond is a problem, and one per process
+  /// that is evicted or runs without a session. Concurrent callers share a survey, so that clients
+  /// cannot multiply the traffic by the size of the cluster.
   synchronized CompletableFuture<List<NodeReport>> run() {
     if (latest.isDone()) {
       CallContext context = new CallContext(Deadline.after(clock, TIMEOUT), "survey");
-      Map<NodeId, CompletableFuture<NodeReport>> reports = new TreeMap<>();
+      Map<NodeId, CompletableFuture<Optional<NodeReport>>> reports = new TreeMap<>();
       for (HealthReport report : detector.withdrawn()) {
         reports.put(
             report.member().node(),
             CompletableFuture.completedFuture(absent(report.member(), report.withdrawal())));
       }
+      for (Member member : members.lost()) {
+        reports.computeIfAbsent(member.node(), _ -> askLost(context, member));
+      }
       members.all().forEach(member -> reports.put(member.node(), ask(context, member)));
-      latest = Futures.allAsList(List.copyOf(reports.values()));
+      latest =
+          Futures.allAsList(List.copyOf(reports.values()))
+              .thenApply(all -> all.stream().flatMap(Optional::stream).toList());
     }
     return latest.copy();
   }
 
-  private CompletableFuture<NodeReport> ask(CallContext context, Member member) {
+  private CompletableFuture<Optional<NodeReport>> describe(CallContext context, Member member) {
     return members
         .connect(member, NodeService.class)
         .describe(context, new DescribeNode())
+        .thenApply(Optional::of);
+  }
+
+  private CompletableFuture<Optional<NodeReport>> ask(CallContext context, Member member) {
+    return describe(context, member)
         .exceptionally(
             failure -> absent(member, "no response: " + WireStatus.classify(failure).getMessage()));
   }
 
-  private static NodeReport absent(Member member, String problem) {
-    return new NodeReport(
-        member.node(),
-        member.roles().stream().map(Role::label).toList(),
-        member.address(),
-        /* leader= */ false,
-        List.of(problem),
-        List.of(),
-        Resources.UNKNOWN);
+  /// A former member that does not respond has stopped, or has joined again under another id.
+  private CompletableFuture<Optional<NodeReport>> askLost(CallContext context, Member member) {
+    return describe(context, member)
+        .exceptionally(_ -> {
+          members.forget(member);
+          return Optional.empty();
+        });
+  }
+
+  private static Optional<NodeReport> absent(Member member, String problem) {
+    return Optional.of(
+        new NodeReport(
+            member.node(),
+            member.roles().stream().map(Role::label).toList(),
+            member.address(),
+            /* leader= */ false,
+            List.of(problem),
+            List.of(),
+            Resources.UNKNOWN));
   }
 }

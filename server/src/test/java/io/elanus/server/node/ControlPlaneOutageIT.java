@@ -3,6 +3,8 @@ package io.elanus.server.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.config.Settings;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.trace.Tracer;
@@ -15,6 +17,7 @@ import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.cluster.SessionGuard;
 import io.elanus.server.config.StartupException;
+import io.elanus.wire.proto.milvus.CheckHealthRequest;
 import io.elanus.wire.proto.milvus.ConnectRequest;
 import io.elanus.wire.proto.milvus.ListDatabasesRequest;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
@@ -35,7 +38,10 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -95,6 +101,10 @@ class ControlPlaneOutageIT {
             meta,
             (_, call) ->
                 call.apply(meta).thenCompose(response -> reachable.thenApply(_ -> response)));
+    return start(role, link);
+  }
+
+  private ClusterNode start(Role role, MetaStore link) throws StartupException {
     return register(
         ClusterNode.start(
             List.of(role),
@@ -131,7 +141,7 @@ class ControlPlaneOutageIT {
     }
   }
 
-  private void connectAndRead(ClusterNode proxy) throws Exception {
+  private MilvusServiceGrpc.MilvusServiceBlockingStub grpc(ClusterNode proxy) {
     ManagedChannel channel =
         ManagedChannelBuilder.forAddress("127.0.0.1", proxy.port()).usePlaintext().build();
     register(channel::shutdownNow);
@@ -139,9 +149,12 @@ class ControlPlaneOutageIT {
     headers.put(
         Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER),
         Base64.getEncoder().encodeToString(CREDENTIALS.getBytes(StandardCharsets.UTF_8)));
-    var milvus =
-        MilvusServiceGrpc.newBlockingStub(channel)
-            .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
+    return MilvusServiceGrpc.newBlockingStub(channel)
+        .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
+  }
+
+  private void connectAndRead(ClusterNode proxy) throws Exception {
+    var milvus = grpc(proxy);
     assertThat(milvus.connect(ConnectRequest.getDefaultInstance()).getIdentifier()).isPositive();
     assertThat(milvus.listDatabases(ListDatabasesRequest.getDefaultInstance()).getDbNamesList())
         .containsExactly("default");
@@ -156,6 +169,50 @@ class ControlPlaneOutageIT {
         .isEqualTo("LoadStateLoaded");
     assertThat(post(proxy, "entities/search", "{'collectionName':'c','data':[[1,0]]}")).hasSize(2);
     assertThat(probe(proxy, "/readyz")).isEqualTo(200);
+  }
+
+  /// Returns a client of the metadata store whose calls fail whenever `fails` says so.
+  private MetaStore failing(BooleanSupplier fails) {
+    return SessionGuard.intercept(
+        MetaStore.class,
+        meta,
+        (_, call) ->
+            fails.getAsBoolean()
+                ? CompletableFuture.failedFuture(DbException.of(ErrorCode.IO_FAILED))
+                : call.apply(meta));
+  }
+
+  @Test
+  void startsAlthoughItsFirstRequestsFail() throws Exception {
+    AtomicInteger requests = new AtomicInteger();
+
+    ClusterNode node = start(Role.DATA_NODE, failing(() -> requests.incrementAndGet() <= 3));
+
+    assertThat(node.process().isAlive()).isTrue();
+  }
+
+  @Test
+  void checkHealthNamesAProcessWithoutASessionUntilItStops() throws Exception {
+    AtomicBoolean isCut = new AtomicBoolean();
+    for (Role role :
+        List.of(Role.COORDINATOR, Role.STREAMING_NODE, Role.QUERY_NODE, Role.DATA_NODE)) {
+      start(role);
+    }
+    ClusterNode isolated = start(Role.DATA_NODE, failing(isCut::get));
+    ClusterNode proxy = start(Role.PROXY);
+    var milvus = grpc(proxy);
+    CheckHealthRequest check = CheckHealthRequest.getDefaultInstance();
+    await(() -> milvus.checkHealth(check).getIsHealthy());
+
+    isCut.set(true);
+    await(() -> !proxy.process().members().contains(isolated.process().id()));
+
+    String reason =
+        "datanode" + isolated.process().id() + ": no valid session in the metadata store";
+    await(() -> milvus.checkHealth(check).getReasonsList().contains(reason));
+    isolated.close();
+    await(() -> milvus.checkHealth(check).getIsHealthy());
+    assertThat(proxy.process().members().lost()).isEmpty();
   }
 
   @Test
