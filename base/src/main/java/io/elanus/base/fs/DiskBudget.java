@@ -88,6 +88,13 @@ public final class DiskBudget {
         freeBytes.get() > watermark + watermark / 4 ? watermark + watermark / 8 : watermark / 2);
   }
 
+  /// Returns the space of a claimed file that is about to be deleted.
+  public void release(long bytes) {
+    if (watermarkBytes > 0) {
+      freeBytes.addAndGet(bytes);
+    }
+  }
+
   private FileClaim claimAbove(long floorBytes) {
     return bytes -> {
       if (!tryClaim(bytes, floorBytes)) {

@@ -22,16 +22,21 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 
 /// Asks every member of the cluster for its report. It works without a coordinator.
 ///
 /// Thread-safe.
 final class MemberSurvey {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
+  private static final int MAX_FAILURES = 3;
 
   private final Membership members;
   private final FailureDetector detector;
   private final Clock clock;
+
+  /// The number of surveys in a row to which each [lost][Membership#lost] member did not respond.
+  private final Map<Member, Integer> failures = new ConcurrentHashMap<>();
 
   @GuardedBy("this")
   private CompletableFuture<List<NodeReport>> latest = CompletableFuture.completedFuture(List.of());
@@ -54,6 +59,7 @@ final class MemberSurvey {
             report.member().node(),
             CompletableFuture.completedFuture(absent(report.member(), report.withdrawal())));
       }
+      failures.keySet().retainAll(members.lost());
       for (Member member : members.lost()) {
         reports.computeIfAbsent(member.node(), _ -> askLost(context, member));
       }
@@ -78,11 +84,17 @@ final class MemberSurvey {
             failure -> absent(member, "no response: " + WireStatus.classify(failure).getMessage()));
   }
 
-  /// A former member that does not respond has stopped, or has joined again under another id.
+  /// A former member that keeps failing to respond has stopped, or has another id by now.
   private CompletableFuture<Optional<NodeReport>> askLost(CallContext context, Member member) {
     return describe(context, member)
-        .exceptionally(_ -> {
-          members.forget(member);
+        .handle((report, failure) -> {
+          if (failure == null) {
+            failures.remove(member);
+            return report;
+          }
+          if (failures.merge(member, 1, Integer::sum) >= MAX_FAILURES) {
+            members.forget(member);
+          }
           return Optional.empty();
         });
   }

@@ -211,8 +211,8 @@ class ControlPlaneOutageIT {
         "datanode" + isolated.process().id() + ": no valid session in the metadata store";
     await(() -> milvus.checkHealth(check).getReasonsList().contains(reason));
     isolated.close();
-    await(() -> milvus.checkHealth(check).getIsHealthy());
-    assertThat(proxy.process().members().lost()).isEmpty();
+    await(() ->
+        milvus.checkHealth(check).getIsHealthy() && proxy.process().members().lost().isEmpty());
   }
 
   @Test

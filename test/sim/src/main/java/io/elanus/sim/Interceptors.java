@@ -33,6 +33,7 @@ final class Interceptors {
     Object intercept(Call call) throws Throwable;
   }
 
+  @SuppressWarnings("ReferenceEquality") // A target that is a proxy would forward `equals`.
   static <S> S wrap(Class<S> type, S target, Interceptor interceptor) {
     return type.cast(
         Proxy.newProxyInstance(
@@ -41,7 +42,7 @@ final class Interceptors {
             (proxy, method, arguments) -> {
               Object result = interceptor.intercept(new Call(target, method, arguments));
               // A view that is the target itself must be intercepted too.
-              return type.isInstance(result) && target.equals(result) ? proxy : result;
+              return result == target ? proxy : result;
             }));
   }
 }

@@ -249,6 +249,7 @@ public final class S3ObjectStore implements ObjectStore {
       throw DbException.withMessageSuffix(ErrorCode.IO_FAILED, "writing object " + key + ": " + e)
           .causedBy(e);
     } finally {
+      shared.disk.release(file.toFile().length());
       TempFiles.discard(file);
     }
   }

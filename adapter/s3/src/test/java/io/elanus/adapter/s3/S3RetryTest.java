@@ -172,12 +172,14 @@ class S3RetryTest {
   @Test
   void stagesOnlyFlushesFarBelowTheWatermark() {
     store.stagingDisk().update(/* usableBytes= */ 20 << 20, /* newWatermarkBytes= */ 100 << 20);
+    long spareBytes = store.stagingDisk().spareBytes();
     ObjectWriter writer = out -> out.write(ByteBuffer.allocate(10));
 
     assertThatThrownBy(() -> store.put("a", writer)).hasMessageContaining(DiskBudget.SETTING);
     assertThat(lastAttempt).isEmpty();
     store.forFlushes().put("a", writer);
     assertThat(lastAttempt).isNotEmpty();
+    assertThat(store.stagingDisk().spareBytes()).isEqualTo(spareBytes);
   }
 
   private void assertReadFails(ErrorCode code) {
