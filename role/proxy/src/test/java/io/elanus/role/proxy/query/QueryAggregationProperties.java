@@ -169,18 +169,19 @@ class QueryAggregationProperties {
     }
 
     private QueryResponse query(Map<String, String> params, String... outputs) {
-      return cluster
-          .proxy()
-          .query(
-              CallContext.background("test"),
-              new QueryRequest(
-                  new ReadTarget("default", "c", List.of(), "", Map.of(), List.of(outputs)),
-                  params,
-                  new Consistency(
-                      /* useDefault= */ false,
-                      ConsistencyLevel.STRONG,
-                      /* guaranteeTimestamp= */ 0)))
-          .join();
+      // A large page is reduced on a pool.
+      return cluster.threads.await(
+          cluster
+              .proxy()
+              .query(
+                  CallContext.background("test"),
+                  new QueryRequest(
+                      new ReadTarget("default", "c", List.of(), "", Map.of(), List.of(outputs)),
+                      params,
+                      new Consistency(
+                          /* useDefault= */ false,
+                          ConsistencyLevel.STRONG,
+                          /* guaranteeTimestamp= */ 0))));
     }
 
     /// Formats each row of the response as a string.
