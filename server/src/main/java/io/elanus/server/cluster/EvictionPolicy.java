@@ -247,10 +247,14 @@ final class EvictionPolicy {
   }
 
   /// Returns the subjects on which `self` must report for a verdict: those with which its role has
-  /// a problem, and substitutes of the peers with which it has one itself.
+  /// a problem, substitutes of the peers with which it has one itself, and the members that have
+  /// one with it, since an idle link in the other direction may be broken too.
   Set<String> disputedFor(Member self) {
     Set<String> disputed = new HashSet<>();
     for (Problem each : problems) {
+      if (self.equals(each.peer) && members.containsKey(subjectOf(each.source))) {
+        disputed.add(subjectOf(each.source));
+      }
       if (!self.roles().containsAll(each.source.roles())
           || hasWithdrawn(each.source)
           || (each.peer != null && !members.containsKey(each.subject))) {

@@ -136,6 +136,7 @@ final class EvictionPolicyTest {
     assertThat(policy().disputedFor(streamA))
         .containsOnly(subjectOf(leader), subjectOf(standby), WAL);
     assertThat(policy().disputedFor(streamB)).containsOnly(subjectOf(leader), WAL);
+    assertThat(policy().disputedFor(leader)).containsOnly(subjectOf(streamA));
     assertThat(policy().disputedFor(proxyB)).isEmpty();
 
     report(streamB, WAL, REACHABLE);
