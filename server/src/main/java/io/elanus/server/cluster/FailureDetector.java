@@ -67,6 +67,9 @@ public final class FailureDetector implements AutoCloseable {
     /// Returns whether it holds the leadership.
     boolean isLeader();
 
+    /// Gives up the leadership without the help of an event loop.
+    void resign();
+
     /// Returns its stalled event loops and failing disks, by subject.
     Map<String, State> faults();
   }
@@ -185,6 +188,10 @@ public final class FailureDetector implements AutoCloseable {
         keeper.isUnconfirmed() || reports.isUnconfirmed() ? unconfirmedRounds + 1 : 0;
     if (unconfirmedRounds > UNCONFIRMED_ROUNDS) {
       states.put("the metadata store", State.STALLED);
+    }
+    // The loop that would end the leadership together with the session may be stalled.
+    if (local.isLeader() && !current.isAlive() && !members.contains(self.node())) {
+      local.resign();
     }
     reports.publish(new HealthReport(self, local.isLeader(), states, withdrawal));
     states.values().removeIf(state -> !state.isProblem());

@@ -245,6 +245,14 @@ final class CoordinatorCandidate implements AutoCloseable {
     return runningDdl.get() == 0;
   }
 
+  /// Resigns if it is elected, and reports that as the loss of the leadership. Does not block.
+  void depose() {
+    if (isElected()) {
+      fail(DbException.withMessageSuffix(ErrorCode.SERVICE_UNAVAILABLE, "the session has expired"));
+      resign();
+    }
+  }
+
   /// Gives up the leadership or the candidacy and ends the calls in flight. Does not block.
   void resign() {
     resigned = true;

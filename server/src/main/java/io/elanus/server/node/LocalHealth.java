@@ -6,6 +6,7 @@ import io.elanus.server.cluster.HealthReport.State;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -37,6 +38,11 @@ record LocalHealth(
   public boolean isLeader() {
     CoordinatorCandidate current = candidate.get();
     return current != null && current.isElected();
+  }
+
+  @Override
+  public void resign() {
+    Objects.requireNonNull(candidate.get()).depose();
   }
 
   @Override

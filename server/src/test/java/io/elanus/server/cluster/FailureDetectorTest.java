@@ -32,6 +32,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -144,7 +145,7 @@ final class FailureDetectorTest {
     final Bucket bucket = new Bucket();
     final FailureDetector detector;
     final SessionKeeper keeper;
-    Session session;
+    @Nullable Session session;
     int calls;
 
     Node(String address, Role role) {
@@ -163,6 +164,9 @@ final class FailureDetectorTest {
     public boolean isLeader() {
       return address.equals("leader");
     }
+
+    @Override
+    public void resign() {}
 
     @Override
     public Map<String, State> faults() {
@@ -309,7 +313,8 @@ final class FailureDetectorTest {
   void processThatCannotRejoinReportsTheMetadataStore() {
     threads.advance(LONG);
     meta.hold();
-    queryA.keeper.abandon(queryA.session, DbException.of(ErrorCode.NODE_OFFLINE));
+    queryA.keeper.abandon(
+        Objects.requireNonNull(queryA.session), DbException.of(ErrorCode.NODE_OFFLINE));
     threads.advance(Duration.ofSeconds(6));
 
     assertThat(queryA.metrics.get("elanus_health_problem").gauge().getId().getTag("subject"))

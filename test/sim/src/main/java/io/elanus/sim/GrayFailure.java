@@ -57,6 +57,12 @@ record GrayFailure(String name, Role role, Duration patience, Injection injectio
     return Optional.of(victim.name());
   }
 
+  /// Returns the latency that remains while the failure lasts. A slow proxy keeps its session, so a
+  /// DDL still waits for it to confirm up to three invalidations.
+  Duration remainingDelay() {
+    return name.equals(PROXY + " is slow") ? SimNetwork.DELAY.multipliedBy(3) : Duration.ZERO;
+  }
+
   private static List<GrayFailure> ofOneProcess() {
     List<GrayFailure> all = new ArrayList<>();
     all.add(cutFromStore(STREAMING_NODE, SimWal.HOST));
@@ -97,7 +103,7 @@ record GrayFailure(String name, Role role, Duration patience, Injection injectio
               role + " has a blocked loop",
               role,
               STALL_PATIENCE,
-              (_, victim, rng) -> victim.blockLoop(rng)));
+              (_, victim, rng) -> victim.blockLoop(rng, /* namePrefix= */ "")));
       all.add(
           new GrayFailure(
               role + " is slow",
@@ -105,6 +111,13 @@ record GrayFailure(String name, Role role, Duration patience, Injection injectio
               DELAY_PATIENCE,
               (cluster, victim, _) -> cluster.network().delay(victim.name())));
     }
+    // Its session then expires, while another loop renews its leadership.
+    all.add(
+        new GrayFailure(
+            COORDINATOR + " has a blocked session loop",
+            COORDINATOR,
+            CUT_PATIENCE,
+            (_, victim, rng) -> victim.blockLoop(rng, "cluster/session")));
     return List.copyOf(all);
   }
 

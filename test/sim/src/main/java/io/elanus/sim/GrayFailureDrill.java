@@ -44,6 +44,10 @@ final class GrayFailureDrill {
     this.failure = all.get(Math.floorMod(seed - 1, all.size()));
   }
 
+  Duration remainingDelay() {
+    return failure.remainingDelay();
+  }
+
   void prepare() {
     cluster.makeRedundant();
     pass(STARTUP);

@@ -94,9 +94,10 @@ final class SimMachine implements Threads {
 
   /// Stops a random event loop until [#unblockLoops], like a task that never ends. The failure
   /// detector's own loop is spared, because it affects nothing else.
-  void blockLoop(Rng choice) {
+  void blockLoop(Rng choice, String namePrefix) {
     List<TaskQueue> open =
         loops.stream()
+            .filter(loop -> loop.queueName.startsWith(namePrefix))
             .filter(loop -> !loop.closed && !loop.queueName.equals("cluster/health"))
             .toList();
     TaskQueue loop = open.isEmpty() ? null : open.get(choice.nextInt(open.size()));

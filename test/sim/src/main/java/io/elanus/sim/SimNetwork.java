@@ -42,7 +42,7 @@ final class SimNetwork {
   /// The time after which the keepalives of a connection notice that it drops all packets.
   private static final Duration KEEPALIVE_TIMEOUT = Duration.ofSeconds(15);
 
-  private static final Duration DELAY = Duration.ofMillis(500);
+  static final Duration DELAY = Duration.ofMillis(500);
 
   private final SimScheduler scheduler;
   private final Rng rng;

@@ -284,10 +284,11 @@ public final class Simulation {
     client.runWhile(isRunning::get);
     scheduler.run(Duration.ofSeconds(2), () -> !violations.isEmpty());
     drill.run(() -> {
-      client.requireSuccessWithin(MAX_HANDOVER_DELAY);
+      Duration limit = MAX_HANDOVER_DELAY.plus(drill.remainingDelay());
+      client.requireSuccessWithin(limit);
       long until = scheduler.nowNanos() + MAX_HANDOVER_DELAY.toNanos();
       for (SimClient other : clients.subList(1, CLIENTS)) {
-        other.requireSuccessWithin(MAX_HANDOVER_DELAY);
+        other.requireSuccessWithin(limit);
         other.runWhile(() -> scheduler.nowNanos() < until);
       }
     });
