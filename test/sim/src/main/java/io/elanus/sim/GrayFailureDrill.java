@@ -55,10 +55,11 @@ final class GrayFailureDrill {
 
   /// Injects the failure and leaves it in place.
   ///
+  /// @param unnoticed the time for which the workload may leave the broken link unused
   /// @param requireProgress runs when the patience is over, unless the failure is shared
-  void run(Runnable requireProgress) {
+  void run(Duration unnoticed, Runnable requireProgress) {
     victim = failure.inject(cluster, rng).filter(_ -> !isShared).orElse("");
-    pass(failure.patience());
+    pass(failure.patience().plus(unnoticed));
     if (!isShared) {
       ClusterProcess process = Objects.requireNonNull(cluster.processes().get(victim));
       if (process.isAlive() && process.detector().withdrawals() == 0) {

@@ -150,7 +150,8 @@ final class ReplicationSimulation {
         new GrayFailureDrill(scheduler, cluster, violations, seed, /* isShared= */ false);
     drill.prepare();
     workload.start();
-    drill.run(this::checkConverged);
+    // Some links carry no calls here, and a coordinator probes one of its eight peers per second.
+    drill.run(/* unnoticed= */ Duration.ofSeconds(8), this::checkConverged);
     drill.finish();
     checkConverged();
   }

@@ -327,7 +327,7 @@ final class SimNetwork {
           onAppendSent(to);
         }
       }
-      if (isPartitioned(from.name(), to)) {
+      if (isBlocked()) {
         timeOut();
       } else {
         scheduler.after(latencyNanos() + addedNanos(from.name(), to), this::arrive);
@@ -352,7 +352,7 @@ final class SimNetwork {
       Object target = host == null ? null : host.services().get(service);
       if (host == null || target == null) {
         failConnection();
-      } else if (isPartitioned(from.name(), to)) {
+      } else if (isBlocked()) {
         timeOut();
       } else {
         host.machine().networkExecutor().execute(() -> invoke(host, target));
@@ -390,7 +390,7 @@ final class SimNetwork {
 
     private void sendResponse(@Nullable Object value, @Nullable Throwable failure) {
       DbException error = failure == null ? null : WireStatus.classify(failure);
-      if (isPartitioned(from.name(), to) || shouldDropResponse()) {
+      if (isBlocked() || shouldDropResponse()) {
         timeOut();
       } else if (losesWriteResponses
           && arguments[1] instanceof AppendRequest
@@ -401,9 +401,20 @@ final class SimNetwork {
       }
     }
 
+    private boolean isBlocked() {
+      return partitions.contains(pair(from.name(), to)) || isCut();
+    }
+
+    /// A caller from another cluster can have the name of a process in this one.
+    private boolean isCut() {
+      Host namesake = hosts.get(from.name());
+      return cuts.contains(connection(from.name(), to))
+          && (namesake == null || namesake.machine().equals(from));
+    }
+
     /// Fails a call whose request or response was dropped.
     private void timeOut() {
-      if (!cuts.contains(connection(from.name(), to))) {
+      if (!isCut()) {
         scheduler.after(TIMEOUT.toNanos(), this::failConnection);
         return;
       }

@@ -283,15 +283,17 @@ public final class Simulation {
     AtomicBoolean isRunning = new AtomicBoolean(true);
     client.runWhile(isRunning::get);
     scheduler.run(Duration.ofSeconds(2), () -> !violations.isEmpty());
-    drill.run(() -> {
-      Duration limit = MAX_HANDOVER_DELAY.plus(drill.remainingDelay());
-      client.requireSuccessWithin(limit);
-      long until = scheduler.nowNanos() + MAX_HANDOVER_DELAY.toNanos();
-      for (SimClient other : clients.subList(1, CLIENTS)) {
-        other.requireSuccessWithin(limit);
-        other.runWhile(() -> scheduler.nowNanos() < until);
-      }
-    });
+    drill.run(
+        /* unnoticed= */ Duration.ZERO,
+        () -> {
+          Duration limit = MAX_HANDOVER_DELAY.plus(drill.remainingDelay());
+          client.requireSuccessWithin(limit);
+          long until = scheduler.nowNanos() + MAX_HANDOVER_DELAY.toNanos();
+          for (SimClient other : clients.subList(1, CLIENTS)) {
+            other.requireSuccessWithin(limit);
+            other.runWhile(() -> scheduler.nowNanos() < until);
+          }
+        });
     isRunning.set(false);
     scheduler.run(MAX_HANDOVER_DELAY, () -> !violations.isEmpty());
     drill.finish();
