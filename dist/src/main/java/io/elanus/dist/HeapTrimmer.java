@@ -27,6 +27,11 @@ final class HeapTrimmer {
   /// Short enough that a bulk load adds only a few requests to the heap between two checks.
   private static final int INTERVAL_MS = 100;
 
+  /// After a wait with less allocation than this, the next wait lasts several intervals.
+  private static final long IDLE_BYTES = 1 << 20;
+
+  private static final int IDLE_INTERVALS = 4;
+
   /// The number of checks in the period over which the allocation rate is measured.
   static final int CHECKS_PER_PERIOD = 50;
 
@@ -90,8 +95,15 @@ final class HeapTrimmer {
     Semaphore done = new Semaphore(0);
     stopped.whenComplete((_, _) -> done.release());
     try {
-      while (!done.tryAcquire(INTERVAL_MS, TimeUnit.MILLISECONDS)) {
-        check();
+      int intervals = 1;
+      long allocated = heap.allocatedBytes();
+      while (!done.tryAcquire((long) intervals * INTERVAL_MS, TimeUnit.MILLISECONDS)) {
+        for (int i = 0; i < intervals; i++) {
+          check();
+        }
+        long earlier = allocated;
+        allocated = heap.allocatedBytes();
+        intervals = allocated - earlier < IDLE_BYTES ? IDLE_INTERVALS : 1;
       }
     } catch (InterruptedException e) {
       done.acquireUninterruptibly();

@@ -7,10 +7,10 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
-import io.elanus.base.time.Timers;
 import io.elanus.engine.storage.meta.Compare;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.MetaStore;
@@ -49,7 +49,9 @@ public final class Failsafe implements FailsafeService, AutoCloseable {
   private final Predicate<NodeId> isKept;
   private final Duration pledge;
   private final PrefixWatcher terms;
-  private final Timers.Cancellable timer;
+  private final Scheduler scheduler;
+  private final long intervalNanos;
+  private volatile boolean closed;
 
   // Values of Clock.nanoTime.
   private volatile long pledgedUntil;
@@ -79,7 +81,21 @@ public final class Failsafe implements FailsafeService, AutoCloseable {
     limit = readyUntil = readableUntil = pledgedUntil = clock.nanoTime();
     String key = FencedStore.TERM_KEY;
     this.terms = new PrefixWatcher(meta, threads, loop, key, entries -> term = entries.get(key));
-    this.timer = threads.timers().every(ttl.dividedBy(10), loop.unlessClosed(), this::check);
+    this.scheduler = Scheduler.onLoop(threads, loop);
+    this.intervalNanos = ttl.dividedBy(10).toNanos();
+    scheduleCheck();
+  }
+
+  /// Sleeps until the session is about to lapse, so that an idle process rarely wakes up.
+  private void scheduleCheck() {
+    scheduler.schedule(
+        Duration.ofNanos(Math.max(intervalNanos, session.remainingNanos() - intervalNanos)),
+        () -> {
+          if (!closed) {
+            scheduleCheck();
+            check();
+          }
+        });
   }
 
   /// Starts to follow the coordinator term. The future completes after the first read.
@@ -161,7 +177,7 @@ public final class Failsafe implements FailsafeService, AutoCloseable {
 
   @Override
   public void close() {
-    timer.cancel();
+    closed = true;
     terms.close();
   }
 }

@@ -83,6 +83,12 @@ final class LeaseKeeper {
     return !closed && !lost.isDone() && heldUntilNanos - threads.clock().nanoTime() > 0;
   }
 
+  /// Returns the time for which the lease is guaranteed to stay valid, which is negative
+  /// afterwards.
+  long remainingNanos() {
+    return isHeld() ? heldUntilNanos - threads.clock().nanoTime() : -1;
+  }
+
   /// Returns whether the lease may have expired, but is still being renewed.
   boolean isUnconfirmed() {
     return !closed && !isHeld();

@@ -128,6 +128,10 @@ public final class Session {
     return lease.isUnconfirmed();
   }
 
+  long remainingNanos() {
+    return lease.remainingNanos();
+  }
+
   boolean wasEvicted() {
     return evicted;
   }

@@ -216,6 +216,12 @@ public final class SessionKeeper {
     return current != null && current.isAlive();
   }
 
+  /// Returns the time for which the session stays alive without a renewal, or a negative number.
+  long remainingNanos() {
+    Session current = session;
+    return current == null ? -1 : current.remainingNanos();
+  }
+
   /// Returns whether the process is waiting for the store to confirm a session or to store the
   /// next.
   boolean isUnconfirmed() {

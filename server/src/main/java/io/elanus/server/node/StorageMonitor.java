@@ -9,8 +9,10 @@ import io.elanus.base.time.Timers;
 import io.elanus.engine.storage.object.ObjectStore;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
@@ -28,23 +30,24 @@ final class StorageMonitor implements AutoCloseable {
   /// With the thresholds of [StoreHealth], a stall is reported within eight seconds.
   private static final Duration PROBE_INTERVAL = Duration.ofSeconds(2);
 
-  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
-
   /// The name of the only condition that is not about a store or a disk.
   static final String CLOCK = "the clock";
 
   private record Condition(String name, Supplier<Optional<String>> problem) {}
 
   private final Threads threads;
-  private final Executor loop;
   private final List<Condition> conditions = new CopyOnWriteArrayList<>();
   private final List<Timers.Cancellable> timers = new CopyOnWriteArrayList<>();
   private final List<WorkPool> probeThreads = new CopyOnWriteArrayList<>();
   private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
 
+  /// The conditions whose problem has been logged. Confined to the loop.
+  private final Set<Condition> logged = new HashSet<>();
+
   StorageMonitor(Threads threads) {
     this.threads = threads;
-    this.loop = threads.loop("server/storage", /* mailboxBound= */ 16);
+    Executor loop = threads.loop("server/storage", /* mailboxBound= */ 16);
+    timers.add(threads.timers().every(PROBE_INTERVAL, loop, this::logChanges));
   }
 
   /// Starts to monitor a store.
@@ -61,7 +64,6 @@ final class StorageMonitor implements AutoCloseable {
   /// Starts to report a condition that the stores depend on. `problem` must not block.
   void watch(String name, Supplier<Optional<String>> problem) {
     conditions.add(new Condition(name, problem));
-    timers.add(threads.timers().every(CHECK_INTERVAL, loop, new ChangeLogger(name, problem)));
   }
 
   /// Starts to monitor an object store by probing it.
@@ -109,26 +111,14 @@ final class StorageMonitor implements AutoCloseable {
     return failure.copy();
   }
 
-  /// Confined to the loop.
-  private static final class ChangeLogger implements Runnable {
-    private final String name;
-    private final Supplier<Optional<String>> condition;
-    private boolean wasHealthy = true;
-
-    ChangeLogger(String name, Supplier<Optional<String>> condition) {
-      this.name = name;
-      this.condition = condition;
-    }
-
-    @Override
-    public void run() {
-      Optional<String> problem = condition.get();
-      if (wasHealthy && problem.isPresent()) {
+  private void logChanges() {
+    for (Condition condition : conditions) {
+      Optional<String> problem = condition.problem.get();
+      if (problem.isPresent() && logged.add(condition)) {
         log.atError().log(problem.get());
-      } else if (!wasHealthy && problem.isEmpty()) {
-        log.atWarn().log("{} has recovered", name);
+      } else if (problem.isEmpty() && logged.remove(condition)) {
+        log.atWarn().log("{} has recovered", condition.name);
       }
-      wasHealthy = problem.isEmpty();
     }
   }
 
