@@ -44,7 +44,11 @@ public final class LinkMonitor implements Connector, AutoCloseable {
   private static final String OBJECT_DATA = "the data in the object store";
 
   private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
-  private static final long STORE_IDLE_NANOS = Duration.ofMillis(1_750).toNanos();
+  private static final long WAL_IDLE_NANOS = Duration.ofMillis(1_750).toNanos();
+
+  /// Longer, because no write waits for the object store, and its probe takes milliseconds of CPU.
+  private static final long OBJECTS_IDLE_NANOS = Duration.ofMillis(2_750).toNanos();
+
   private static final long PEER_IDLE_NANOS = Duration.ofSeconds(4).toNanos();
 
   /// Bridges the time between the end of an evicted peer's session and its report.
@@ -161,7 +165,7 @@ public final class LinkMonitor implements Connector, AutoCloseable {
       states.compute(store, (_, _) -> link.check(disputed.contains(store)));
       if (store.equals(OBJECT_DATA)
           ? hasFailed && link.unprobedNanos() > 0
-          : link.unprobedNanos() > STORE_IDLE_NANOS) {
+          : link.unprobedNanos() > (store.equals(WAL) ? WAL_IDLE_NANOS : OBJECTS_IDLE_NANOS)) {
         link.probe();
       }
     });
