@@ -330,7 +330,8 @@ final class SimNetwork {
       if (isBlocked()) {
         timeOut();
       } else {
-        scheduler.after(latencyNanos() + addedNanos(from.name(), to), this::arrive);
+        scheduler.after(
+            latencyNanos() + addedNanos(isForeign() ? "" : from.name(), to), this::arrive);
         if (unreliable && isIdempotent() && rng.nextInt(5) == 0) {
           scheduler.after(latencyNanos() * 2, this::arrive);
         }
@@ -405,11 +406,14 @@ final class SimNetwork {
       return partitions.contains(pair(from.name(), to)) || isCut();
     }
 
-    /// A caller from another cluster can have the name of a process in this one.
     private boolean isCut() {
+      return cuts.contains(connection(from.name(), to)) && !isForeign();
+    }
+
+    /// A caller from another cluster can have the name of a process in this one.
+    private boolean isForeign() {
       Host namesake = hosts.get(from.name());
-      return cuts.contains(connection(from.name(), to))
-          && (namesake == null || namesake.machine().equals(from));
+      return namesake != null && !namesake.machine().equals(from);
     }
 
     /// Fails a call whose request or response was dropped.
