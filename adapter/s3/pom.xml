@@ -40,6 +40,8 @@
       <dependencies>
         <dependency><groupId>io.elanus</groupId><artifactId>elanus-testkit</artifactId><scope>test</scope></dependency>
         <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-storage</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
+        <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-log</artifactId><scope>test</scope></dependency>
+        <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-log</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
       </dependencies>
     </profile>
   </profiles>

@@ -13,7 +13,7 @@
   <name>Elanus engine: log</name>
   <dependencies>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-base</artifactId></dependency>
-    <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-storage</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-storage</artifactId></dependency>
   </dependencies>
   <build>
     <plugins>

@@ -3,12 +3,13 @@ package io.elanus.testkit;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 
 /// Runs the S3-compatible server versitygw as a child process on a free local port. The executable
 /// is `$ELANUS_VERSITYGW`, or `versitygw` on the `PATH`; tests fail if it is missing.
 ///
-/// MinIO is unsuitable because it occasionally rejects a put with 403 while a sibling key is being
-/// deleted.
+/// `-Delanus.minio=true` runs MinIO instead. It is not the default, because it occasionally rejects
+/// a put with 403 while a sibling key is being deleted.
 public final class S3Server implements AutoCloseable {
   /// The access key of the server's only account.
   public static final String ACCESS_KEY = "elanus";
@@ -26,30 +27,53 @@ public final class S3Server implements AutoCloseable {
 
   /// Starts a server with its objects in `directory` and waits until it listens.
   public static S3Server start(Path directory) throws IOException, InterruptedException {
+    int port = ServerProcesses.freePort();
+    String address = ServerProcesses.HOST + ":" + port;
+    Path output = directory.resolve("s3.log");
+    String objects = Files.createDirectories(directory.resolve("s3")).toString();
+    ProcessBuilder builder =
+        Boolean.getBoolean("elanus.minio") ? minio(address, objects) : versitygw(address, objects);
+    Process process = builder.redirectErrorStream(true).redirectOutput(output.toFile()).start();
+    ServerProcesses.awaitListening(process, port, output);
+    return new S3Server(process, port);
+  }
+
+  private static ProcessBuilder versitygw(String address, String objects) throws IOException {
     String program =
         ServerProcesses.findProgram(
             "ELANUS_VERSITYGW",
             "versitygw",
             "go install github.com/versity/versitygw/cmd/versitygw@v1.8.0");
-    int port = ServerProcesses.freePort();
-    Path output = directory.resolve("s3.log");
-    Path objects = Files.createDirectories(directory.resolve("s3"));
-    Process process =
-        new ProcessBuilder(
-                program,
-                "--access",
+    return new ProcessBuilder(
+        program,
+        "--access",
+        ACCESS_KEY,
+        "--secret",
+        SECRET_KEY,
+        "--port",
+        address,
+        "posix",
+        objects);
+  }
+
+  private static ProcessBuilder minio(String address, String objects) throws IOException {
+    String program =
+        ServerProcesses.findProgram(
+            "ELANUS_MINIO", "minio", "micromamba install -c conda-forge minio-server");
+    ProcessBuilder builder = new ProcessBuilder(program, "server", objects, "--address", address);
+    builder
+        .environment()
+        .putAll(
+            Map.of(
+                "MINIO_ROOT_USER",
                 ACCESS_KEY,
-                "--secret",
+                "MINIO_ROOT_PASSWORD",
                 SECRET_KEY,
-                "--port",
-                ServerProcesses.HOST + ":" + port,
-                "posix",
-                objects.toString())
-            .redirectErrorStream(true)
-            .redirectOutput(output.toFile())
-            .start();
-    ServerProcesses.awaitListening(process, port, output);
-    return new S3Server(process, port);
+                "MINIO_BROWSER",
+                "off",
+                "MINIO_UPDATE",
+                "off"));
+    return builder;
   }
 
   /// Returns the client address as `host:port`.

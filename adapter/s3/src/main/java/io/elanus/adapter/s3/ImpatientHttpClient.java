@@ -1,6 +1,11 @@
 package io.elanus.adapter.s3;
 
 import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import software.amazon.awssdk.http.ExecutableHttpRequest;
 import software.amazon.awssdk.http.HttpExecuteRequest;
 import software.amazon.awssdk.http.SdkHttpClient;
@@ -10,11 +15,15 @@ import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
 
 /// Gives the first attempt of a download a fifth of the timeout, so that a stalled one is repeated
 /// while its reader still waits. Later attempts get all of it, so that a slow store stays usable.
+/// Also counts the requests.
 ///
 /// Thread-safe.
 final class ImpatientHttpClient implements SdkHttpClient {
   private final SdkHttpClient impatient;
   private final SdkHttpClient patient;
+  private final Map<String, LongAdder> requests =
+      Stream.of("get", "head", "list", "put", "delete")
+          .collect(Collectors.toUnmodifiableMap(kind -> kind, _ -> new LongAdder()));
 
   ImpatientHttpClient(Duration timeout) {
     this.impatient = withTimeout(timeout.dividedBy(5));
@@ -33,7 +42,19 @@ final class ImpatientHttpClient implements SdkHttpClient {
     SdkHttpRequest http = request.httpRequest();
     boolean isDownload = http.method() == SdkHttpMethod.GET && http.numRawQueryParameters() == 0;
     boolean isFirst = http.firstMatchingHeader("amz-sdk-request").orElse("").contains("attempt=1;");
+    String kind =
+        switch (http.method()) {
+          case GET -> isDownload ? "get" : "list";
+          case HEAD -> "head";
+          case DELETE -> "delete";
+          default -> "put"; // Including the steps of a multipart upload, which are billed alike.
+        };
+    Objects.requireNonNull(requests.get(kind)).increment();
     return (isDownload && isFirst ? impatient : patient).prepareRequest(request);
+  }
+
+  Map<String, LongAdder> requests() {
+    return requests;
   }
 
   /// Does nothing, because the connections belong to the JDK's pool.

@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -84,7 +85,12 @@ public final class S3ObjectStore implements ObjectStore {
   private final boolean isForFlushes;
 
   /// The state that a store shares with its views.
-  private record Shared(TempFiles temp, S3Client client, DiskBudget disk, AtomicLong failures) {}
+  private record Shared(
+      TempFiles temp,
+      S3Client client,
+      ImpatientHttpClient http,
+      DiskBudget disk,
+      AtomicLong failures) {}
 
   private S3ObjectStore(S3Config config, Shared shared, boolean isForFlushes) {
     this.config = config;
@@ -107,6 +113,7 @@ public final class S3ObjectStore implements ObjectStore {
             ? DefaultCredentialsProvider.builder().build()
             : StaticCredentialsProvider.create(
                 AwsBasicCredentials.create(config.accessKeyId(), config.secretAccessKey()));
+    ImpatientHttpClient http = new ImpatientHttpClient(config.requestTimeout());
     S3Client client =
         S3Client.builder()
             .endpointOverride(config.endpoint())
@@ -115,7 +122,7 @@ public final class S3ObjectStore implements ObjectStore {
             .forcePathStyle(!config.useVirtualHost())
             .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
             .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
-            .httpClient(new ImpatientHttpClient(config.requestTimeout()))
+            .httpClient(http)
             .overrideConfiguration(calls ->
                 calls.retryStrategy(
                     AwsRetryStrategy.standardRetryStrategy().toBuilder()
@@ -127,7 +134,7 @@ public final class S3ObjectStore implements ObjectStore {
                         .retryOnException(S3ObjectStore::isTransientConflict)
                         .build()))
             .build();
-    Shared shared = new Shared(temp, client, new DiskBudget(), new AtomicLong());
+    Shared shared = new Shared(temp, client, http, new DiskBudget(), new AtomicLong());
     S3ObjectStore store = new S3ObjectStore(config, shared, /* isForFlushes= */ false);
     try {
       store.ensureBucket();
@@ -183,6 +190,11 @@ public final class S3ObjectStore implements ObjectStore {
   @Override
   public long failedRequests() {
     return shared.failures.get();
+  }
+
+  @Override
+  public Map<String, ? extends Number> requestCounts() {
+    return shared.http.requests();
   }
 
   /// Counts a failure, and returns an IO_FAILED error that is retriable unless the status is 4xx.

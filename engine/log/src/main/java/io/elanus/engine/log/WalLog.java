@@ -31,6 +31,11 @@ public interface WalLog extends AutoCloseable {
     return Integer.MAX_VALUE;
   }
 
+  /// Returns the number of batches that a writer should keep in flight at most.
+  default int maxAppendsInFlight() {
+    return 8;
+  }
+
   /// Appends a batch of records contiguously. A batch is not atomic across a crash: if it was not
   /// acknowledged, any prefix of it may survive.
   ///

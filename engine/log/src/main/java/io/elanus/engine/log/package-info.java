@@ -1,7 +1,8 @@
 /// The service provider interface of the write-ahead log.
 ///
 /// [WalBackend] opens the log of a PChannel, [WalLog] appends to it and [WalReader] reads it.
-/// Implementations are in the subpackages `embedded` and `memory`, and in the Kafka adapter.
+/// Implementations are in the subpackages `embedded`, `memory` and `object`, and in the Kafka
+/// adapter.
 ///
 /// Invariants:
 ///

@@ -167,8 +167,7 @@ public abstract class WalBackendContract {
     List<CompletableFuture<List<MessageId>>> futures = new ArrayList<>();
     for (int i = 0; i < 20; i++) {
       int number = i;
-      futures.add(append(log, "r" + i));
-      futures.getLast().thenAccept(_ -> acknowledged.add(number));
+      futures.add(append(log, "r" + i).whenComplete((_, _) -> acknowledged.add(number)));
     }
 
     List<MessageId> ids = new ArrayList<>();

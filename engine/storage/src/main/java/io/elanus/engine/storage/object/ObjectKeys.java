@@ -28,10 +28,21 @@ public final class ObjectKeys {
   /// The empty object that a process writes to find out whether the store accepts its writes.
   public static final String PROBE = ".probe";
 
+  /// The directory of a WAL in the object store.
+  public static final String WAL = "wal";
+
   /// The top-level names that the server manages.
   public static final List<String> SERVER_DIRECTORIES =
       List.of(
-          "segments", "indexes", "deltas", "file-resources", IDENTITY, QUARANTINE, STAGING, PROBE);
+          "segments",
+          "indexes",
+          "deltas",
+          "file-resources",
+          IDENTITY,
+          QUARANTINE,
+          STAGING,
+          PROBE,
+          WAL);
 
   /// The name of the manifest in the directory of an exported snapshot.
   public static final String SNAPSHOT_MANIFEST = "snapshot.json";

@@ -7,6 +7,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 
@@ -194,6 +195,12 @@ public interface ObjectStore extends ObjectReader, AutoCloseable {
   /// although [#probe] succeeds. Does not block.
   default long failedRequests() {
     return 0;
+  }
+
+  /// Returns the live counts of the requests to a remote service by kind, such as `put`. Each
+  /// attempt counts. Does not block.
+  default Map<String, ? extends Number> requestCounts() {
+    return Map.of();
   }
 
   /// Returns a view of the whole bucket if this store is a directory in one, and otherwise this

@@ -60,7 +60,6 @@ import org.jspecify.annotations.Nullable;
 /// Confined to its own event loop; the public methods are thread-safe.
 public final class PChannelSequencer {
   private static final int MAILBOX_CAPACITY = 1 << 16;
-  private static final int MAX_IN_FLIGHT_BATCHES = 8;
   private static final Duration TSO_TIMEOUT = Duration.ofSeconds(5);
 
   /// The size at which a batch is closed. Its last request may exceed it.
@@ -158,7 +157,8 @@ public final class PChannelSequencer {
             purpose -> new CallContext(Deadline.after(clock, TSO_TIMEOUT), name + "/" + purpose),
             this::runOnLoop,
             this::onTsoResponse);
-    this.inFlight = new InFlightBatches(MAX_IN_FLIGHT_BATCHES, this::confirm, this::onBatchFailed);
+    this.inFlight =
+        new InFlightBatches(log.maxAppendsInFlight(), this::confirm, this::onBatchFailed);
     this.gauges = metrics.registerGauges(log.pchannel(), ticks, window);
     this.sealTimer = timers.every(config.sealCheckInterval(), loop, guarded(this::checkSeals));
   }

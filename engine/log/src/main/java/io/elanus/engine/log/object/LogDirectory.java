@@ -1,0 +1,150 @@
+package io.elanus.engine.log.object;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.MessageId;
+import io.elanus.base.id.PChannel;
+import io.elanus.engine.log.WalErrors;
+import io.elanus.engine.storage.object.ObjectKeys;
+import io.elanus.engine.storage.object.ObjectStat;
+import io.elanus.engine.storage.object.ObjectStore;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/// The objects of one log. Keys have fixed-width numbers, so they sort by sequence number, and a
+/// *page* of 1,000 sequence numbers has a common prefix that one request lists.
+///
+/// Thread-safe. Methods that access the store block.
+record LogDirectory(ObjectStore objects, PChannel pchannel) {
+  static final int PAGE = 1000;
+
+  private static final Pattern KEY = Pattern.compile("(records|manifests)/(\\d{15})-(\\d{15})$");
+
+  /// A listed object, which is valid only if the manifest has its epoch at its sequence number.
+  ///
+  /// @param sequence for a manifest, the start of the log
+  record Entry(String key, boolean isManifest, long sequence, long epoch, long bytes) {}
+
+  private String root() {
+    return ObjectKeys.WAL + "/" + pchannel.name() + "/";
+  }
+
+  private static String digits(long number) {
+    return String.format(Locale.ROOT, "%015d", number);
+  }
+
+  String keyOf(long sequence, long epoch) {
+    return root() + "records/" + digits(sequence) + "-" + digits(epoch);
+  }
+
+  private List<Entry> list(String prefix) {
+    List<Entry> entries = new ArrayList<>();
+    for (ObjectStat object : objects.list(root() + prefix)) {
+      Matcher key = KEY.matcher(object.key());
+      if (key.find()) {
+        boolean isManifest = key.group(1).equals("manifests");
+        long sequence = Long.parseLong(key.group(isManifest ? 3 : 2));
+        long epoch = Long.parseLong(key.group(isManifest ? 2 : 3));
+        entries.add(new Entry(object.key(), isManifest, sequence, epoch, object.sizeBytes()));
+      }
+    }
+    return entries;
+  }
+
+  List<Entry> listPage(long page) {
+    return list("records/" + digits(page).substring(3));
+  }
+
+  /// Throws DATA_INTEGRITY if the object is missing or corrupt.
+  LogObject read(long sequence, long epoch) {
+    return read(keyOf(sequence, epoch), sequence);
+  }
+
+  private LogObject read(String key, long sequence) {
+    try {
+      return LogObject.decode(key, sequence, objects.get(key));
+    } catch (DbException e) {
+      throw e.code() == ErrorCode.IO_KEY_NOT_FOUND ? damaged(key, "is missing").causedBy(e) : e;
+    }
+  }
+
+  /// Returns the manifest with the highest epoch, and of those the one with the highest start.
+  Manifest readManifest() {
+    List<Entry> manifests = list("manifests/");
+    return manifests.isEmpty()
+        ? Manifest.NONE
+        : Manifest.decode(read(manifests.getLast().key, 0).records().getFirst().view());
+  }
+
+  void write(Manifest manifest) {
+    String key = root() + "manifests/" + digits(manifest.epoch()) + "-" + digits(manifest.start());
+    objects.put(key, LogObject.encode(key, /* acknowledged= */ -1, List.of(manifest.encode())));
+  }
+
+  /// Returns the last record of the epoch of `former`, which has been fenced: that of the last
+  /// object before the first gap. A gap that a later object knows to be acknowledged is a loss. It
+  /// stays a part of the log, so that readers fail at it.
+  ///
+  /// @param highWater a record that is known to be in the log, or [MessageId#NONE]
+  MessageId findLast(Manifest former, MessageId highWater) {
+    long known = LogObject.sequenceOf(former.last());
+    long from = Math.max(known + 1, LogObject.sequenceOf(highWater));
+    NavigableSet<Long> found = new TreeSet<>();
+    long reach = from + ObjectLog.MAX_UPLOADS;
+    for (long page = from / PAGE; page <= reach / PAGE; page++) {
+      for (Entry entry : listPage(page)) {
+        if (entry.epoch > former.epoch()) {
+          throw damaged(entry.key, "has no manifest");
+        }
+        if (entry.epoch == former.epoch() && entry.sequence >= from) {
+          found.add(entry.sequence);
+          reach = entry.sequence + ObjectLog.MAX_UPLOADS;
+        }
+      }
+    }
+    MessageId last = former.last();
+    if (!found.isEmpty()) {
+      LogObject newest = read(found.last(), former.epoch());
+      long end = Math.max(from - 1, newest.acknowledged());
+      while (found.contains(end + 1)) {
+        end++;
+      }
+      if (end > known) {
+        last = (end == found.last() ? newest : read(end, former.epoch())).records().getLast().id();
+      }
+    }
+    if (highWater.isAfter(last)) {
+      throw WalErrors.endsBeforeHighWater(pchannel, last.value(), highWater);
+    }
+    return last;
+  }
+
+  /// Returns the keys that a confirmed manifest makes obsolete. In a long log, only the pages from
+  /// the sequence number `from` on are searched, so leftovers stay until it is short again.
+  List<String> findObsolete(Manifest manifest, long from) {
+    boolean isShort = LogObject.sequenceOf(manifest.last()) - from < 10 * PAGE;
+    List<Entry> entries = list(isShort ? "" : "manifests/");
+    for (long page = from / PAGE; !isShort && page <= manifest.start() / PAGE; page++) {
+      entries.addAll(listPage(page));
+    }
+    return entries.stream()
+        .filter(entry ->
+            (entry.epoch <= manifest.epoch() && entry.sequence < manifest.start())
+                || (entry.epoch < manifest.epoch()
+                    && (entry.isManifest || entry.epoch != manifest.epochOf(entry.sequence))))
+        .map(Entry::key)
+        .toList();
+  }
+
+  static DbException damaged(String key, String problem) {
+    return DbException.withMessageSuffix(
+        ErrorCode.DATA_INTEGRITY,
+        "the WAL object %s %s; bring it back, or see docs/guides/lost-cluster-stores.md"
+            .formatted(key, problem));
+  }
+}

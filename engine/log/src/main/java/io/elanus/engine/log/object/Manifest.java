@@ -1,0 +1,56 @@
+package io.elanus.engine.log.object;
+
+import io.elanus.base.id.MessageId;
+import java.nio.ByteBuffer;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
+
+/// Says which objects make up a log. A writer stores one when it opens or truncates the log.
+///
+/// Immutable.
+///
+/// @param start the sequence number of the first retained object
+/// @param last the last record that was acknowledged at the time, or [MessageId#NONE]
+/// @param epochs the epochs by the sequence number of their first object. Each ends where the next
+///   begins, and the last is the writer's own.
+record Manifest(long start, MessageId last, NavigableMap<Long, Long> epochs) {
+  /// Stands for a log that has never been opened.
+  static final Manifest NONE = new Manifest(0, MessageId.NONE, new TreeMap<>());
+
+  /// Returns the writer's epoch, or 0 for [#NONE].
+  long epoch() {
+    return epochs.isEmpty() ? 0 : epochs.lastEntry().getValue();
+  }
+
+  /// Returns the epoch that wrote the valid object with a sequence number from `start` on.
+  long epochOf(long sequence) {
+    return Objects.requireNonNull(epochs.floorEntry(sequence)).getValue();
+  }
+
+  /// Ends the last epoch with the record `end`, and begins the next.
+  Manifest continuedBy(long epoch, MessageId end) {
+    NavigableMap<Long, Long> continued = new TreeMap<>(epochs);
+    continued.put(LogObject.sequenceOf(end) + 1, epoch);
+    return new Manifest(start, end, continued);
+  }
+
+  Manifest truncatedTo(long sequence, MessageId end) {
+    return new Manifest(sequence, end, new TreeMap<>(epochs.tailMap(epochs.floorKey(sequence))));
+  }
+
+  ByteBuffer encode() {
+    ByteBuffer out = ByteBuffer.allocate(2 * Long.BYTES * (1 + epochs.size()));
+    out.putLong(start).putLong(last.value());
+    epochs.forEach((first, epoch) -> out.putLong(first).putLong(epoch));
+    return out.flip();
+  }
+
+  static Manifest decode(ByteBuffer in) {
+    Manifest manifest = new Manifest(in.getLong(), new MessageId(in.getLong()), new TreeMap<>());
+    while (in.hasRemaining()) {
+      manifest.epochs.put(in.getLong(), in.getLong());
+    }
+    return manifest;
+  }
+}

@@ -1,0 +1,365 @@
+package io.elanus.engine.log.object;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.MessageId;
+import io.elanus.base.id.PChannel;
+import io.elanus.base.loop.Futures;
+import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.RetryPolicy;
+import io.elanus.base.loop.Scheduler;
+import io.elanus.base.loop.Tasks;
+import io.elanus.base.time.ExponentialBackoff;
+import io.elanus.base.time.Timers;
+import io.elanus.engine.log.WalErrors;
+import io.elanus.engine.log.WalLog;
+import io.elanus.engine.log.WalReader;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// A writer's handle to a log in the object store. Records collect in an object until the
+/// [UploadBudget] or their size allows its upload. They are acknowledged once that object and all
+/// earlier ones are stored, and the [Fence] has held afterwards (rule W-19).
+///
+/// A key always gets the same bytes, so a slow or failed upload is simply repeated. That goes on
+/// for as long as the handle is open and not fenced: a log that failed could not be reopened while
+/// a store is down, and the reads of its shards would end with it.
+///
+/// Thread-safe. The state is confined to the backend's event loop.
+final class ObjectLog implements WalLog {
+  /// The maximum number of objects that have been sent but not acknowledged.
+  static final int MAX_UPLOADS = 8;
+
+  private static final Logger LOG = LoggerFactory.getLogger(ObjectLog.class);
+
+  /// The size from which an object is exempt from the budget.
+  private static final int LARGE_BYTES = 4 << 20;
+
+  /// The size from which an object takes no further record.
+  private static final int FULL_BYTES = 8 << 20;
+
+  private static final long MAX_BYTES_IN_FLIGHT = 256L << 20;
+  private static final int MAX_CONCURRENT_ATTEMPTS = 3;
+  private static final int PARALLEL_DELETES = 8;
+  private static final Duration CHECK_RETRY_DELAY = Duration.ofMillis(200);
+  private static final ExponentialBackoff REPEAT =
+      new ExponentialBackoff(Duration.ofSeconds(1), Duration.ofSeconds(4));
+
+  /// What the logs of a backend share.
+  record Deps(Loop loop, Scheduler scheduler, Executor blocking, UploadBudget budget) {}
+
+  private static final class Upload {
+    final long sequence;
+    final List<ByteBuffer> records = new ArrayList<>();
+    long bytes;
+    int attempts;
+    int running;
+    boolean isStored;
+
+    /// Encoded for the first attempt, and shared by all.
+    byte[] content = new byte[0];
+
+    Timers.Cancellable repeat = () -> {};
+
+    Upload(long sequence) {
+      this.sequence = sequence;
+    }
+
+    boolean takesRecords() {
+      return attempts == 0 && bytes < FULL_BYTES && records.size() < LogObject.MAX_RECORDS;
+    }
+  }
+
+  /// An append, which completes when the object `sequence` is acknowledged.
+  private record Append(
+      long sequence, List<MessageId> ids, CompletableFuture<List<MessageId>> ack) {}
+
+  private final Deps deps;
+  private final LogDirectory directory;
+  private final Fence fence;
+  private final ArrayDeque<Upload> uploads = new ArrayDeque<>();
+  private final ArrayDeque<Append> appends = new ArrayDeque<>();
+  private final CompletableFuture<Void> drained = new CompletableFuture<>();
+  private volatile Manifest manifest;
+  private volatile MessageId last;
+  private @Nullable DbException closeReason;
+  private CompletableFuture<Void> truncating = Futures.done();
+  private long bytesInFlight;
+  private boolean awaitsBudget;
+  private boolean isChecking;
+
+  /// The start of the log when its obsolete objects were last deleted.
+  private volatile long swept;
+
+  /// Creates the handle for a stored manifest, after which `fence` has been checked.
+  ObjectLog(Deps deps, LogDirectory directory, Fence fence, Manifest manifest) {
+    this.deps = deps;
+    this.directory = directory;
+    this.fence = fence;
+    this.manifest = manifest;
+    this.last = manifest.last();
+    this.swept = manifest.start();
+  }
+
+  @Override
+  public PChannel pchannel() {
+    return fence.pchannel();
+  }
+
+  @Override
+  public long term() {
+    return fence.term();
+  }
+
+  @Override
+  public int maxAppendsInFlight() {
+    return 256; // They share objects, so that a write need not wait for two uploads.
+  }
+
+  private <T> CompletableFuture<T> whileOpen(Supplier<CompletableFuture<T>> request) {
+    return deps.loop.submit(
+        () -> closeReason == null ? request.get() : CompletableFuture.failedFuture(closeReason),
+        () -> WalErrors.closed(pchannel()));
+  }
+
+  @Override
+  public CompletableFuture<List<MessageId>> append(List<ByteBuffer> records) {
+    List<ByteBuffer> copy = List.copyOf(records);
+    return whileOpen(() -> collect(copy));
+  }
+
+  private CompletableFuture<List<MessageId>> collect(List<ByteBuffer> records) {
+    if (bytesInFlight > MAX_BYTES_IN_FLIGHT && !records.isEmpty()) {
+      return CompletableFuture.failedFuture(WalErrors.tooManyAppends(pchannel()));
+    }
+    List<MessageId> ids = new ArrayList<>(records.size());
+    for (ByteBuffer record : records) {
+      if (uploads.isEmpty() || !uploads.getLast().takesRecords()) {
+        uploads.add(new Upload(LogObject.sequenceOf(last) + uploads.size() + 1));
+      }
+      Upload upload = uploads.getLast();
+      ids.add(LogObject.idOf(upload.sequence, upload.records.size()));
+      upload.records.add(record);
+      upload.bytes += record.remaining();
+      bytesInFlight += record.remaining();
+    }
+    Append append =
+        new Append(LogObject.sequenceOf(last) + uploads.size(), ids, new CompletableFuture<>());
+    appends.add(append);
+    advance(/* hasBudget= */ false);
+    return append.ack;
+  }
+
+  /// Completes the appends that are acknowledged, and starts the uploads that are allowed.
+  private void advance(boolean hasBudget) {
+    while (!appends.isEmpty() && appends.element().sequence <= LogObject.sequenceOf(last)) {
+      Append append = appends.remove();
+      append.ack.complete(append.ids);
+    }
+    boolean needsBudget = false;
+    for (Upload upload : uploads.stream().limit(MAX_UPLOADS).toList()) {
+      if (upload.attempts > 0) {
+        continue;
+      }
+      // Only the last object can be small.
+      if (hasBudget || upload.bytes >= LARGE_BYTES || !upload.takesRecords()) {
+        upload.content =
+            LogObject.encode(keyOf(upload), LogObject.sequenceOf(last), upload.records);
+        attempt(upload);
+      } else {
+        needsBudget = true;
+      }
+    }
+    if (needsBudget && !awaitsBudget) {
+      awaitsBudget = true;
+      deps.budget.whenAllowed(() -> {
+        awaitsBudget = false;
+        advance(/* hasBudget= */ true);
+      });
+    }
+    if (closeReason != null && appends.isEmpty()) {
+      drained.complete(null);
+    }
+  }
+
+  private String keyOf(Upload upload) {
+    return directory.keyOf(upload.sequence, fence.epoch());
+  }
+
+  private void attempt(Upload upload) {
+    if (upload.isStored || drained.isDone()) {
+      return;
+    }
+    Duration patience = REPEAT.delay(upload.attempts++).plusMillis(100 * (upload.bytes >> 20));
+    upload.repeat =
+        deps.scheduler.schedule(patience, () -> deps.budget.whenAllowed(() -> attempt(upload)));
+    if (upload.running == MAX_CONCURRENT_ATTEMPTS) {
+      check();
+      return;
+    }
+    upload.running++;
+    CompletableFuture.runAsync(
+            () -> directory.objects().put(keyOf(upload), upload.content), deps.blocking)
+        .whenCompleteAsync((_, failure) -> onAttempt(upload, failure), deps.loop.unlessClosed());
+  }
+
+  private void onAttempt(Upload upload, @Nullable Throwable failure) {
+    upload.running--;
+    if (upload.isStored || drained.isDone()) {
+      return;
+    }
+    if (failure == null) {
+      upload.isStored = true;
+      upload.repeat.cancel();
+    } else if (closeReason != null) {
+      fail(closeReason);
+    } else if (RetryPolicy.isWorthLogging(upload.attempts)) {
+      LOG.atWarn()
+          .addKeyValue("pchannel", pchannel())
+          .log("WAL upload failed, retrying: {}", Futures.unwrap(failure).getMessage());
+    }
+    if (failure != null || upload == uploads.peek()) {
+      check();
+    }
+  }
+
+  /// Checks the fence, which confirms the leading objects that are stored by now.
+  private void check() {
+    if (isChecking || drained.isDone()) {
+      return;
+    }
+    isChecking = true;
+    long stored = uploads.stream().takeWhile(upload -> upload.isStored).count();
+    fence
+        .check()
+        .whenCompleteAsync((_, failure) -> onChecked(stored, failure), deps.loop.unlessClosed());
+  }
+
+  private void onChecked(long stored, @Nullable Throwable failure) {
+    isChecking = false;
+    if (drained.isDone()) {
+      return;
+    }
+    if (failure == null) {
+      for (long i = 0; i < stored; i++) {
+        Upload upload = uploads.remove();
+        bytesInFlight -= upload.bytes;
+        last = LogObject.idOf(upload.sequence, upload.records.size() - 1);
+      }
+      if (!uploads.isEmpty() && uploads.element().isStored) {
+        check();
+      }
+      advance(/* hasBudget= */ false);
+    } else if (Futures.errorOf(failure).code() == ErrorCode.CHANNEL_NOT_AVAILABLE) {
+      fail(Futures.errorOf(failure));
+    } else if (closeReason != null) {
+      fail(closeReason);
+    } else {
+      deps.scheduler.schedule(CHECK_RETRY_DELAY, this::check);
+    }
+  }
+
+  /// Closes the log and fails the appends in flight, whose outcome the next writer decides.
+  void fail(DbException reason) {
+    closeReason = reason;
+    uploads.forEach(upload -> upload.repeat.cancel());
+    uploads.clear();
+    while (!appends.isEmpty()) {
+      appends.remove().ack.completeExceptionally(reason);
+    }
+    drained.complete(null);
+  }
+
+  @Override
+  public WalReader read(MessageId from) {
+    MessageId first = LogObject.idOf(manifest.start(), 0);
+    if (!from.isNone() && first.isAfter(from)) {
+      throw WalErrors.truncated(pchannel(), from.value(), first.value());
+    }
+    return new ObjectLogReader(this, directory, deps.blocking, from.isNone() ? first : from);
+  }
+
+  /// Retains the object of the last record. The future also waits for the deletions.
+  @Override
+  public CompletableFuture<Void> truncate(MessageId before) {
+    return whileOpen(() -> {
+      truncating = truncating.exceptionally(_ -> null).thenCompose(_ -> moveStart(before));
+      return truncating;
+    });
+  }
+
+  private CompletableFuture<Void> moveStart(MessageId before) {
+    MessageId end = last;
+    long start = LogObject.sequenceOf(MessageId.min(before, end));
+    if (start <= manifest.start()) {
+      return swept < manifest.start() ? sweep() : Futures.done();
+    }
+    Manifest moved = manifest.truncatedTo(start, end);
+    return CompletableFuture.runAsync(() -> directory.write(moved), deps.blocking)
+        .thenCompose(_ -> fence.check())
+        .thenCompose(_ -> {
+          manifest = moved;
+          return sweep();
+        });
+  }
+
+  /// Deletes the objects that the manifest has made obsolete.
+  CompletableFuture<Void> sweep() {
+    Manifest confirmed = manifest;
+    return Futures.submit(deps.blocking, () -> directory.findObsolete(confirmed, swept))
+        .thenCompose(keys ->
+            Futures.allOf(
+                IntStream.range(0, Math.min(keys.size(), PARALLEL_DELETES)).boxed().toList(),
+                lane -> CompletableFuture.runAsync(() -> delete(keys, lane), deps.blocking)))
+        .thenRun(() -> swept = confirmed.start());
+  }
+
+  private void delete(List<String> keys, int lane) {
+    for (int i = lane; i < keys.size() && !drained.isDone(); i += PARALLEL_DELETES) {
+      directory.objects().delete(keys.get(i));
+    }
+  }
+
+  /// Only waits for preceding appends; the next writer relies on its caller's high-water mark.
+  @Override
+  public CompletableFuture<MessageId> persistHighWater() {
+    return append(List.of()).thenApply(_ -> last);
+  }
+
+  Manifest manifest() {
+    return manifest;
+  }
+
+  @Override
+  public MessageId firstId() {
+    return last.isNone() ? MessageId.NONE : LogObject.idOf(manifest.start(), 0);
+  }
+
+  @Override
+  public MessageId lastId() {
+    return last;
+  }
+
+  @Override
+  public void close() {
+    Tasks.tryExecute(deps.loop, this::drain);
+  }
+
+  /// Closes the log, and returns a future that completes when no append is in flight. Must be
+  /// called on the event loop.
+  CompletableFuture<Void> drain() {
+    closeReason = closeReason == null ? WalErrors.closed(pchannel()) : closeReason;
+    advance(/* hasBudget= */ false);
+    return drained;
+  }
+}

@@ -1,0 +1,144 @@
+package io.elanus.engine.log.object;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.MessageId;
+import io.elanus.base.id.PChannel;
+import io.elanus.base.loop.Futures;
+import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.Scheduler;
+import io.elanus.base.loop.Threads;
+import io.elanus.engine.log.WalBackend;
+import io.elanus.engine.log.WalErrors;
+import io.elanus.engine.log.WalIdentity;
+import io.elanus.engine.log.WalLog;
+import io.elanus.engine.log.WalOpenOptions;
+import io.elanus.engine.storage.meta.MetaStore;
+import io.elanus.engine.storage.object.ObjectStore;
+import java.time.Duration;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/// A [WalBackend] that stores records in an object store, and keeps only a [Fence] per log in the
+/// metadata store. It needs no conditional write and no clock, but listings must show every object
+/// whose upload has completed. It closes neither store.
+///
+/// Thread-safe. The state is confined to one event loop, on which appends complete.
+public final class ObjectWal implements WalBackend {
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
+
+  private final ObjectStore objects;
+  private final MetaStore meta;
+  private final ObjectLog.Deps deps;
+  private final Map<PChannel, ObjectLog> logs = new TreeMap<>();
+  private boolean closed;
+
+  public ObjectWal(ObjectStore objects, MetaStore meta, Threads threads, ObjectWalConfig config) {
+    this.objects = objects;
+    this.meta = meta;
+    Loop loop = threads.loop("wal/objects", /* mailboxBound= */ 1 << 20);
+    Scheduler scheduler = Scheduler.onLoop(threads, loop);
+    UploadBudget budget =
+        new UploadBudget(config.maxObjectsPerSecond(), threads.clock(), scheduler);
+    this.deps = new ObjectLog.Deps(loop, scheduler, threads.blocking("wal/io"), budget);
+  }
+
+  /// First lets the appends of an earlier handle of this backend complete, because fencing it would
+  /// leave their outcome unknown.
+  @Override
+  public CompletableFuture<WalLog> open(PChannel pchannel, long term, WalOpenOptions options) {
+    LogDirectory directory = new LogDirectory(objects, pchannel);
+    return deps.loop()
+        .submit(() -> drainEarlier(pchannel, term), () -> WalErrors.closed(pchannel))
+        .thenCompose(_ -> takeOver(directory, term, /* above= */ 0, options.highWater()))
+        .thenCompose(
+            log -> deps.loop().submit(() -> register(log), () -> WalErrors.closed(pchannel)));
+  }
+
+  private CompletableFuture<Void> drainEarlier(PChannel pchannel, long term) {
+    ObjectLog earlier = logs.get(pchannel);
+    return closed
+        ? CompletableFuture.failedFuture(WalErrors.closed(pchannel))
+        : earlier == null || earlier.term() > term ? Futures.done() : earlier.drain();
+  }
+
+  private CompletableFuture<ObjectLog> takeOver(
+      LogDirectory directory, long term, long above, MessageId highWater) {
+    return Fence.raise(meta, directory.pchannel(), term, above)
+        .thenCompose(fence -> {
+          CompletableFuture<CompletableFuture<ObjectLog>> recovered =
+              Futures.submit(deps.blocking(), () -> recover(directory, fence, highWater));
+          return recovered
+              // What a later writer has deleted looks like a loss.
+              .exceptionallyCompose(_ -> fence.check().thenCompose(_ -> recovered))
+              .thenCompose(log -> log);
+        });
+  }
+
+  /// Ends the former epoch and stores the manifest of the new one. Blocks.
+  private CompletableFuture<ObjectLog> recover(
+      LogDirectory directory, Fence fence, MessageId highWater) {
+    Manifest former = directory.readManifest();
+    if (former.epoch() >= fence.epoch()) {
+      // If the fence holds, the metadata is an earlier copy that does not know the latest epochs.
+      return fence
+          .check()
+          .thenCompose(_ -> takeOver(directory, fence.term(), former.epoch(), highWater));
+    }
+    Manifest manifest = former.continuedBy(fence.epoch(), directory.findLast(former, highWater));
+    directory.write(manifest);
+    return fence.check().thenApply(_ -> new ObjectLog(deps, directory, fence, manifest));
+  }
+
+  private CompletableFuture<WalLog> register(ObjectLog log) {
+    ObjectLog other = logs.get(log.pchannel());
+    if (closed || (other != null && other.manifest().epoch() > log.manifest().epoch())) {
+      return CompletableFuture.failedFuture(WalErrors.closed(log.pchannel()));
+    }
+    if (other != null) {
+      other.fail(WalErrors.fenced(other.pchannel(), other.term()));
+    }
+    logs.put(log.pchannel(), log);
+    log.sweep(); // The next one finds what a failure leaves behind.
+    return CompletableFuture.completedFuture(log);
+  }
+
+  @Override
+  public WalIdentity identity(String channelPrefix) {
+    return new ObjectWalIdentity(objects, channelPrefix);
+  }
+
+  @Override
+  public CompletableFuture<Void> checkReachable(Duration timeout) {
+    return deps.scheduler()
+        .withTimeout(
+            timeout,
+            CompletableFuture.runAsync(objects::probe, deps.blocking()),
+            () ->
+                DbException.withMessageSuffix(ErrorCode.IO_FAILED, "the bucket does not respond")
+                    .asRetriable());
+  }
+
+  /// Closes all logs, and fails the appends that do not complete in time. The future never fails.
+  CompletableFuture<?> drain() {
+    DbException reason =
+        DbException.withMessageSuffix(ErrorCode.CHANNEL_NOT_AVAILABLE, "the log is closed");
+    return deps.loop()
+        .submit(
+            () -> {
+              closed = true;
+              deps.scheduler()
+                  .schedule(CLOSE_TIMEOUT, () -> logs.values().forEach(log -> log.fail(reason)));
+              return Futures.allOf(logs.values(), ObjectLog::drain);
+            },
+            () -> reason)
+        .exceptionally(_ -> null);
+  }
+
+  @Override
+  public void close() {
+    drain().join();
+    deps.loop().close();
+  }
+}

@@ -1,0 +1,45 @@
+package io.elanus.engine.log.object;
+
+import io.elanus.base.loop.Scheduler;
+import io.elanus.base.time.Clock;
+import io.elanus.base.time.TokenBucket;
+import java.time.Duration;
+import java.util.ArrayDeque;
+
+/// Limits the rate of small uploads, which an object store bills by the request. All logs of a
+/// process share it, in the order of their requests.
+///
+/// Confined to the backend's event loop.
+final class UploadBudget {
+  private final int rate;
+  private final Clock clock;
+  private final Scheduler scheduler;
+  private final TokenBucket tokens;
+  private final ArrayDeque<Runnable> waiting = new ArrayDeque<>();
+
+  UploadBudget(int rate, Clock clock, Scheduler scheduler) {
+    this.rate = rate;
+    this.clock = clock;
+    this.scheduler = scheduler;
+    this.tokens = new TokenBucket(rate, clock.nanoTime());
+  }
+
+  /// Runs `upload` at once if the budget allows, and otherwise in its turn.
+  void whenAllowed(Runnable upload) {
+    waiting.add(upload);
+    if (waiting.size() == 1) {
+      grant();
+    }
+  }
+
+  private void grant() {
+    while (!waiting.isEmpty() && tokens.tryAcquire(rate, /* cost= */ 1, clock.nanoTime())) {
+      waiting.element().run(); // Stays in the queue meanwhile, so that it cannot reenter.
+      waiting.remove();
+    }
+    if (!waiting.isEmpty()) {
+      long waitNanos = (long) (tokens.secondsUntilAvailable() * 1e9) + 1;
+      scheduler.schedule(Duration.ofNanos(waitNanos), this::grant);
+    }
+  }
+}

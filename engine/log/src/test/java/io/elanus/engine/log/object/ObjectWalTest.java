@@ -1,0 +1,351 @@
+package io.elanus.engine.log.object;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.MessageId;
+import io.elanus.base.id.PChannel;
+import io.elanus.engine.log.WalLog;
+import io.elanus.engine.log.WalOpenOptions;
+import io.elanus.engine.log.WalReader;
+import io.elanus.engine.log.WalRecord;
+import io.elanus.engine.storage.meta.MetaStore;
+import io.elanus.engine.storage.meta.Txn;
+import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
+import io.elanus.engine.storage.object.MemoryObjectStore;
+import io.elanus.engine.storage.object.ObjectStat;
+import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.testkit.TestThreads;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Test;
+
+/// Tests the budget, outages and damage in virtual time. Each log has a backend of its own, as
+/// separate processes do.
+class ObjectWalTest {
+  private static final PChannel CHANNEL = PChannel.of("dml", 0);
+  private static final int RATE = 20;
+
+  private final TestThreads threads = new TestThreads();
+  private final ObjectStore objects = new MemoryObjectStore();
+  private final MetaStore meta = new MemoryMetaStore(threads.clock(), threads.timers());
+  private final LogDirectory directory = new LogDirectory(objects, CHANNEL);
+  private final List<String> uploads = new ArrayList<>();
+  private BiConsumer<String, Runnable> onPut = (_, put) -> put.run();
+  private boolean isMetaDown;
+
+  private ObjectWal process() {
+    ObjectStore store =
+        InterceptedStore.of(
+            objects,
+            (key, put) -> {
+              uploads.add(key);
+              onPut.accept(key, put);
+            });
+    MetaStore connection =
+        (MetaStore)
+            Proxy.newProxyInstance(
+                MetaStore.class.getClassLoader(),
+                new Class<?>[] {MetaStore.class},
+                (_, method, arguments) ->
+                    isMetaDown
+                        ? CompletableFuture.failedFuture(InterceptedStore.timeout())
+                        : method.invoke(meta, arguments));
+    return new ObjectWal(store, connection, threads, new ObjectWalConfig(RATE));
+  }
+
+  private <T> T await(CompletableFuture<T> future) {
+    return threads.await(future, Duration.ofMinutes(1));
+  }
+
+  private WalLog open(long term) {
+    return await(process().open(CHANNEL, term, WalOpenOptions.DEFAULT));
+  }
+
+  private static CompletableFuture<List<MessageId>> append(WalLog log, String text) {
+    return log.appendBytes(List.of(text.getBytes(UTF_8)));
+  }
+
+  /// Writes one object per string.
+  private WalLog write(WalLog log, String... texts) {
+    List.of(texts).forEach(text -> await(append(log, text)));
+    return log;
+  }
+
+  private static List<String> read(WalLog log) {
+    List<String> texts = new ArrayList<>();
+    try (WalReader reader = log.read(MessageId.NONE)) {
+      for (List<WalRecord> batch = reader.readBatch(1); !batch.isEmpty(); ) {
+        batch.forEach(record -> texts.add(new String(record.payload(), UTF_8)));
+        batch = reader.readBatch(1 << 20);
+      }
+    }
+    return texts;
+  }
+
+  private static void assertFails(ThrowingCallable call, ErrorCode code) {
+    assertThatThrownBy(call)
+        .isInstanceOfSatisfying(DbException.class, e -> assertThat(e.code()).isEqualTo(code));
+  }
+
+  /// Fails the uploads of one object, and returns them.
+  private List<Runnable> holdBack(long sequence, long epoch) {
+    List<Runnable> held = new ArrayList<>();
+    onPut =
+        (key, put) -> {
+          if (key.equals(directory.keyOf(sequence, epoch))) {
+            held.add(put);
+            throw InterceptedStore.timeout();
+          }
+          put.run();
+        };
+    return held;
+  }
+
+  @Test
+  void idleLogWritesNothing() {
+    WalLog log = write(open(1), "a");
+    uploads.clear();
+
+    await(log.persistHighWater());
+    await(log.truncate(log.lastId().next()));
+    threads.advance(Duration.ofHours(1));
+
+    assertThat(uploads).isEmpty();
+  }
+
+  @Test
+  void logsOfAProcessShareTheBudget() {
+    ObjectWal process = process();
+    List<WalLog> logs = new ArrayList<>();
+    for (int i = 0; i < 4; i++) {
+      logs.add(await(process.open(PChannel.of("dml", i), 1, WalOpenOptions.DEFAULT)));
+    }
+    uploads.clear();
+    List<CompletableFuture<?>> acks = new ArrayList<>();
+
+    for (int ms = 0; ms < 10_000; ms += 5) {
+      logs.forEach(log -> acks.add(append(log, "x")));
+      threads.advance(Duration.ofMillis(5));
+    }
+
+    assertThat(uploads).hasSizeBetween(10 * RATE, 11 * RATE);
+    threads.advance(Duration.ofMillis(logs.size() * 1000L / RATE + 1));
+    assertThat(acks).allMatch(ack -> ack.state() == CompletableFuture.State.SUCCESS);
+    assertThat(logs).allMatch(log -> read(log).size() == 2000);
+  }
+
+  @Test
+  void largeAppendsNeedNoBudgetAndAreSplit() {
+    WalLog log = open(1);
+    List<byte[]> batch = List.of(new byte[5 << 20], new byte[5 << 20], new byte[5 << 20]);
+    for (int i = 0; i < RATE; i++) {
+      threads.await(append(log, "small"));
+    }
+    uploads.clear();
+
+    threads.await(log.appendBytes(batch)); // Time stands still, so the budget stays used up.
+
+    assertThat(uploads).hasSize(2);
+  }
+
+  @Test
+  void appendWithMoreRecordsThanAnObjectHoldsKeepsItsOrder() {
+    WalLog log = open(1);
+    List<String> texts = new ArrayList<>();
+    for (int i = 0; i < LogObject.MAX_RECORDS + 10; i++) {
+      texts.add(Integer.toString(i));
+    }
+
+    var ids = await(log.appendBytes(texts.stream().map(text -> text.getBytes(UTF_8)).toList()));
+
+    assertThat(ids).isSorted();
+    assertThat(open(2).lastId()).isEqualTo(ids.getLast());
+    assertThat(read(log)).isEqualTo(texts);
+  }
+
+  @Test
+  void appendWaitsOutAnOutageOfEitherStore() {
+    WalLog log = write(open(1), "a");
+    holdBack(1, 1);
+    var second = append(log, "b");
+    threads.pump();
+    var third = append(log, "c");
+
+    threads.advance(Duration.ofMinutes(5));
+    isMetaDown = true;
+    onPut = (_, put) -> put.run();
+    threads.advance(Duration.ofMinutes(5));
+    assertThat(List.of(second, third)).noneMatch(CompletableFuture::isDone);
+    assertThat(read(log)).containsExactly("a");
+    isMetaDown = false;
+
+    await(third);
+    assertThat(read(open(2))).containsExactly("a", "b", "c");
+  }
+
+  @Test
+  void objectsAfterAGapAndLateObjectsNeverJoinTheLog() {
+    WalLog old = write(open(1), "a");
+    List<Runnable> held = holdBack(1, 1);
+    var late = append(old, "late");
+    threads.pump();
+    var beyond = append(old, "beyond the gap");
+    threads.pump();
+
+    assertThat(read(open(2))).containsExactly("a");
+    assertFails(() -> await(late), ErrorCode.CHANNEL_NOT_AVAILABLE);
+    assertFails(() -> await(beyond), ErrorCode.CHANNEL_NOT_AVAILABLE);
+    held.getFirst().run();
+
+    assertThat(read(write(open(3), "b"))).containsExactly("a", "b");
+    assertThat(objects.list("wal/")).as("two records and a manifest").hasSize(3);
+  }
+
+  @Test
+  void writerThatIsFencedAfterItsUploadAcknowledgesNothing() {
+    WalLog old = open(1);
+    WalLog successor = open(2);
+
+    assertFails(() -> await(append(old, "stored")), ErrorCode.CHANNEL_NOT_AVAILABLE);
+
+    assertThat(read(write(successor, "b"))).containsExactly("b");
+  }
+
+  @Test
+  void manifestOfAnOvertakenOpenerIsIgnored() {
+    write(open(1), "a");
+    List<Runnable> held = new ArrayList<>();
+    onPut =
+        (_, put) -> {
+          held.add(put);
+          throw InterceptedStore.timeout();
+        };
+    assertFails(() -> open(2), ErrorCode.IO_FAILED);
+    onPut = (_, put) -> put.run();
+    write(open(3), "b");
+
+    held.getFirst().run();
+
+    assertThat(read(open(4))).containsExactly("a", "b");
+  }
+
+  @Test
+  void earlierCopyOfTheMetadataLosesNoRecord() {
+    write(open(1), "a");
+    String key = "wal/fence/" + CHANNEL.name();
+    byte[] copy = await(meta.get(key)).orElseThrow().value();
+    write(open(2), "b");
+    write(open(3), "c");
+
+    await(meta.txn(Txn.put(key, copy)));
+
+    assertThat(read(write(open(2), "d"))).containsExactly("a", "b", "c", "d");
+  }
+
+  @Test
+  void longLogIsRecoveredAndTruncatedByPages() {
+    WalLog log = open(1);
+    for (int i = 0; i < 12_000; i++) {
+      await(append(log, "r" + i));
+    }
+
+    WalLog reopened = open(2);
+    await(reopened.truncate(LogObject.idOf(1_500, 0)));
+
+    assertThat(reopened.lastId()).isEqualTo(log.lastId());
+    assertThat(read(reopened)).hasSize(10_500).startsWith("r1500").endsWith("r11999");
+    assertThat(objects.list("wal/")).hasSize(10_501);
+  }
+
+  @Test
+  void lostObjectIsReportedAndCanBeBroughtBack() {
+    write(open(1), "a", "b", "c");
+    String key = directory.keyOf(1, 1);
+    byte[] content = objects.get(key);
+    objects.delete(key);
+
+    WalLog log = open(2);
+
+    assertThatThrownBy(() -> read(log)).hasMessageContaining(key + " is missing");
+    objects.put(key, content);
+    assertThat(read(log)).containsExactly("a", "b", "c");
+  }
+
+  @Test
+  void logThatEndsBeforeTheHighWaterMarkIsLeftAsItIs() {
+    WalOpenOptions checkpoint = new WalOpenOptions(write(open(1), "a", "b").lastId());
+    String key = directory.keyOf(1, 1);
+    byte[] content = objects.get(key);
+    objects.delete(key);
+
+    assertFails(() -> await(process().open(CHANNEL, 2, checkpoint)), ErrorCode.DATA_INTEGRITY);
+
+    objects.put(key, content);
+    assertThat(read(await(process().open(CHANNEL, 3, checkpoint)))).containsExactly("a", "b");
+  }
+
+  @Test
+  void lostManifestIsNotTakenForANewLog() {
+    write(open(1), "a");
+    objects.deleteAll("wal/" + CHANNEL.name() + "/manifests/");
+
+    assertFails(() -> open(2), ErrorCode.DATA_INTEGRITY);
+  }
+
+  @Test
+  void detectsEveryFlippedByteAndAMisplacedObject() {
+    write(open(1), "a", "b");
+    threads.pump();
+    for (ObjectStat object : objects.list("wal/")) {
+      byte[] content = objects.get(object.key());
+      for (int i = 0; i < content.length; i++) {
+        byte[] damaged = content.clone();
+        damaged[i] ^= 1;
+        objects.put(object.key(), damaged);
+        assertFails(this::readStored, ErrorCode.DATA_INTEGRITY);
+      }
+      objects.put(object.key(), content);
+    }
+    readStored();
+
+    objects.put(directory.keyOf(0, 1), objects.get(directory.keyOf(1, 1)));
+    assertFails(this::readStored, ErrorCode.DATA_INTEGRITY);
+  }
+
+  private void readStored() {
+    directory.readManifest();
+    directory.read(0, 1);
+    directory.read(1, 1);
+  }
+
+  @Test
+  void readerOfAFencedLogSeesATruncationRatherThanALoss() {
+    WalLog old = write(open(1), "a", "b");
+    WalLog successor = open(2);
+
+    await(successor.truncate(successor.lastId()));
+
+    assertFails(() -> read(old), ErrorCode.IO_KEY_NOT_FOUND);
+  }
+
+  @Test
+  void shutdownFailsAppendsThatCannotComplete() {
+    ObjectWal process = process();
+    WalLog log = await(process.open(CHANNEL, 1, WalOpenOptions.DEFAULT));
+    holdBack(0, 1);
+    var stuck = append(log, "a");
+
+    await(process.drain());
+
+    assertFails(() -> await(stuck), ErrorCode.CHANNEL_NOT_AVAILABLE);
+  }
+}
