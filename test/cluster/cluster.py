@@ -101,7 +101,7 @@ class Cluster(Workspace):
         self.network = network
         self.secret = secrets.token_hex(16)
         self.add_etcd(store_replicas)
-        self.add_kafka(store_replicas)
+        self.add_kafka(0 if "node" in roles or "mq.type=object" in settings else store_replicas)
         configure_s3(self.add("s3", 1)[0], self.secret)
         for role, count in roles.items():
             for process in self.add(role, count):
@@ -113,7 +113,8 @@ class Cluster(Workspace):
         return self.of(kind)
 
     def of(self, kind):
-        return [process for process in self.processes if process.kind == kind]
+        """Returns the processes of a kind. Those of `elanus node` have every role."""
+        return [process for process in self.processes if process.kind == kind or (process.kind == "node" and kind in TWO_OF_EACH)]
 
     def roles(self):
         return [process for process in self.processes if process.is_role]
@@ -157,15 +158,17 @@ class Cluster(Workspace):
         process.command = [ELANUS, process.kind, *(f"--set={setting}" for setting in settings)]
         process.environment = {
             "JAVA_OPTS": " ".join([*JVM_OPTIONS, os.environ.get("JAVA_OPTS", "")]),
-            "ELANUS_ETCD_ENDPOINTS": self.endpoints("etcd"), "ELANUS_KAFKA_BROKERLIST": self.endpoints("kafka"),
+            "ELANUS_ETCD_ENDPOINTS": self.endpoints("etcd"),
             "ELANUS_MINIO_ADDRESS": self.endpoints("s3"), "ELANUS_LOCALSTORAGE_PATH": str(process.data),
             "ELANUS_MINIO_ACCESSKEYID": "elanus", "ELANUS_MINIO_SECRETACCESSKEY": self.secret,
             "ELANUS_CLUSTER_BIND": process.address, "ELANUS_CLUSTER_PORT": str(PEER_PORT), "ELANUS_CLUSTER_SECRET": self.secret,
             "ELANUS_PROXY_BIND": process.address, "ELANUS_PROXY_PORT": str(PORT),
             "ELANUS_MANAGEMENT_BIND": process.address, "ELANUS_COMMON_HTTP_MANAGEMENTPORT": str(MANAGEMENT_PORT)}
+        if self.of("kafka"):
+            process.environment["ELANUS_KAFKA_BROKERLIST"] = self.endpoints("kafka")
 
     def add_balancer(self):
-        [balancer], [first, second] = self.add("haproxy", 1), self.of("proxy")
+        [balancer], [first, second, *_] = self.add("haproxy", 1), self.of("proxy")
         balancer.command = [find_program("haproxy")[1], "-db", "-f", ROOT / "deploy/haproxy.cfg"]
         balancer.environment = {"LISTEN": self.endpoints("haproxy"), "PROXY_1": first.address, "PROXY_2": second.address,
                                 "CLIENT_PORT": str(PORT), "MANAGEMENT_PORT": str(MANAGEMENT_PORT)}

@@ -17,13 +17,13 @@ TIMEOUT_SECONDS = 300
 class Launcher(Server):
     """A cluster that chooses its own ports."""
 
-    def __init__(self, directory):
+    def __init__(self, directory, *arguments):
         environment = os.environ | {"JAVA_OPTS": "-XX:TieredStopAtLevel=1", "ELANUS_PROXY_MAXDIMENSION": "8"}
         # A shell starts background jobs with SIGINT ignored, which children inherit, unlike a handler. A preexec_fn would
         # run gRPC's fork handlers, which can abort the child.
         signal.signal(signal.SIGINT, signal.default_int_handler)
         super().__init__(directory / "data", directory / "cluster.log", ["rootCoord.dmlChannelNum=2"], mode="cluster", ports=(0, 0),
-                         environment=environment)
+                         environment=environment, arguments=arguments)
 
     def await_ready(self):
         self.uri = self.await_output(r"elanus ready: (\S+)")[1]
@@ -82,3 +82,19 @@ def test_lifecycle(launcher):
     assert launcher.child.wait(TIMEOUT_SECONDS) == 130
     assert not any(map(is_running, pids))
     assert not (launcher.data / "processes.json").exists()
+
+
+def test_nodes_keep_their_rows_in_the_bucket_and_roles_split_off(tmp_path):
+    with Launcher(tmp_path, "--nodes", "2") as nodes:
+        assert len(nodes.pids()) == 4 and {"etcd", "node-1", "node-2"} < set(nodes.processes())
+        assert nodes.call("collections/create", dimension=2)["code"] == 0
+        assert nodes.call("entities/insert", data=[{"id": 1, "vector": [1, 0]}])["code"] == 0
+        assert nodes.call("collections/flush")["code"] == 0
+        assert nodes.call("entities/insert", data=[{"id": 2, "vector": [0, 1]}])["code"] == 0
+        nodes.management_uri = f"http://127.0.0.1:{nodes.processes()['node-1']['managementPort']}"
+        assert nodes.metric("elanus_object_store_requests_total", 'kind="put"')[0] > 0
+        nodes.kill()
+
+    with Launcher(tmp_path, "--nodes", "1", "--streamingnodes", "1") as split:
+        assert len(split.pids()) == 4 and "streamingnode-1" in split.processes()
+        assert sorted(wait_for("the rows", split.ids, TIMEOUT_SECONDS)) == [1, 2]

@@ -22,14 +22,15 @@ class Server(Process):
 
     call_timeout = rest.TIMEOUT_SECONDS
 
-    def __init__(self, data, log, settings=(), *, mode="standalone", token="", launcher=ELANUS, environment=None, ports=None, **options):
+    def __init__(self, data, log, settings=(), *, mode="standalone", token="", launcher=ELANUS, environment=None, ports=None,
+                 arguments=(), **options):
         self.data, self.mode, self.token, self.launcher = Path(data), mode, token, launcher
         self.environment = dict(environment or os.environ)
         self.port, self.management_port = ports or (free_port(), free_port())
         self.uri, self.management_uri = f"http://127.0.0.1:{self.port}", f"http://127.0.0.1:{self.management_port}"
         settings = [*settings, "common.security.authorizationEnabled=true"] if token else settings
         command = [launcher, mode, "--data", self.data, "--port", str(self.port), "--management-port", str(self.management_port),
-                   *(f"--set={setting}" for setting in settings)]
+                   *(f"--set={setting}" for setting in settings), *arguments]
         super().__init__(command, log, env=self.environment, **options)
 
     def is_ready(self):

@@ -52,7 +52,7 @@ final class CheckCommand {
   static UserSettings validate(ServerKind kind, ServerOptions options) throws StartupException {
     UserSettings settings = UserSettings.merge(kind, options);
     NodeSettings node = NodeSettings.bind(settings.settings());
-    if (ServerKind.singleRoles().contains(kind)) {
+    if (ServerKind.members().contains(kind)) {
       ClusterNode.checkSettings(node);
     }
     for (Class<? extends Record> type : UserSettings.additionalTypes(kind)) {

@@ -60,6 +60,7 @@ final class ClusterCommand {
     return new ClusterSpec(
         options.data(),
         options.processes(),
+        ConfigBinder.bind(ClusterStorageConfig.class, settings.settings()).usesKafka(),
         settings.settings(),
         launcher(),
         arguments,

@@ -11,6 +11,8 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.random.Rng;
 import io.elanus.engine.log.WalBackend;
+import io.elanus.engine.log.object.ObjectWal;
+import io.elanus.engine.log.object.ObjectWalConfig;
 import io.elanus.engine.storage.cache.BlockCache;
 import io.elanus.engine.storage.cache.BlockCacheConfig;
 import io.elanus.engine.storage.cache.CachedObjectStore;
@@ -25,7 +27,7 @@ import java.security.SecureRandom;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// Creates the storage backends of a cluster process from its settings: etcd, Kafka and S3. Each
+/// Creates the storage backends of a cluster process from its settings: etcd, the WAL and S3. Each
 /// connects on first use.
 ///
 /// Immutable.
@@ -33,13 +35,14 @@ record ClusterStorage(
     ClusterStorageConfig stores,
     EtcdConfig etcd,
     KafkaConfig kafka,
+    ObjectWalConfig objectWal,
     S3Config s3,
     BlockCacheConfig cache) {
   /// Describes the stores for logs and the web console, without credentials.
   String description() {
     return etcd
         + ", "
-        + kafka
+        + (stores.usesKafka() ? kafka : "the WAL in the object store")
         + ", "
         + (stores.isRemote() ? s3 : "directory " + stores.localPath());
   }
@@ -92,9 +95,17 @@ record ClusterStorage(
     @Override
     public WalBackend wal() {
       if (wal == null) {
-        wal = new KafkaWal(kafka, threads);
+        wal =
+            stores.usesKafka()
+                ? new KafkaWal(kafka, threads)
+                : new ObjectWal(objects(), meta(), threads, objectWal);
       }
       return wal;
+    }
+
+    @Override
+    public boolean hasSlowWal() {
+      return !stores.usesKafka();
     }
 
     @Override

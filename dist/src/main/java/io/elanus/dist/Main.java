@@ -112,7 +112,7 @@ public final class Main {
     switch (kind) {
       case STANDALONE -> StandaloneCommand.run(options.get());
       case CLUSTER -> ClusterCommand.run(options.get());
-      case COORDINATOR, PROXY, STREAMINGNODE, QUERYNODE, DATANODE ->
+      case NODE, COORDINATOR, PROXY, STREAMINGNODE, QUERYNODE, DATANODE ->
           RoleCommand.run(kind, options.get());
     }
   }

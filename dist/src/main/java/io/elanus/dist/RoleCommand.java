@@ -4,7 +4,8 @@ import io.elanus.base.config.ConfigBinder;
 import io.elanus.server.config.StartupException;
 import io.elanus.server.node.ClusterNode;
 
-/// Runs one cluster role, such as `elanus proxy`, until SIGTERM, on which it drains.
+/// Runs `elanus node` or one cluster role, such as `elanus proxy`, until SIGTERM, on which it
+/// drains.
 ///
 /// Confined to the main thread.
 final class RoleCommand {

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 /// The commands that run a server.
 enum ServerKind {
   STANDALONE("Runs a complete server in one process.", null),
-  CLUSTER("Runs a cluster on this machine, with its own etcd, Kafka and S3 server.", null),
+  CLUSTER("Runs a cluster on this machine, with its own etcd, S3 server and WAL.", null),
+  NODE("Runs all roles in one process of a cluster, over etcd and a bucket.", null),
   COORDINATOR(
       "Runs a coordinator. One per cluster is active; the others are on standby.",
       Role.COORDINATOR),
@@ -41,9 +42,9 @@ enum ServerKind {
     return Arrays.stream(values()).filter(kind -> kind.command().equals(command)).findFirst();
   }
 
-  /// Returns the commands that run one role each.
-  static List<ServerKind> singleRoles() {
-    return Arrays.stream(values()).filter(kind -> kind.role != null).toList();
+  /// Returns the commands that run one process of a cluster.
+  static List<ServerKind> members() {
+    return Arrays.stream(values()).filter(kind -> kind == NODE || kind.role != null).toList();
   }
 
   /// Returns the summary shown by `--help`.

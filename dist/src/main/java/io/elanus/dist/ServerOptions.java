@@ -79,12 +79,12 @@ record ServerOptions(
           option("data", "DIR", "Data directory (default: " + defaultData(kind) + ")."));
     }
     if (kind == ServerKind.CLUSTER) {
-      for (ServerKind role : ServerKind.singleRoles()) {
-        options.addOption(
-            option(
-                countOption(role),
-                "N",
-                "Number of " + role.command() + " processes (default: 1)."));
+      for (ServerKind role : ServerKind.members()) {
+        String description =
+            role == ServerKind.NODE
+                ? "Number of processes with all roles, which need no Kafka (default: none)."
+                : "Number of " + role.command() + " processes (default: 1, or none with --nodes).";
+        options.addOption(option(countOption(role), "N", description));
       }
     }
     if (kind == ServerKind.STANDALONE) {
@@ -170,7 +170,11 @@ record ServerOptions(
 
   private static Map<String, Integer> processes(CommandLine line) {
     Map<String, Integer> processes = new LinkedHashMap<>();
-    for (ServerKind role : ServerKind.singleRoles()) {
+    boolean hasNodes = line.hasOption(countOption(ServerKind.NODE));
+    for (ServerKind role : ServerKind.members()) {
+      if (!line.hasOption(countOption(role)) && (hasNodes || role == ServerKind.NODE)) {
+        continue;
+      }
       String text = line.getOptionValue(countOption(role), "1");
       int count = text.matches("\\d{1,9}") ? Integer.parseInt(text) : 0;
       if (count < 1 || count > MAX_PROCESSES_PER_ROLE) {

@@ -5,6 +5,7 @@ import io.elanus.base.config.ConfigBinder.Setting;
 import io.elanus.base.config.Settings;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.trace.Tracer;
+import io.elanus.dist.local.ClusterSpec;
 import io.elanus.dist.trace.TraceConfig;
 import io.elanus.server.config.ConfigFile;
 import io.elanus.server.config.MemoryConfig;
@@ -88,7 +89,10 @@ record UserSettings(Settings settings, Set<String> ignored) {
               + String.join(", ", environment.unknown()));
     }
     Settings settings = fromFile.with(environment.values()).with(options.overrides());
-    return new UserSettings(settings, ignored);
+    boolean runsNodes =
+        kind == ServerKind.NODE || options.processes().containsKey(ClusterSpec.NODE);
+    return new UserSettings(
+        runsNodes ? ClusterStorageConfig.withNodeDefaults(settings) : settings, ignored);
   }
 
   /// Creates the tracer of the process. The caller closes it.

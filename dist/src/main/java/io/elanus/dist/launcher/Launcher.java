@@ -14,7 +14,7 @@ import java.util.Set;
 /// Tells `bin/elanus` how to start the JVM of a command. See decision 0024.
 public final class Launcher {
   private static final Set<String> ROLES =
-      Set.of("coordinator", "proxy", "streamingnode", "querynode", "datanode");
+      Set.of("node", "coordinator", "proxy", "streamingnode", "querynode", "datanode");
 
   /// The commands besides the roles that need the clients or settings of etcd, Kafka and S3.
   private static final Set<String> CLUSTER_TOOLS =

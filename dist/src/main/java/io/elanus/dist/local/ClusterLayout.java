@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /// The processes of a local cluster with their ports and command lines. Creating a layout checks
 /// that the programs exist and the ports are free, and writes nothing.
@@ -26,7 +27,7 @@ final class ClusterLayout {
   private static final String DRAIN_DELAY = "elanus.cluster.drainDelay";
   private static final String MODEL_FOLDER = "elanus.model.folder";
 
-  private final LocalKafka kafka;
+  private final @Nullable LocalKafka kafka;
   private final List<Service> stores;
   private final List<Service> roles = new ArrayList<>();
 
@@ -34,23 +35,31 @@ final class ClusterLayout {
     PortConfig clients = ConfigBinder.bind(PortConfig.class, spec.settings());
     ServerConfig server = ConfigBinder.bind(ServerConfig.class, spec.settings());
     Ports ports = new Ports(spec.data());
-    claimChosenPorts(ports, clients, server, spec.processes().getOrDefault(ClusterSpec.PROXY, 0));
+    int proxies =
+        spec.processes().getOrDefault(ClusterSpec.NODE, 0)
+            + spec.processes().getOrDefault(ClusterSpec.PROXY, 0);
+    claimChosenPorts(ports, clients, server, proxies);
     Service etcd = Stores.etcd(spec.data(), ports, spec.environment());
     S3Config account = ConfigBinder.bind(S3Config.class, spec.settings());
     Service s3 = Stores.s3(spec.data(), ports, spec.environment(), account);
-    kafka = new LocalKafka(spec.data(), ports, spec.environment());
-    stores = List.of(etcd, s3, kafka.service());
+    kafka = spec.usesKafka() ? new LocalKafka(spec.data(), ports, spec.environment()) : null;
+    stores = kafka == null ? List.of(etcd, s3) : List.of(etcd, s3, kafka.service());
 
     Map<String, String> shared = new TreeMap<>();
     shared.put("etcd.endpoints", Ports.LOOPBACK + ":" + etcd.port());
     shared.put("minio.address", Ports.LOOPBACK + ":" + s3.port());
-    shared.put("kafka.brokerList", Ports.LOOPBACK + ":" + kafka.service().port());
+    if (kafka != null) {
+      shared.put("kafka.brokerList", Ports.LOOPBACK + ":" + kafka.service().port());
+    }
     shared.put("localStorage.path", spec.data().resolve("files").toString());
     shared.put("elanus.cluster.port", "0");
     for (String key : shared.keySet()) {
       if (spec.settings().get(key) != null) {
         progress.accept("warning: ignoring " + key + ", which a local cluster sets itself");
       }
+    }
+    if (kafka == null) {
+      shared.put("mq.type", "object"); // It is not the default of a single role.
     }
     if (spec.settings().get(DRAIN_DELAY) == null) {
       shared.put(DRAIN_DELAY, "1ms"); // There is no load balancer to wait for.
@@ -62,10 +71,11 @@ final class ClusterLayout {
       shared.put(MemoryBudget.SETTING, Long.toString(budgetMb(spec)));
     }
     for (Map.Entry<String, Integer> role : spec.processes().entrySet()) {
-      boolean isProxy = role.getKey().equals(ClusterSpec.PROXY);
+      boolean isProxy = List.of(ClusterSpec.NODE, ClusterSpec.PROXY).contains(role.getKey());
       for (int i = 0; i < role.getValue(); i++) {
-        int port = !isProxy ? -1 : clients.port() == 0 ? ports.free() : clients.port() + i;
-        boolean isChosen = isProxy && i == 0 && server.managementPort() > 0;
+        int earlier = processesOf(ClusterSpec.PROXY).size();
+        int port = !isProxy ? -1 : clients.port() == 0 ? ports.free() : clients.port() + earlier;
+        boolean isChosen = isProxy && earlier == 0 && server.managementPort() > 0;
         int managementPort = isChosen ? server.managementPort() : ports.free();
         roles.add(role(spec, role.getKey(), i + 1, shared, port, managementPort));
       }
@@ -129,7 +139,8 @@ final class ClusterLayout {
     return new Service(role + "-" + number, command, environment, port, managementPort);
   }
 
-  LocalKafka kafka() {
+  /// Returns null if the WAL is in the object store.
+  @Nullable LocalKafka kafka() {
     return kafka;
   }
 
@@ -141,8 +152,10 @@ final class ClusterLayout {
     return List.copyOf(roles);
   }
 
-  /// Returns the processes of one role, in the order of their numbers.
+  /// Returns the processes that have a role, those with all roles first.
   List<Service> processesOf(String role) {
-    return roles.stream().filter(service -> service.name().startsWith(role + "-")).toList();
+    return roles.stream()
+        .filter(service -> service.name().matches("(" + ClusterSpec.NODE + "|" + role + ")-\\d+"))
+        .toList();
   }
 }

@@ -11,6 +11,7 @@ import java.util.TreeMap;
 ///
 /// @param data the directory for the stores and the logs
 /// @param processes the number of processes, at least 1, by the command of each role
+/// @param usesKafka whether the WAL is in Kafka rather than in the object store
 /// @param settings the user's settings from all sources
 /// @param launcher the command line that runs `elanus`
 /// @param roleArguments the options that pass the user's settings on to each role
@@ -18,10 +19,14 @@ import java.util.TreeMap;
 public record ClusterSpec(
     Path data,
     Map<String, Integer> processes,
+    boolean usesKafka,
     Settings settings,
     List<String> launcher,
     List<String> roleArguments,
     Map<String, String> environment) {
+  /// The command of a process with all roles.
+  public static final String NODE = "node";
+
   static final String PROXY = "proxy";
   static final String COORDINATOR = "coordinator";
 

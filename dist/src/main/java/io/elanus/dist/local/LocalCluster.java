@@ -24,7 +24,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.json.JsonMapper;
 
-/// A cluster of child processes with its own etcd, Kafka and S3 server, under one data directory.
+/// A cluster of child processes with its own etcd, S3 server and, if it needs one, Kafka broker,
+/// under one data directory.
 ///
 /// [#close] is thread-safe, and makes [#start] and [#supervise] throw `CancellationException`.
 /// Those two must be called by one thread, whose end kills the processes.
@@ -91,7 +92,10 @@ public final class LocalCluster implements AutoCloseable {
     for (Service store : layout.stores()) {
       Stores.prepare(spec.data(), store);
     }
-    layout.kafka().prepare(supervisor, progress);
+    LocalKafka kafka = layout.kafka();
+    if (kafka != null) {
+      kafka.prepare(supervisor, progress);
+    }
     Deadline deadline = Deadline.after(clock, STARTUP_TIMEOUT);
     start(layout.stores(), deadline);
     start(layout.roles(), deadline);

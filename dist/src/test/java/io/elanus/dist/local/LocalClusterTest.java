@@ -54,6 +54,7 @@ class LocalClusterTest {
         new ClusterSpec(
             data(),
             Map.of("proxy", 2, "coordinator", 1),
+            /* usesKafka= */ true,
             Settings.of(settings),
             List.of("elanus"),
             List.of(),

@@ -196,7 +196,9 @@ public final class LinkMonitor implements Connector, AutoCloseable {
   boolean isCutFromWal(Member self) {
     Link wal = stores.get(WAL);
     if (wal != null) {
-      return wal.isDown();
+      // If all lack the WAL, proxies must stay ready for reads. If only this one does, it
+      // withdraws.
+      return wal.isDown() && !self.roles().contains(Role.PROXY);
     }
     List<Peer> owners =
         peers.values().stream()

@@ -88,9 +88,13 @@ public final class Membership implements AutoCloseable {
     clusterVersion = version;
   }
 
-  private boolean isSupported(Member member) {
-    return member.maxVersion() >= clusterVersion.getAsInt()
-        || member.roles().equals(List.of(Role.PROXY));
+  private Optional<Member> withSupportedRoles(Member member) {
+    if (member.maxVersion() >= clusterVersion.getAsInt()) {
+      return Optional.of(member);
+    }
+    return Optional.of(
+            new Member(member.node(), List.of(Role.PROXY), member.address(), member.maxVersion()))
+        .filter(_ -> member.roles().contains(Role.PROXY));
   }
 
   /// Rebuilds the members from all session entries and disconnects from those that have left.
@@ -105,7 +109,7 @@ public final class Membership implements AutoCloseable {
       Optional<Member> member =
           Objects.requireNonNullElseGet(parsed.get(entry), () -> Session.memberOf(entry));
       seen.put(entry, member);
-      member.filter(this::isSupported).ifPresent(live -> updated.put(live.node(), live));
+      member.flatMap(this::withSupportedRoles).ifPresent(live -> updated.put(live.node(), live));
     }
     boolean isUnchanged = seen.equals(parsed) && updated.size() == current.alive.size();
     parsed = seen;

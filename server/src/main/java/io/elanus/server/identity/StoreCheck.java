@@ -199,7 +199,7 @@ public final class StoreCheck {
             ? "Put back the meta, wal and objects directories that were last used together, or"
                 + " restore the whole data directory from a backup"
             : "Check etcd.endpoints, etcd.rootPath, minio.bucketName, minio.rootPath,"
-                + " kafka.brokerList and msgChannel.chanNamePrefix.cluster, or bring back the"
+                + " mq.type, kafka.brokerList and msgChannel.chanNamePrefix.cluster, or bring back the"
                 + " store's latest state";
     throw DbException.withExactMessage(
         ErrorCode.DATA_INTEGRITY,

@@ -17,6 +17,7 @@ import io.elanus.server.config.ClusterConfig;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.server.config.StartupException;
 import io.elanus.server.identity.FormatCheck;
+import io.elanus.server.identity.SemanticsCheck;
 import io.elanus.server.identity.StoreCheck;
 import io.elanus.server.identity.StoreCheck.Witness;
 import io.elanus.server.identity.StoreGuard;
@@ -125,7 +126,7 @@ public final class ClusterNode extends ServerNode {
     runtime.register(this::leave);
     awaitWal(storage);
     monitorDisks(storage, monitor);
-    checkStores(storage);
+    checkStores(storage, id);
     await(process.start(internalAddress), "the cluster");
     if (roles.contains(Role.COORDINATOR)) {
       threads.timers().after(WARMUP_DELAY, threads.blocking("standby"), this::warmUpIfStandby);
@@ -184,8 +185,9 @@ public final class ClusterNode extends ServerNode {
     return process().activity();
   }
 
-  /// Refuses to join with a WAL or an object store that does not belong to the metadata.
-  private void checkStores(StorageBackends storage) throws StartupException {
+  /// Refuses to join with a WAL or an object store that does not belong to the metadata, or with an
+  /// object store that lacks a guarantee.
+  private void checkStores(StorageBackends storage, NodeId id) throws StartupException {
     if (roles.equals(List.of(Role.PROXY)) || settings.frontend().server().forceStart()) {
       return;
     }
@@ -200,6 +202,10 @@ public final class ClusterNode extends ServerNode {
             runtime.threads().blocking("store/check"),
             /* standalone= */ false);
     await(check.verify(usesWal ? Set.of(Witness.values()) : Set.of(Witness.OBJECTS)), "the stores");
+    if (usesWal) {
+      Runnable semantics = () -> SemanticsCheck.run(storage.objects(), id);
+      await(CompletableFuture.runAsync(semantics, Runnable::run), "the object store");
+    }
   }
 
   private void awaitWal(StorageBackends storage) throws StartupException {

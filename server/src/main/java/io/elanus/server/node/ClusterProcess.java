@@ -1,6 +1,7 @@
 package io.elanus.server.node;
 
 import io.elanus.base.id.NodeId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Threads;
@@ -63,6 +64,7 @@ import io.elanus.wire.service.ServiceRegistry;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.TsoService;
 import io.elanus.wire.service.WalRetention;
+import io.micrometer.core.instrument.FunctionCounter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -75,14 +77,16 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Wires a set of roles to the rest of the cluster. Membership, leadership and channel ownership
 /// come from the metadata store, and remote services from a [Connector]. The class opens no ports,
 /// so the simulator runs it too.
 ///
-/// A coordinator is on standby until it is elected. A process that loses its session or the
-/// leadership [rejoins][SessionKeeper] under a new node id, after each role has discarded what
-/// other nodes may have taken over:
+/// A coordinator is on standby until it is elected. A process that loses its session, or the
+/// leadership as its only role, [rejoins][SessionKeeper] under a new node id, after each role has
+/// discarded what other nodes may have taken over:
 ///
 /// | Role | Discards | Keeps |
 /// | --- | --- | --- |
@@ -94,6 +98,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 public final class ClusterProcess implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(ClusterProcess.class);
   private static final int MAILBOX_CAPACITY = 65_536;
 
   /// The time for which a drained process keeps rejecting calls before it leaves. Peers cancel
@@ -133,7 +138,7 @@ public final class ClusterProcess implements AutoCloseable {
   private volatile @Nullable CoordinatorCandidate candidate;
   private volatile Supplier<List<String>> failingDisks = List::of;
 
-  /// The candidate of the latest session, which `candidate` replaces as soon as that is lost.
+  /// The latest candidate that has read the members, even if `candidate` has replaced it.
   private volatile @Nullable CoordinatorCandidate campaigned;
 
   /// Creates the roles without starting them.
@@ -180,6 +185,7 @@ public final class ClusterProcess implements AutoCloseable {
     }
     if (!roles.equals(List.of(Role.PROXY))) {
       register(FileResourceCache.register(storage.objects()::get));
+      storage.objects().requestCounts().forEach(this::exportRequests);
     }
     if (roles.contains(Role.QUERY_NODE) || roles.contains(Role.STREAMING_NODE)) {
       createQueryAndStreamingNodes();
@@ -193,6 +199,13 @@ public final class ClusterProcess implements AutoCloseable {
       CacheMetrics.register(cache, host.metrics());
     }
     this.proxy = roles.contains(Role.PROXY) ? createProxy(models) : null;
+  }
+
+  private void exportRequests(String kind, Number count) {
+    FunctionCounter.builder("elanus_object_store_requests", count, Number::doubleValue)
+        .description("Requests to the object store, including retries")
+        .tag("kind", kind)
+        .register(host.metrics());
   }
 
   /// The session covers the metadata store.
@@ -290,9 +303,9 @@ public final class ClusterProcess implements AutoCloseable {
     HitWindowCache windows = HitWindowCache.of(host.memory());
     QueryMetrics metrics = new QueryMetrics(host.metrics());
     queryMetrics = metrics;
+    ObjectStore segments = roles.contains(Role.QUERY_NODE) ? cachedObjects() : storage.objects();
+    SegmentLoader loader = settings.workers().segmentLoader(segments, host.memory(), metrics);
     if (roles.contains(Role.QUERY_NODE)) {
-      SegmentLoader loader =
-          settings.workers().segmentLoader(cachedObjects(), host.memory(), metrics);
       QueryNode node = register(new QueryNode(loader, threads, pool, filters, windows, metrics));
       serve(QueryNodeService.class, node);
       queryNode = node;
@@ -316,14 +329,14 @@ public final class ClusterProcess implements AutoCloseable {
             new DelegatorDeps(
                 streaming, nodes, threads, pool, filters, windows, config, metrics, growingRows);
     LocalServiceRegistry<QueryNodeService> local = new LocalServiceRegistry<>();
-    SegmentLoader own = settings.workers().segmentLoader(storage.objects(), host.memory(), metrics);
     local.add(
-        ParkShard.NODE, register(new QueryNode(own, threads, pool, filters, windows, metrics)));
+        ParkShard.NODE, register(new QueryNode(loader, threads, pool, filters, windows, metrics)));
     ParkedShards parked =
         new ParkedShards(
             deps.apply(local),
             streaming::term,
-            () -> isAlive() && leader.hadLeaderWithin(Duration.ZERO));
+            () -> isAlive() && leader.hadLeaderWithin(Duration.ZERO),
+            /* isLatestUsual= */ storage.hasSlowWal());
     var queryNodes = members.registry(Role.QUERY_NODE, QueryNodeService.class);
     Delegators delegators = register(new Delegators(deps.apply(queryNodes), parked));
     serve(DelegatorService.class, delegators);
@@ -351,7 +364,8 @@ public final class ClusterProcess implements AutoCloseable {
                     host.metrics(),
                     models,
                     host.memory(),
-                    quotaPeers()),
+                    quotaPeers(),
+                    storage.hasSlowWal()),
                 settings.frontend().proxy()));
     proxyCaches =
         (context, request) -> {
@@ -443,8 +457,12 @@ public final class ClusterProcess implements AutoCloseable {
         .thenCompose(_ -> session.start(address));
   }
 
+  /// Thread-safe: `this` guards the succession of candidates.
   private final class Rejoiner implements SessionKeeper.Listener {
     private int failedRecoveries;
+    private @Nullable CoordinatorCandidate started;
+    private @Nullable CoordinatorCandidate deposed;
+    private CompletableFuture<?> replaced = Futures.done();
 
     @Override
     public void onJoined(Session joined, boolean isResumed) {
@@ -454,50 +472,86 @@ public final class ClusterProcess implements AutoCloseable {
       if (proxyCaches != null && !isResumed) {
         proxyCaches.invalidate(CallContext.background("join"), InvalidateCache.EVERYTHING);
       }
+      campaign(joined);
+    }
+
+    private boolean isOnlyCoordinator() {
+      return roles.equals(List.of(Role.COORDINATOR));
+    }
+
+    /// Has the current candidate join the election, unless it has done so.
+    private synchronized void campaign(Session joined) {
       CoordinatorCandidate current = candidate;
-      campaigned = current;
-      if (current != null) {
-        current
-            .campaign(joined.member().node(), ttl, failsafe::isAlive)
-            .whenComplete((_, cause) -> session.abandon(joined, cause));
+      if (current == null || current.equals(started)) {
+        return;
       }
+      started = current;
+      current
+          .campaign(session.id(), ttl, failsafe::isAlive, () -> campaigned = current)
+          .whenComplete((_, cause) -> {
+            if (isOnlyCoordinator()) {
+              session.abandon(joined, cause);
+              return;
+            }
+            // The other roles keep their work, which they could not take up again during an outage.
+            log.atWarn()
+                .log("the coordinator becomes a standby: {}", Futures.unwrap(cause).getMessage());
+            replace(current, Futures.done())
+                .thenCompose(_ ->
+                    Scheduler.on(host.threads(), waits)
+                        .poll(ttl.dividedBy(30), session::isAlive, session::isStopping))
+                .thenAccept(isAlive -> {
+                  if (isAlive) {
+                    campaign(joined);
+                  }
+                });
+          });
     }
 
     @Override
     public @Nullable Compare resumeCondition() {
-      return candidate == null ? failsafe.resumeCondition() : null;
+      return isOnlyCoordinator() ? null : failsafe.resumeCondition();
     }
 
     @Override
     public CompletableFuture<?> fence() {
-      return CompletableFuture.allOf(discardState(), detector.readmission());
-    }
-
-    private CompletableFuture<?> discardState() {
       CompletableFuture<?> channelsClosed =
           streamingNode == null
-              ? CompletableFuture.completedFuture(null)
+              ? Futures.done()
               : streamingNode.closeChannels("this node has lost its session");
-      CoordinatorCandidate deposed = candidate;
-      if (deposed == null) {
-        return channelsClosed;
+      CoordinatorCandidate current = candidate;
+      return CompletableFuture.allOf(
+          channelsClosed,
+          current == null ? Futures.done() : replace(current, channelsClosed),
+          detector.readmission());
+    }
+
+    /// Has `current` resign, and creates its successor once `ready` has completed. Idempotent.
+    ///
+    /// @return completes when the successor may join the election
+    private synchronized CompletableFuture<?> replace(
+        CoordinatorCandidate current, CompletableFuture<?> ready) {
+      if (current.equals(deposed) || !current.equals(candidate)) {
+        return replaced;
       }
-      deposed.resign();
-      CompletableFuture<Void> replaced =
-          channelsClosed.thenRunAsync(
+      deposed = current;
+      current.resign();
+      replaced =
+          ready.thenRunAsync(
               () -> {
-                deposed.close();
+                current.close();
                 if (!isStopping()) {
                   candidate = newCandidate();
                 }
               },
               waits);
-      failedRecoveries = deposed.hasFailedRecovery() ? failedRecoveries + 1 : 0;
-      if (failedRecoveries < 2) {
-        return replaced;
+      failedRecoveries = current.hasFailedRecovery() ? failedRecoveries + 1 : 0;
+      if (failedRecoveries >= 2) {
+        Duration delay = RECOVERY_BACKOFF.delay(failedRecoveries - 2);
+        replaced =
+            CompletableFuture.allOf(replaced, Scheduler.on(host.threads(), waits).delay(delay));
       }
-      Duration delay = RECOVERY_BACKOFF.delay(failedRecoveries - 2);
-      return CompletableFuture.allOf(replaced, Scheduler.on(host.threads(), waits).delay(delay));
+      return replaced;
     }
   }
 

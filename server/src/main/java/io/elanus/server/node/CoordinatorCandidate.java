@@ -127,15 +127,22 @@ final class CoordinatorCandidate implements AutoCloseable {
   /// Joins the election as `self`, and starts the coordinator after winning it.
   ///
   /// @param isAlive delays the start while the process has pledged to change nothing
+  /// @param onWatching runs once [#hasKept] knows the members, before the candidate can win
   /// @return fails when the leadership is lost or recovery fails, and never completes normally
-  CompletableFuture<Void> campaign(NodeId self, Duration ttl, BooleanSupplier isAlive) {
+  CompletableFuture<Void> campaign(
+      NodeId self, Duration ttl, BooleanSupplier isAlive, Runnable onWatching) {
     LeaderElection joined = new LeaderElection(storage.meta(), host.threads(), loop, self, ttl);
     election = joined;
+    if (resigned) {
+      joined.close();
+      return lost;
+    }
     Scheduler scheduler = Scheduler.onLoop(host.threads(), loop);
     CompletableFuture.anyOf(joined.lost(), coordinator.lost())
         .whenComplete((_, cause) -> fail(cause));
     members
         .start()
+        .thenRun(onWatching)
         .thenCompose(_ -> joined.campaign())
         .thenRun(() -> hasWon = true)
         .thenCompose(_ -> scheduler.poll(ttl.dividedBy(100), isAlive, () -> resigned))

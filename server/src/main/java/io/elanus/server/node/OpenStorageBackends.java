@@ -10,6 +10,7 @@ import io.elanus.engine.log.WalBackend;
 import io.elanus.engine.log.embedded.EmbeddedWal;
 import io.elanus.engine.log.embedded.EmbeddedWalOptions;
 import io.elanus.engine.log.memory.MemoryWal;
+import io.elanus.engine.log.object.ObjectWal;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
 import io.elanus.engine.storage.meta.embedded.RocksMetaStore;
@@ -158,6 +159,11 @@ public record OpenStorageBackends(
         new MemoryMetaStore(threads.clock(), threads.timers()),
         new MemoryWal(),
         new MemoryObjectStore());
+  }
+
+  @Override
+  public boolean hasSlowWal() {
+    return wal instanceof ObjectWal;
   }
 
   @Override

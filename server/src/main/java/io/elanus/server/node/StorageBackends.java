@@ -19,6 +19,11 @@ public interface StorageBackends extends AutoCloseable {
   /// Returns the WAL backend, connecting on first use.
   WalBackend wal();
 
+  /// Returns whether an append takes as long as an upload. Does not connect.
+  default boolean hasSlowWal() {
+    return false;
+  }
+
   /// Returns the object store, connecting on first use.
   ObjectStore objects();
 

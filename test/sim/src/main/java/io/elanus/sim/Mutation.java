@@ -56,6 +56,10 @@ enum Mutation {
   WAL_SWAPS_BATCHES("W-04", Scenario.CLUSTER_CRASH, Checker.COMPONENT_FAULT),
   /// A previous owner of a channel can still append to it.
   OLD_OWNERS_ARE_NOT_FENCED("W-01", Scenario.LATE_APPEND, Checker.LIVENESS),
+  /// The object store occasionally acknowledges a WAL object without storing it.
+  WAL_UPLOADS_ARE_LOST("W-19", Scenario.OBJECT_WAL_CRASH, Checker.LIVENESS),
+  /// A listing lacks the latest WAL objects, so a new owner ends the log too early.
+  WAL_LISTINGS_ARE_STALE("W-19", Scenario.OBJECT_WAL_CRASH, Checker.KEY_HISTORY),
   /// A channel treats a retried write as a new one.
   WRITES_ARE_NOT_DEDUPLICATED("W-12", Scenario.LOST_RESPONSES, Checker.ROW_COUNT),
   /// A channel applies a partial update without checking its precondition.

@@ -73,6 +73,10 @@ final class ReplicationSimulation {
       settings.putAll(SimCluster.IDLE_SETTINGS);
     }
     settings.put("msgChannel.chanNamePrefix.cluster", id);
+    // In turn the first primary and the first secondary.
+    if (hasFaults && IDS.indexOf(id) == (seed & 1)) {
+      settings.putAll(SimObjectWal.settingsFor(seed));
+    }
     // Fewer segments and no index builds, which the single-cluster simulation covers.
     settings.put("dataCoord.segment.maxRows", "32");
     settings.put("indexCoord.segment.minSegmentNumRowsToEnableIndex", "1024");
@@ -82,7 +86,7 @@ final class ReplicationSimulation {
       network.makeStoresReliable(); // The drill allows for no other fault.
     }
     Deployment deployment =
-        isGray || rng.nextInt(8) == 0
+        isGray || settings.containsKey("mq.type") || rng.nextInt(8) == 0
             ? new SimCluster(scheduler, network, rng.split(id), violations, Mutation.NONE, identity)
             : new SimStandalone(
                 scheduler, network, rng.split(id), violations, Mutation.NONE, identity);

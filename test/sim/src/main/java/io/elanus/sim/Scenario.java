@@ -17,6 +17,8 @@ enum Scenario {
   RETRIED_WRITES(4),
   /// All processes are killed with appends in flight, and restart with their clocks set back.
   CLUSTER_CRASH(3),
+  /// Like [#CLUSTER_CRASH], with the WAL in the object store.
+  OBJECT_WAL_CRASH(3),
   /// A standalone server loses all unsynced data three times.
   POWER_FAILURE(3),
   /// The clients run only DDL, and the coordinators are killed.
@@ -84,7 +86,7 @@ enum Scenario {
 
   /// A compaction could repair the damage of a crash before the final check sees it.
   boolean compacts() {
-    return this != CLUSTER_CRASH && this != QUARANTINE;
+    return this != CLUSTER_CRASH && this != OBJECT_WAL_CRASH && this != QUARANTINE;
   }
 
   boolean runsOnlyDdl() {

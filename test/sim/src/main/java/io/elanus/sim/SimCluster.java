@@ -31,13 +31,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// A simulated cluster with one role per process over shared in-memory stores. A process that stops
-/// or crashes is restarted with a new node ID.
+/// A simulated cluster with one role per process, or with [#NODES], over shared in-memory stores. A
+/// process that stops or crashes is restarted with a new node ID.
 ///
 /// Confined to the simulation thread.
 final class SimCluster implements Deployment {
   /// The TTL of the session and leadership leases.
   static final Duration TTL = Duration.ofSeconds(2);
+
+  /// A key among the settings that selects three processes with all roles.
+  static final String NODES = "sim.nodes";
 
   private static final Duration RESTART_DELAY = Duration.ofMillis(500);
 
@@ -138,6 +141,10 @@ final class SimCluster implements Deployment {
         new SimMachine(scheduler, rng.split("stores"), "stores", violations::reportFault);
     this.meta = new MemoryMetaStore(stores.clock(), stores.timers());
     this.wal = MutatedStores.wal(mutation);
+    if (identity.settings().containsKey(NODES)) {
+      List.of("node-a", "node-b", "node-c").forEach(name -> add(new Slot(name, Role.values())));
+      return;
+    }
     add(new Slot("coord-a", Role.COORDINATOR));
     add(new Slot("coord-b", Role.COORDINATOR));
     add(new Slot("stream-a", Role.STREAMING_NODE));
@@ -177,12 +184,14 @@ final class SimCluster implements Deployment {
 
   private void run(Slot slot, SimMachine machine, MetaStore connection, NodeId id) {
     Rng rolesRng = rng.split(machine.name() + "/roles");
+    Rng walRng = rng.split(machine.name() + "/wal");
+    WalBackend log =
+        SimObjectWal.TYPE.equals(identity.settings().get("mq.type"))
+            ? new SimObjectWal(scheduler, network, machine, walRng, mutation)
+                .open(objects, connection)
+            : new SimWal(wal, scheduler, network, machine, walRng, mutation);
     OpenStorageBackends storage =
-        new OpenStorageBackends(
-            connection,
-            new SimWal(
-                wal, scheduler, network, machine, rng.split(machine.name() + "/wal"), mutation),
-            objects.storeOf(machine, network));
+        new OpenStorageBackends(connection, log, objects.storeOf(machine, network));
     ClusterProcess process =
         new ClusterProcess(
             new Host(

@@ -86,6 +86,11 @@ public final class Simulation {
         || (scenario == Scenario.RANDOM_FAULTS && SimCluster.closesIdleCollections(seed))) {
       settings.putAll(SimCluster.IDLE_SETTINGS);
     }
+    if (scenario == Scenario.OBJECT_WAL_CRASH) {
+      settings.put("mq.type", SimObjectWal.TYPE);
+    } else if (scenario == Scenario.RANDOM_FAULTS) {
+      settings.putAll(SimObjectWal.settingsFor(seed));
+    }
     if (scenario == Scenario.UPGRADE) {
       settings.put("elanus.cluster.maxVersion", Integer.toString(ClusterVersion.INITIAL));
     }
@@ -224,7 +229,8 @@ public final class Simulation {
       case POWER_FAILURE ->
           List.of(900, 1_900, 2_950)
               .forEach(ms -> afterMs(ms, ((SimStandalone) deployment)::cutPower));
-      case CLUSTER_CRASH -> afterMs(2_500, cluster()::crashAllWithAppendsInFlight);
+      case CLUSTER_CRASH, OBJECT_WAL_CRASH ->
+          afterMs(2_500, cluster()::crashAllWithAppendsInFlight);
       case COORDINATOR_CRASH -> afterMs(1_000, cluster()::crashCoordinators);
       case ISOLATED_PROXY -> cluster().isolateProxy();
       case DEPOSED_OWNER -> cluster().deposeOwnerWithAppendsInFlight();

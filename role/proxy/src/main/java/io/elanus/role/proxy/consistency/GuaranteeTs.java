@@ -42,10 +42,18 @@ public final class GuaranteeTs {
   private static final long MARKER_BOUNDED = 2;
 
   private final Duration gracefulTime;
+  private final boolean hasSlowWal;
 
   /// Creates a resolver whose Bounded reads are at most `gracefulTime` stale.
-  public GuaranteeTs(Duration gracefulTime) {
+  public GuaranteeTs(Duration gracefulTime, boolean hasSlowWal) {
     this.gracefulTime = gracefulTime;
+    this.hasSlowWal = hasSlowWal;
+  }
+
+  /// Returns whether a read should go [#withoutTimestamp] if it can. A time tick waits for the
+  /// appends in flight, which on a slow WAL takes as long as a write (rule C-13).
+  public boolean avoidsTimestamps() {
+    return hasSlowWal;
   }
 
   /// The rule for a read's timestamps, determined before any timestamp is allocated.

@@ -75,21 +75,24 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
   private final FileResourceCache.Registration fileSourceRegistration;
 
   /// The resources that the host process provides. The process, not the proxy, closes them.
+  ///
+  /// @param hasSlowWal whether reads should avoid waiting for other clients' appends (rule C-13)
   public record Environment(
       Threads threads,
       Rng rng,
       MeterRegistry metrics,
       InferenceRuntime models,
       MemoryBudget memory,
-      QuotaPeers quotaPeers) {
-    /// Creates the environment of a proxy that does not share its rate limits.
+      QuotaPeers quotaPeers,
+      boolean hasSlowWal) {
+    /// Creates the environment of the proxy of a standalone server.
     public Environment(
         Threads threads,
         Rng rng,
         MeterRegistry metrics,
         InferenceRuntime models,
         MemoryBudget memory) {
-      this(threads, rng, metrics, models, memory, QuotaPeers.NONE);
+      this(threads, rng, metrics, models, memory, QuotaPeers.NONE, /* hasSlowWal= */ false);
     }
   }
 
@@ -114,7 +117,7 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
             createCaches(services, lookups, threads.clock(), metrics, memory.requestCache()),
             new TimestampBatcher(services.tso(), threads, metrics.timestampBatches()),
             retry,
-            new GuaranteeTs(config.timing().gracefulTime()),
+            new GuaranteeTs(config.timing().gracefulTime(), environment.hasSlowWal()),
             config,
             environment.models(),
             new AnalyzerFiles(

@@ -81,6 +81,23 @@ public final class ShardReader {
       Consistency consistency,
       History.@Nullable Time asOf,
       boolean iterating) {
+    if (asOf == null && deps.guarantees().avoidsTimestamps()) {
+      var acknowledged = GuaranteeTs.withoutTimestamp(consistency, collection.meta(), iterating);
+      if (acknowledged.isPresent()) {
+        return CompletableFuture.completedFuture(acknowledged.get());
+      }
+    }
+    return timestampedGuarantee(context, collection, consistency, asOf, iterating);
+  }
+
+  /// Like [#guarantee], but a Strong read gets a read timestamp while the TSO responds, so that
+  /// several requests to a shard read one snapshot.
+  public CompletableFuture<ReadRequest.Guarantee> timestampedGuarantee(
+      CallContext context,
+      CachedCollection collection,
+      Consistency consistency,
+      History.@Nullable Time asOf,
+      boolean iterating) {
     boolean isLaterPage = iterating && !GuaranteeTs.isFirstPage(consistency);
     // The pin of an iterator keeps its snapshot after that has left the history.
     CompletableFuture<ReadRequest.Guarantee> resolved =

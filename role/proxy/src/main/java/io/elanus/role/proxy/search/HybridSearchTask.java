@@ -163,7 +163,7 @@ public final class HybridSearchTask {
 
     CompletableFuture<SearchResponse> execute() {
       return shardReader
-          .guarantee(
+          .timestampedGuarantee(
               context, collection, request.consistency(), AsOf.of(request), /* iterating= */ false)
           .thenCompose(this::read)
           .thenCompose(this::respond);

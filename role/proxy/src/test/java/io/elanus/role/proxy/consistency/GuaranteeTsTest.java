@@ -25,7 +25,8 @@ class GuaranteeTsTest {
   /// The timestamp of the client's last write.
   private static final long WRITTEN = HybridTs.of(900_000, 3).value();
 
-  private final GuaranteeTs guarantees = new GuaranteeTs(Duration.ofSeconds(5));
+  private final GuaranteeTs guarantees =
+      new GuaranteeTs(Duration.ofSeconds(5), /* hasSlowWal= */ false);
 
   private static long value(String word) {
     return switch (word) {

@@ -55,6 +55,7 @@ public final class ParkedShards {
   private final DelegatorDeps deps;
   private final ToLongFunction<PChannel> terms;
   private final BooleanSupplier hasCoordinator;
+  private final boolean isLatestUsual;
 
   @GuardedBy("this")
   private final Map<VChannel, Parked> shards = new HashMap<>();
@@ -63,8 +64,13 @@ public final class ParkedShards {
   ///
   /// @param deps has a QueryNode of its own, under the id [ParkShard#NODE]
   /// @param terms returns the term of a channel, or throws if this node does not own it
+  /// @param isLatestUsual whether proxies go without a timestamp even if they can get one (C-13)
   public ParkedShards(
-      DelegatorDeps deps, ToLongFunction<PChannel> terms, BooleanSupplier hasCoordinator) {
+      DelegatorDeps deps,
+      ToLongFunction<PChannel> terms,
+      BooleanSupplier hasCoordinator,
+      boolean isLatestUsual) {
+    this.isLatestUsual = isLatestUsual;
     this.deps = deps;
     this.terms = terms;
     this.hasCoordinator = hasCoordinator;
@@ -103,7 +109,8 @@ public final class ParkedShards {
     // client's own timestamp looks the same, and only a rejection makes the coordinator reopen.
     Clock clock = deps.threads().clock();
     parked.grace = parked.grace.earlier(Deadline.after(clock, REOPEN_GRACE));
-    boolean isOverdue = read.guarantee().latest() && parked.grace.hasPassed(clock);
+    boolean isOverdue =
+        read.guarantee().latest() && !isLatestUsual && parked.grace.hasPassed(clock);
     if (parked.opened.isCompletedExceptionally() && (isOverdue || !hasCoordinator.getAsBoolean())) {
       QueryNodeService node = deps.nodes().node(ParkShard.NODE);
       CallContext context = CallContext.background("open " + vchannel);

@@ -166,7 +166,10 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
     GrowingRowStore rows = new GrowingRowStore(memory);
     DelegatorDeps deps =
         new DelegatorDeps(tail, this, threads, pool, filters, windows, config, metrics, rows);
-    this.delegators = new Delegators(deps, new ParkedShards(deps, _ -> term, () -> hasCoordinator));
+    this.delegators =
+        new Delegators(
+            deps,
+            new ParkedShards(deps, _ -> term, () -> hasCoordinator, /* isLatestUsual= */ false));
   }
 
   /// Creates a QueryNode that loads its own copies of segments.

@@ -1,0 +1,58 @@
+package io.elanus.server.identity;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.NodeId;
+import io.elanus.engine.storage.object.MemoryObjectStore;
+import io.elanus.engine.storage.object.ObjectStore;
+import java.lang.reflect.Proxy;
+import java.util.List;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Test;
+
+class SemanticsCheckTest {
+  private final ObjectStore store = new MemoryObjectStore();
+
+  /// Runs the check on a store on which the method `name` returns `result`.
+  private void check(String name, Supplier<Object> result) {
+    ObjectStore broken =
+        (ObjectStore)
+            Proxy.newProxyInstance(
+                ObjectStore.class.getClassLoader(),
+                new Class<?>[] {ObjectStore.class},
+                (_, method, arguments) ->
+                    method.getName().equals(name) ? result.get() : method.invoke(store, arguments));
+    SemanticsCheck.run(broken, new NodeId(7));
+  }
+
+  @Test
+  void leavesNothingInAConformingStore() {
+    SemanticsCheck.run(store, new NodeId(7));
+
+    assertThat(store.list("")).isEmpty();
+  }
+
+  @Test
+  void namesTheMissingGuarantee() {
+    assertThatThrownBy(() -> check("exists", () -> false)).hasMessageContaining("finds an object");
+    assertThatThrownBy(() -> check("list", List::of)).hasMessageContaining("lists an object");
+    assertThatThrownBy(() -> check("get", () -> new byte[] {1})).hasMessageContaining("latest");
+    assertThatThrownBy(() -> check("putIfAbsent", () -> true))
+        .hasMessageContaining("If-None-Match");
+    assertThat(store.list("")).isEmpty();
+  }
+
+  @Test
+  void failedRequestDoesNotPreventAStart() {
+    check(
+        "put",
+        () -> {
+          throw DbException.withMessageSuffix(ErrorCode.IO_FAILED, "no space left");
+        });
+
+    assertThat(store.list("")).isEmpty();
+  }
+}
