@@ -1,13 +1,15 @@
 # A cluster on one Docker host. Each store has a single copy of its data, so this is not highly available.
+# Choose `--profile nodes` for three processes with all roles, or `--profile roles` for one process per role and Kafka.
 # Define CLUSTER_SECRET, ROOT_PASSWORD and S3_SECRET_KEY in the environment or in deploy/.env.
 name: elanus
 
 x-role: &role
+  profiles: [roles]
   image: elanus:0.1.0
   pull_policy: never
   # Each container advertises its own host name, so that `--scale querynode=3` works.
   entrypoint: [bash, -c, 'ELANUS_CLUSTER_ADDRESS=$$HOSTNAME exec elanus "$$@"', elanus]
-  environment:
+  environment: &environment
     ELANUS_ETCD_ENDPOINTS: etcd:2379
     ELANUS_KAFKA_BROKERLIST: kafka:9092
     ELANUS_MINIO_ADDRESS: s3:9000
@@ -34,7 +36,29 @@ x-role: &role
     kafka: {condition: service_healthy}
     s3: {condition: service_started}
 
+x-node: &node
+  <<: *role
+  profiles: [nodes]
+  command: [node]
+  environment:
+    <<: *environment
+    ELANUS_MQ_TYPE: object
+  depends_on:
+    etcd: {condition: service_healthy}
+    s3: {condition: service_started}
+
 services:
+  node-1:
+    <<: *node
+    build: {context: .., dockerfile: deploy/Dockerfile}
+    ports: ["127.0.0.1:19530:19530", "127.0.0.1:9091:9091"]
+  node-2:
+    <<: *node
+    ports: ["127.0.0.1:19531:19530"]
+  node-3:
+    <<: *node
+    ports: ["127.0.0.1:19532:19530"]
+
   coordinator:
     <<: *role
     command: [coordinator]
@@ -74,6 +98,7 @@ services:
       start_period: 30s
 
   kafka:
+    profiles: [roles]
     image: apache/kafka:4.3.1
     environment:
       KAFKA_NODE_ID: 1

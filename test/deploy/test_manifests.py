@@ -14,7 +14,8 @@ from harness import ELANUS, ROOT
 
 CHART = ROOT / "deploy/helm/elanus"
 ROLES = {"coordinator", "proxy", "streamingnode", "querynode", "datanode"}
-STORES = {"config.etcd.endpoints": "{a:2379,b:2379}", "config.kafka.brokerList": "k:9092", "config.minio.address": "s3:9000"}
+STORES = {"config.etcd.endpoints": "{a:2379,b:2379}", "config.minio.address": "s3:9000"}
+KAFKA = {"config.kafka.brokerList": "k:9092"}
 SECRETS = {"secrets.clusterSecret": "cluster-secret-value", "secrets.rootPassword": "root-password-value",
            "secrets.s3AccessKey": "access-key-value", "secrets.s3SecretKey": "secret-key-value"}
 COMPOSE_SECRETS = {"CLUSTER_SECRET": "cluster-secret-value", "ROOT_PASSWORD": "password", "S3_SECRET_KEY": "secret-key"}
@@ -66,7 +67,7 @@ def check_pod(pod, objects, secret, directory):
 
 @pytest.fixture(scope="module")
 def chart():
-    return render(STORES | SECRETS)
+    return render(STORES | SECRETS | KAFKA)
 
 
 def test_chart_passes_lint():
@@ -77,6 +78,19 @@ def test_server_accepts_the_settings_of_every_pod(chart, tmp_path):
     assert set(pods(chart)) == ROLES
     for pod in pods(chart).values():
         check_pod(pod, chart, chart["Secret"][0]["stringData"], tmp_path)
+
+
+def test_profile_of_nodes_needs_no_kafka(chart, tmp_path):
+    objects = render(STORES | SECRETS | {"profile": "nodes"})
+    [(command, pod)] = pods(objects).items()
+    configs = [yaml.safe_load(each["ConfigMap"][0]["data"]["elanus.yaml"]) for each in (objects, chart)]
+
+    assert command == "node" and objects["Deployment"][0]["spec"]["replicas"] == 3
+    assert [(config.get("mq"), "kafka" in config) for config in configs] == [({"type": "object"}, False), (None, True)]
+    assert objects["Service"][0]["spec"]["selector"].items() <= pod["metadata"]["labels"].items()
+    assert objects["PodDisruptionBudget"][0]["spec"]["selector"]["matchLabels"].items() <= pod["metadata"]["labels"].items()
+    assert "client" in [port["name"] for port in pod["spec"]["containers"][0]["ports"]]
+    check_pod(pod, objects, objects["Secret"][0]["stringData"], tmp_path)
 
 
 def test_mistyped_variable_fails_the_check():
@@ -143,20 +157,24 @@ def test_image_alone_listens_on_loopback():
     assert not [name for name in IMAGE_ENVIRONMENT if name.endswith("_BIND")]
 
 
-def compose(environment):
-    command = ["docker-compose", "--env-file", os.devnull, "-f", ROOT / "deploy/compose.yaml", "config", "--format", "json"]
+def compose(environment, profile="roles"):
+    command = ["docker-compose", "--env-file", os.devnull, "-f", ROOT / "deploy/compose.yaml", "--profile", profile,
+               "config", "--format", "json"]
     return json.loads(run(*command, environment=environment))["services"]
 
 
-def test_server_accepts_the_settings_of_every_compose_service(tmp_path):
+@pytest.mark.parametrize("profile, processes, stores", [("roles", ROLES, {"etcd", "kafka", "s3"}),
+                                                        ("nodes", {"node-1", "node-2", "node-3"}, {"etcd", "s3"})])
+def test_server_accepts_the_settings_of_every_compose_service(tmp_path, profile, processes, stores):
     shim = tmp_path / "elanus"
     shim.write_text(f'#!/bin/sh\n[ -n "$ELANUS_CLUSTER_ADDRESS" ] && exec "{ELANUS}" check "$@"\n')
     shim.chmod(0o755)
-    services = compose(COMPOSE_SECRETS)
+    services = compose(COMPOSE_SECRETS, profile)
 
-    assert set(services) == ROLES | {"etcd", "kafka", "s3"}
-    assert services["proxy"]["environment"]["ELANUS_PROXY_BIND"] == "0.0.0.0"
-    for role in ROLES:
+    assert set(services) == processes | stores
+    for role in processes:
+        assert services[role]["environment"]["ELANUS_PROXY_BIND"] == "0.0.0.0"
+        assert set(services[role]["depends_on"]) == stores
         command = [word.replace("$$", "$") for word in services[role]["entrypoint"] + services[role]["command"]]
         path = {"PATH": f"{tmp_path}:{os.environ['PATH']}"}
         assert "valid" in run(*command, environment=IMAGE_ENVIRONMENT | services[role]["environment"] | path)

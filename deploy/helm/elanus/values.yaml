@@ -6,7 +6,11 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: []
 
-# The configuration file of all processes; any setting can be added. The three addresses are required.
+# `roles` runs the Deployments under `roles`, and `nodes` one Deployment whose pods have all roles.
+profile: roles
+
+# The configuration file of all processes; any setting can be added. The addresses of etcd and S3 are required.
+# The WAL is in Kafka if brokerList is set, and otherwise in the bucket.
 config:
   etcd:
     endpoints: ""
@@ -68,6 +72,13 @@ roles:
     resources:
       requests: {cpu: "1", memory: 4Gi}
       limits: {memory: 4Gi}
+
+# The pods of the profile `nodes`, with the same keys as a role.
+node:
+  replicas: 3
+  resources:
+    requests: {cpu: "2", memory: 8Gi}
+    limits: {memory: 8Gi}
 
 service:
   type: ClusterIP

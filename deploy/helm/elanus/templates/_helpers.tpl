@@ -14,6 +14,12 @@ app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end -}}
 
+{{/* The values of each Deployment by its command, as YAML. */}}
+{{- define "elanus.roles" -}}
+{{- if not (has .Values.profile (list "roles" "nodes")) }}{{ fail "profile must be roles or nodes" }}{{ end -}}
+{{- ternary (dict "node" .Values.node) .Values.roles (eq .Values.profile "nodes") | toYaml -}}
+{{- end -}}
+
 {{/* The environment of every role. */}}
 {{- define "elanus.env" -}}
 {{- $secrets := dict "ELANUS_CLUSTER_SECRET" "cluster-secret" "ELANUS_COMMON_SECURITY_DEFAULTROOTPASSWORD" "root-password" -}}

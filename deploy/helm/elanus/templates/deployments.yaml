@@ -1,7 +1,7 @@
 {{- if ge (int .Values.drain.delaySeconds) (int .Values.drain.timeoutSeconds) }}
 {{- fail "drain.delaySeconds must be less than drain.timeoutSeconds" }}
 {{- end }}
-{{- range $role, $values := .Values.roles }}
+{{- range $role, $values := include "elanus.roles" . | fromYaml }}
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -48,7 +48,7 @@ spec:
           args: [{{ $role }}, --config, /etc/elanus/elanus.yaml]
           env: {{- include "elanus.env" $ | nindent 12 }}
           ports:
-            {{- if eq $role "proxy" }}
+            {{- if has $role (list "proxy" "node") }}
             - {name: client, containerPort: 19530}
             {{- end }}
             - {name: internal, containerPort: 19531}

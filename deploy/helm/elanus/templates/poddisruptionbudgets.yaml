@@ -1,5 +1,5 @@
 {{- if .Values.podDisruptionBudget.enabled }}
-{{- range $role := keys .Values.roles | sortAlpha }}
+{{- range $role := include "elanus.roles" . | fromYaml | keys | sortAlpha }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
