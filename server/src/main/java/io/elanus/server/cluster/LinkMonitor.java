@@ -9,6 +9,7 @@ import io.elanus.base.loop.WorkPool;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.engine.log.WalBackend;
+import io.elanus.engine.log.object.ObjectWal;
 import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.server.cluster.HealthReport.State;
@@ -67,6 +68,9 @@ public final class LinkMonitor implements Connector, AutoCloseable {
   private long seenObjectFailures;
   private long round;
 
+  /// Whether a proxy stays ready without the WAL. If only this process lacks it, it withdraws.
+  private boolean readsOutlastWal;
+
   public LinkMonitor(Connector connector, Threads threads) {
     this.connector = connector;
     this.threads = threads;
@@ -75,6 +79,7 @@ public final class LinkMonitor implements Connector, AutoCloseable {
 
   /// Starts to monitor the WAL.
   public void add(WalBackend wal) {
+    readsOutlastWal = wal instanceof ObjectWal;
     stores.put(WAL, new Link(clock, () -> wal.checkReachable(PROBE_TIMEOUT)));
   }
 
@@ -196,9 +201,7 @@ public final class LinkMonitor implements Connector, AutoCloseable {
   boolean isCutFromWal(Member self) {
     Link wal = stores.get(WAL);
     if (wal != null) {
-      // If all lack the WAL, proxies must stay ready for reads. If only this one does, it
-      // withdraws.
-      return wal.isDown() && !self.roles().contains(Role.PROXY);
+      return wal.isDown() && !(readsOutlastWal && self.roles().contains(Role.PROXY));
     }
     List<Peer> owners =
         peers.values().stream()
