@@ -55,7 +55,7 @@ final class ObjectLog implements WalLog {
   private static final ExponentialBackoff REPEAT =
       new ExponentialBackoff(Duration.ofSeconds(1), Duration.ofSeconds(4));
 
-  /// What the logs of a backend share.
+  /// The executors and the upload budget of a backend.
   record Deps(Loop loop, Scheduler scheduler, Executor blocking, UploadBudget budget) {}
 
   private static final class Upload {
