@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Futures;
+import io.elanus.base.loop.Tasks;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Timers;
 import io.etcd.jetcd.Client;
@@ -155,7 +156,7 @@ final class EtcdConnection implements AutoCloseable {
   }
 
   private void scheduleCheck(long since, int intervals) {
-    threads.timers().after(CHECK_INTERVAL, blocking, () -> check(since, intervals));
+    threads.timers().after(CHECK_INTERVAL, Runnable::run, () -> check(since, intervals));
   }
 
   /// Acts on `intervals` intervals without a response, unless [#progress] has passed `since`.
@@ -177,11 +178,12 @@ final class EtcdConnection implements AutoCloseable {
       other = endpoints.get(lastTried);
     }
     if (intervals % 2 == 0) {
-      tryMember(other, since);
+      Tasks.tryExecute(blocking, () -> tryMember(other, since));
     } else {
       // A slow request does not show that the member is down.
       Client current = client;
-      invoke(this::ping, current).thenRun(() -> onResponse(current));
+      Tasks.tryExecute(
+          blocking, () -> invoke(this::ping, current).thenRun(() -> onResponse(current)));
     }
   }
 

@@ -66,7 +66,15 @@ public final class EtcdMetaStore implements MetaStore {
             config,
             threads,
             rng.nextInt(config.uris().size()),
-            endpoint -> builder.copy().endpoints(endpoint).build(),
+            endpoint ->
+                builder
+                    .copy()
+                    .endpoints(endpoint)
+                    .interceptors(
+                        List.of(
+                            new UnaryDeadlineInterceptor(config.requestTimeout()),
+                            new KeepAliveInterceptor()))
+                    .build(),
             () -> watches.forEach(EtcdWatch::resume));
     String epochKey =
         config.rootPath() + "/clients/" + String.format(Locale.ROOT, "%016x", rng.nextLong());
@@ -84,8 +92,7 @@ public final class EtcdMetaStore implements MetaStore {
             .maxInboundMessageSize(MAX_RESPONSE_BYTES)
             .keepaliveTime(PING_INTERVAL)
             .keepaliveTimeout(PING_TIMEOUT)
-            .keepaliveWithoutCalls(true)
-            .interceptor(new UnaryDeadlineInterceptor(config.requestTimeout()));
+            .keepaliveWithoutCalls(true);
     if (config.sslEnabled()) {
       builder.sslContext(EtcdTls.context(config));
     }

@@ -129,6 +129,45 @@ class EtcdMetaStoreTest extends PersistentMetaStoreContract {
     }
   }
 
+  @Test
+  void keepalivesShareAStreamThatIsReplacedAfterARestart() throws Exception {
+    try (MetaStore meta = open()) {
+      LeaseId lease = await(meta.grantLease(Duration.ofMinutes(2)));
+      await(meta.keepAlive(lease));
+      server().kill();
+      server().start();
+      await(meta.get("reconnected"));
+      await(meta.keepAlive(lease));
+      String started = keepAliveStreams();
+
+      for (int i = 0; i < 20; i++) {
+        await(meta.keepAlive(lease));
+      }
+      assertThat(keepAliveStreams()).isEqualTo(started);
+
+      LeaseId revoked = await(meta.grantLease(Duration.ofMinutes(2)));
+      await(meta.revokeLease(revoked));
+      List<CompletableFuture<Boolean>> renewed = new ArrayList<>();
+      for (int i = 0; i < 40; i++) {
+        renewed.add(meta.keepAlive(i % 2 == 0 ? lease : revoked).handle((_, e) -> e == null));
+      }
+      for (int i = 0; i < renewed.size(); i++) {
+        assertThat(await(renewed.get(i))).isEqualTo(i % 2 == 0);
+      }
+    }
+  }
+
+  private static String keepAliveStreams() throws IOException {
+    String address = server().endpoint().replace("http://", "");
+    try (var in = URI.create("http://" + address + "/metrics").toURL().openStream()) {
+      return new String(in.readAllBytes(), StandardCharsets.UTF_8)
+          .lines()
+          .filter(line -> line.startsWith("grpc_server_started_total{grpc_method=\"LeaseKeepAlive"))
+          .findFirst()
+          .orElseThrow();
+    }
+  }
+
   /// Sleeps, because etcd expires leases in real time.
   @Override
   protected void advanceTime(Duration time) {
