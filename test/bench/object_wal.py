@@ -25,7 +25,7 @@ from harness.process import Workspace, wait_for
 from harness.server import Server
 from harness.usage import memory_mib, thread_cpu_ns
 
-TIMEOUT_S, DIM, BULK_CLIENTS = 120, 128, 4
+TIMEOUT_S, DIM = 120, 128
 SHAPES = {"object": ["--nodes", "3"], "one": ["--nodes", "1"], "kafka": []}
 
 
@@ -38,11 +38,12 @@ class Bench:
         wait_for("the collection to load", lambda: self.client.is_loaded("small"), TIMEOUT_S)
 
     def requests(self, since):
-        """Returns the requests per second by kind, where `wal` are the uploads under that directory."""
+        """Returns the requests per second by kind, where `wal` are the uploads of the logs."""
         kinds = Counter()
         for when, method, path, _ in map(str.split, self.log.read_text().splitlines()):
             if float(when) >= since:
-                kinds["wal" if method == "PUT" and "/wal/" in path else "LIST" if "list-type" in path else method] += 1
+                is_log = method == "PUT" and "/wal/" in path and ".identity/" not in path
+                kinds["wal" if is_log else "LIST" if "list-type" in path else method] += 1
         return {kind: round(count / (time.time() - since), 2) for kind, count in kinds.items()}
 
     def repeat(self, operation):
@@ -77,7 +78,7 @@ class Bench:
         latencies = Latencies(each for run in runs for each in run.result())
         report("100 writers", shape=self.shape, **latencies.summary(), requests_per_s=self.requests(since))
 
-    def bulk(self, batch_rows):
+    def bulk(self, batch_rows, clients):
         fields = [schema_pb2.FieldSchema(name="id", data_type=schema_pb2.Int64, is_primary_key=True, autoID=True),
                   schema_pb2.FieldSchema(name="vector", data_type=schema_pb2.FloatVector, type_params=pairs(dim=DIM))]
         definition = schema_pb2.CollectionSchema(name="bulk", fields=fields).SerializeToString()
@@ -85,12 +86,16 @@ class Bench:
         vectors = {"dim": DIM, "float_vector": {"data": np.random.default_rng(0).random(batch_rows * DIM, np.float32).tolist()}}
         request = milvus_pb2.InsertRequest(collection_name="bulk", num_rows=batch_rows, fields_data=[
             schema_pb2.FieldData(type=schema_pb2.FloatVector, field_name="vector", vectors=vectors)])
-        start = time.monotonic()
-        with ThreadPoolExecutor(BULK_CLIENTS) as pool:
+        start, before = time.monotonic(), {pid: thread_cpu_ns(pid) for pid in self.server.pids()}
+        with ThreadPoolExecutor(clients) as pool:
             list(pool.map(lambda _: self.client.call("Insert", request), range(self.options.rows // batch_rows)))
         seconds = time.monotonic() - start
+        cpu_us = Counter()
+        for pid, earlier in before.items():
+            spent_ns = sum(ns - earlier.get(thread, 0) for thread, ns in thread_cpu_ns(pid).items())
+            cpu_us[Path(f"/proc/{pid}/comm").read_text().strip()] += spent_ns / 1e3 / self.options.rows
         self.client.drop("bulk")
-        return self.options.rows / seconds
+        return {"rows_per_s": self.options.rows / seconds, "cpu_us_per_row": {name: round(us, 2) for name, us in cpu_us.items()}}
 
 
 def measure(shape, options):
@@ -107,9 +112,10 @@ def measure(shape, options):
         bench.idle()
         bench.serial()
         bench.concurrent()
-        bench.bulk(batch_rows=1000)  # Warms up.
-        for batch_rows in 1000, 10_000:
-            report("bulk load", shape=shape, batch_rows=batch_rows, rows_per_s=bench.bulk(batch_rows))
+        for _ in range(2):  # Warms up.
+            bench.bulk(batch_rows=1000, clients=16)
+        for batch_rows, clients in (1000, 4), (1000, 16), (10_000, 4):
+            report("bulk load", shape=shape, batch_rows=batch_rows, clients=clients, **bench.bulk(batch_rows, clients))
 
 
 def main():

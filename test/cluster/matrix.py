@@ -38,9 +38,9 @@ STORES = {"etcd": "metadata store", "kafka": "WAL", "s3": "object store"}
 # What each role calls. A fault on another link need not be reported.
 CALLS = {"coordinator": ["proxy", "streamingnode", "querynode", "datanode", "etcd", "s3"],
          "streamingnode": ["coordinator", "querynode", *STORES],
-         "querynode": ["etcd", "s3"],
+         "querynode": ["streamingnode", "etcd", "s3"],
          "datanode": ["etcd", "s3"],
-         "proxy": ["coordinator", "streamingnode", "etcd"]}
+         "proxy": ["coordinator", "streamingnode", "querynode", "etcd"]}
 LOOPS = {role: {"network": "elanus/net-.*"} for role in TWO_OF_EACH}
 LOOPS["coordinator"] |= {name: f"coord/{name}" for name in ("tso", "broadcast", "data")}
 LOOPS["streamingnode"] |= {"sequencer": "streaming/sequencer/{channel}", "delegator": "query/delegator/{shard}/.*"}

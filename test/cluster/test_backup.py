@@ -13,15 +13,15 @@ from harness.process import wait_for
 from harness.server import Server, standalone
 from network import Loopback
 
-KINDS = ["cluster" if os.environ.get("LONG") else "standalone"]
+KINDS = [("cluster", []), ("cluster", ["--nodes", "3"])] if os.environ.get("LONG") else [("standalone", [])]
 
 
 def bulk_rows(server):
     return int(server.rest("collections/get_stats", collectionName="bulk")["rowCount"])
 
 
-@pytest.mark.parametrize("kind", KINDS)
-def test_a_backup_under_load_equals_the_model_after_kills_of_either_end(tmp_path, kind):
+@pytest.mark.parametrize("kind, arguments", KINDS)
+def test_a_backup_under_load_equals_the_model_after_kills_of_either_end(tmp_path, kind, arguments):
     there, back = tmp_path / "there", tmp_path / "back"
     with standalone(tmp_path / "first") as first:
         add_bulk(first, segments=60)
@@ -35,7 +35,7 @@ def test_a_backup_under_load_equals_the_model_after_kills_of_either_end(tmp_path
         assert outbound["copiedBytes"] < outbound["sizeBytes"]
 
     with Server(tmp_path / "second", tmp_path / "second.log", ["rootCoord.dmlChannelNum=3", "quotaAndLimits.flushRate.enabled=false"],
-                mode=kind, environment=os.environ | {"JAVA_OPTS": "-XX:TieredStopAtLevel=1"}) as second:
+                mode=kind, arguments=arguments, environment=os.environ | {"JAVA_OPTS": "-XX:TieredStopAtLevel=1"}) as second:
         for victim in "command", "server":
             interrupt(second, ["restore", "--from", there], second.data, victim)
         with pytest.raises(CallFailed, match="elanus restore"):

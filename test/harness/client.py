@@ -52,7 +52,7 @@ class Client:
     def __init__(self, endpoint, timeout, level="Strong"):
         options = {"grpc.enable_http_proxy": 0, "grpc.enable_retries": 0, "grpc.use_local_subchannel_pool": 1}
         self.stub = milvus_pb2_grpc.MilvusServiceStub(grpc.insecure_channel(endpoint, list(options.items())))
-        self.timeout, self.level = timeout, level
+        self.timeout, self.level, self.session_ts = timeout, level, 0
 
     def call(self, method, request):
         try:
@@ -118,7 +118,8 @@ class Client:
         return self.call("AllocTimestamp", milvus.AllocTimestampRequest()).timestamp
 
     def select(self, name, keys, *outputs):
-        request = milvus.QueryRequest(collection_name=name, expr=f"id in {keys}", output_fields=outputs, consistency_level=self.level)
+        request = milvus.QueryRequest(collection_name=name, expr=f"id in {keys}", output_fields=outputs, consistency_level=self.level,
+                                      guarantee_timestamp=self.session_ts)
         return by_name(self.call("Query", request).fields_data)
 
     def query(self, name, keys):

@@ -18,6 +18,7 @@ import io.elanus.wire.service.Done;
 import io.elanus.wire.service.QueryCoordService.Shard;
 import io.elanus.wire.service.ServiceRegistry;
 import io.elanus.wire.service.StreamingService;
+import io.elanus.wire.service.TailService;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -83,6 +84,31 @@ public final class ChannelRouter implements StreamingService, AutoCloseable {
   public Shard withCurrentOwner(Shard shard) {
     Route route = routes.get(shard.vchannel().pchannel());
     return route == null ? shard : new Shard(shard.vchannel(), route.assignment.node());
+  }
+
+  /// Returns a client that calls the owner of each channel among `owners`. A call fails as soon as
+  /// its channel is reassigned, because the former owner may never respond.
+  public TailService tails(ServiceRegistry<TailService> owners) {
+    return SessionGuard.intercept(
+        TailService.class,
+        this,
+        (arguments, call) -> {
+          PChannel pchannel =
+              (arguments[1] instanceof TailService.FetchTail fetch
+                      ? fetch.vchannel()
+                      : ((TailService.FindWatermark) arguments[1]).vchannel())
+                  .pchannel();
+          Route route = routes.get(pchannel);
+          if (route == null) {
+            return CompletableFuture.failedFuture(notAvailable(pchannel));
+          }
+          CompletableFuture<Object> response =
+              Futures.call(
+                  () -> call.apply(owners.node(route.assignment.node())).thenApply(value -> value));
+          Cancellation.Registration registration =
+              route.superseded.onCancel(response::completeExceptionally);
+          return response.whenComplete((_, _) -> registration.close());
+        });
   }
 
   /// Returns a client for the channel's current owner. Throws if it is unassigned or its owner has

@@ -242,7 +242,7 @@ final class EvictionPolicy {
     return Stream.concat(members.values().stream(), evicted())
         .filter(peer ->
             !peer.equals(self)
-                && self.roles().stream().anyMatch(role -> role.callsAny(peer.roles())))
+                && self.roles().stream().anyMatch(role -> role.mayCallAny(peer.roles())))
         .toList();
   }
 

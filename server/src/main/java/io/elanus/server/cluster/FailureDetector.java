@@ -178,7 +178,7 @@ public final class FailureDetector implements AutoCloseable {
     }
     Member self = current.member();
     updatePolicy(self);
-    Map<String, State> states = links.check(peers, disputed);
+    Map<String, State> states = links.check(self, peers, disputed);
     boolean isStarting = rounds++ < STARTUP_ROUNDS;
     states.values().removeIf(state -> isStarting && state.isProblem());
     Map<String, State> faults = local.faults();

@@ -16,6 +16,7 @@ import io.elanus.server.cluster.HealthReport.State;
 import io.elanus.server.cluster.Session.Member;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ProbeService;
+import io.elanus.wire.service.TailService;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -119,8 +120,10 @@ public final class LinkMonitor implements Connector, AutoCloseable {
     return SessionGuard.intercept(
         service,
         client,
-        (_, call) -> {
-          Peer peer = peers.get(member.node());
+        (arguments, call) -> {
+          // A fetch waits for messages, so its silence means nothing.
+          Peer peer =
+              arguments[1] instanceof TailService.FetchTail ? null : peers.get(member.node());
           return peer == null ? call.apply(client) : peer.link.observe(call.apply(client));
         });
   }
@@ -147,7 +150,7 @@ public final class LinkMonitor implements Connector, AutoCloseable {
   ///
   /// @param called the peers that this process may call
   /// @param disputed the subjects that are reported even if they work
-  Map<String, State> check(List<Member> called, Set<String> disputed) {
+  Map<String, State> check(Member self, List<Member> called, Set<String> disputed) {
     round++;
     Map<String, State> states = new TreeMap<>();
     for (Member member : called) {
@@ -177,6 +180,8 @@ public final class LinkMonitor implements Connector, AutoCloseable {
     if (round % 2 == 0) {
       peers.values().stream()
           .filter(peer -> peer.round == round && peer.link.unprobedNanos() > PEER_IDLE_NANOS)
+          .filter(
+              peer -> self.roles().stream().anyMatch(role -> role.callsAny(peer.member.roles())))
           .max(Comparator.comparingLong(peer -> peer.link.unprobedNanos()))
           .ifPresent(peer -> peer.link.probe());
     }

@@ -9,7 +9,9 @@ import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.server.cluster.Session.Member;
 import io.elanus.wire.meta.ClusterVersion;
+import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.ServiceRegistry;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
@@ -190,38 +192,47 @@ public final class Membership implements AutoCloseable {
 
   /// Returns a live view of the members with `role`, with a `service` client for each.
   public <S> ServiceRegistry<S> registry(Role role, Class<S> service) {
-    return new RemoteServiceRegistry<>(role, service, /* isLeader= */ null);
+    return new RemoteServiceRegistry<>(List.of(role), service, /* isLeader= */ null);
+  }
+
+  /// Like [#leaderRegistry], or [#registry] if `isLeader` is null, for the members that run
+  /// delegators.
+  public ServiceRegistry<DelegatorService> delegators(@Nullable BooleanSupplier isLeader) {
+    return new RemoteServiceRegistry<>(
+        List.of(Role.STREAMING_NODE, Role.QUERY_NODE), DelegatorService.class, isLeader);
   }
 
   /// Like [#registry], for a coordinator. While `isLeader` is false, the clients reject calls: a
   /// coordinator that wakes from a pause must not contradict its successor.
   public <S> ServiceRegistry<S> leaderRegistry(
       Role role, Class<S> service, BooleanSupplier isLeader) {
-    return new RemoteServiceRegistry<>(role, service, isLeader);
+    return new RemoteServiceRegistry<>(List.of(role), service, isLeader);
   }
 
   private final class RemoteServiceRegistry<S> implements ServiceRegistry<S> {
-    private final Role role;
+    private final List<Role> roles;
     private final Class<S> service;
     private final @Nullable BooleanSupplier isLeader;
     private final ConcurrentSkipListMap<NodeId, S> clients = new ConcurrentSkipListMap<>();
 
-    RemoteServiceRegistry(Role role, Class<S> service, @Nullable BooleanSupplier isLeader) {
+    RemoteServiceRegistry(List<Role> roles, Class<S> service, @Nullable BooleanSupplier isLeader) {
       this.isLeader = isLeader;
       listeners.add(() -> clients.keySet().retainAll(current.alive.keySet()));
-      this.role = role;
+      this.roles = roles;
       this.service = service;
     }
 
     @Override
     public List<NodeId> nodes() {
-      return current.withRole(role).nodes;
+      return roles.size() == 1
+          ? current.withRole(roles.getFirst()).nodes
+          : current.alive.keySet().stream().filter(this::contains).toList();
     }
 
     @Override
     public boolean contains(NodeId id) {
       Member member = current.alive.get(id);
-      return member != null && member.roles().contains(role);
+      return member != null && !Collections.disjoint(member.roles(), roles);
     }
 
     @Override
@@ -247,7 +258,7 @@ public final class Membership implements AutoCloseable {
     @Override
     public S node(NodeId id) {
       Member member = current.alive.get(id);
-      if (member == null || !member.roles().contains(role)) {
+      if (member == null || Collections.disjoint(member.roles(), roles)) {
         throw DbException.withFields(ErrorCode.NODE_NOT_FOUND, "node", id);
       }
       return clients.computeIfAbsent(id, _ -> newClient(member));

@@ -21,6 +21,13 @@ public enum Role {
     };
   }
 
+  /// Like [#callsAny], but includes the calls that only collections with several replicas cause.
+  boolean mayCallAny(List<Role> others) {
+    return callsAny(others)
+        || ((this == PROXY || this == QUERY_NODE)
+            && (others.contains(QUERY_NODE) || others.contains(STREAMING_NODE)));
+  }
+
   /// Returns the name used by the command line and health checks, such as `streamingnode`.
   public String label() {
     return name().replace("_", "").toLowerCase(Locale.ROOT);

@@ -33,7 +33,6 @@ import io.elanus.wire.service.QueryCoordService.FindLoad;
 import io.elanus.wire.service.QueryCoordService.FindShards;
 import io.elanus.wire.service.QueryCoordService.LoadState;
 import io.elanus.wire.service.QueryCoordService.LoadStatus;
-import io.elanus.wire.service.QueryCoordService.Shard;
 import io.elanus.wire.service.QueryCoordService.ShardList;
 import java.time.Duration;
 import java.util.Collections;
@@ -47,7 +46,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -77,7 +75,7 @@ final class CatalogMirror {
   private final CatalogService catalog;
   private final DataCoordService data;
   private final QueryCoordService query;
-  private final UnaryOperator<Shard> router;
+  private final ShardLocator locator;
   private final Scheduler scheduler;
   private final Clock clock;
 
@@ -98,13 +96,12 @@ final class CatalogMirror {
   /// Creates an empty mirror, which starts to fetch on `loop` after the first invalidation.
   ///
   /// @param clients returns the coordinator's client for a service interface
-  /// @param router gives a shard the current owner of its channel as its leader
   CatalogMirror(
-      Function<Class<?>, Object> clients, UnaryOperator<Shard> router, Threads threads, Loop loop) {
+      Function<Class<?>, Object> clients, ShardLocator locator, Threads threads, Loop loop) {
     this.catalog = (CatalogService) clients.apply(CatalogService.class);
     this.data = (DataCoordService) clients.apply(DataCoordService.class);
     this.query = (QueryCoordService) clients.apply(QueryCoordService.class);
-    this.router = router;
+    this.locator = locator;
     this.scheduler = Scheduler.onLoop(threads, loop);
     this.clock = threads.clock();
   }
@@ -241,9 +238,12 @@ final class CatalogMirror {
           case FindShards(var id, var withPlacement) when !withPlacement -> of(id, this::route);
           default -> null;
         };
-    return known instanceof DbException error
-        ? CompletableFuture.failedFuture(error)
-        : known == null ? null : CompletableFuture.completedFuture(known);
+    return switch (known) {
+      case null -> null;
+      case DbException error -> CompletableFuture.failedFuture(error);
+      case CompletableFuture<?> pending -> pending;
+      default -> CompletableFuture.completedFuture(known);
+    };
   }
 
   private @Nullable Object of(@Nullable CollectionId id, Function<Entry, @Nullable Object> part) {
@@ -270,7 +270,7 @@ final class CatalogMirror {
         : collectionNotFound(database, name);
   }
 
-  /// Channels move without an invalidation, so the leaders come from the current assignments.
+  /// Delegators move without an invalidation, so they are looked up.
   private @Nullable Object route(Entry entry) {
     CollectionId id = entry.view.meta().id();
     ShardList known = entry.shards;
@@ -278,8 +278,10 @@ final class CatalogMirror {
       var notLoaded = DbException.withFields(ErrorCode.COLLECTION_NOT_LOADED, "collection", id);
       return entry.load.state() == LoadState.NOT_LOADED ? notLoaded : null;
     }
-    List<Shard> shards = known.shards().stream().map(router).toList();
-    return new ShardList(
-        shards, known.loadedPartitions(), known.replicas(), known.loadingPartitions());
+    return locator
+        .locate(id, known)
+        .thenApply(shards ->
+            new ShardList(
+                shards, known.loadedPartitions(), known.replicas(), known.loadingPartitions()));
   }
 }

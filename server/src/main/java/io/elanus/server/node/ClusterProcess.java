@@ -62,6 +62,7 @@ import io.elanus.wire.service.QuotaService;
 import io.elanus.wire.service.ReplicationService;
 import io.elanus.wire.service.ServiceRegistry;
 import io.elanus.wire.service.StreamingService;
+import io.elanus.wire.service.TailService;
 import io.elanus.wire.service.TsoService;
 import io.elanus.wire.service.WalRetention;
 import io.micrometer.core.instrument.FunctionCounter;
@@ -93,7 +94,7 @@ import org.slf4j.LoggerFactory;
 /// | coordinator | everything | |
 /// | StreamingNode | its channels and their delegators | |
 /// | proxy | its caches | client connections |
-/// | QueryNode | | loaded segments, which catch up on deletes when they are assigned again |
+/// | QueryNode | its delegators | loaded segments, which catch up on deletes when assigned again |
 /// | DataNode | | running tasks, which end with their calls |
 ///
 /// Thread-safe.
@@ -256,7 +257,10 @@ public final class ClusterProcess implements AutoCloseable {
   }
 
   private <S> void serve(Class<S> service, S implementation) {
-    boolean reads = service == DelegatorService.class || service == QueryNodeService.class;
+    boolean reads =
+        service == DelegatorService.class
+            || service == QueryNodeService.class
+            || service == TailService.class;
     BooleanSupplier isOpen = reads ? failsafe::mayRead : failsafe::isAlive;
     services.put(service, SessionGuard.guard(service, implementation, isOpen));
   }
@@ -310,43 +314,58 @@ public final class ClusterProcess implements AutoCloseable {
       serve(QueryNodeService.class, node);
       queryNode = node;
     }
-    if (!roles.contains(Role.STREAMING_NODE)) {
-      return;
+    GrowingRowStore rows = new GrowingRowStore(host.memory());
+    QueryConfig config = settings.workers().query();
+    StreamingNode streaming =
+        roles.contains(Role.STREAMING_NODE) ? createStreamingNode(rows) : null;
+    Function<ServiceRegistry<QueryNodeService>, DelegatorDeps> deps =
+        nodes ->
+            new DelegatorDeps(
+                streaming, nodes, threads, pool, filters, windows, config, metrics, rows);
+    ParkedShards parked = null;
+    if (streaming != null) {
+      LocalServiceRegistry<QueryNodeService> local = new LocalServiceRegistry<>();
+      local.add(
+          ParkShard.NODE,
+          register(new QueryNode(loader, threads, pool, filters, windows, metrics)));
+      parked =
+          new ParkedShards(
+              deps.apply(local),
+              streaming::term,
+              () -> isAlive() && leader.hadLeaderWithin(Duration.ZERO),
+              /* isLatestUsual= */ storage.hasSlowWal());
     }
-    GrowingRowStore growingRows = new GrowingRowStore(host.memory());
+    var queryNodes = members.registry(Role.QUERY_NODE, QueryNodeService.class);
+    if (queryNode != null) {
+      queryNodes = new DirectRegistry<>(queryNodes, this::id, queryNode);
+    }
+    TailService owners = router.tails(members.registry(Role.STREAMING_NODE, TailService.class));
+    Delegators delegators = register(new Delegators(deps.apply(queryNodes), parked, owners));
+    serve(DelegatorService.class, delegators);
+    streamingNode = streaming;
+    shardDelegators = delegators;
+  }
+
+  private StreamingNode createStreamingNode(GrowingRowStore rows) {
     StreamingDeps.Coordinator coordinator =
         new StreamingDeps.Coordinator(
             leader.client(TsoService.class),
             leader.client(DataCoordService.class),
             leader.client(BroadcastService.class),
             leader.client(WalRetention.class));
-    StreamingNode streaming =
-        register(host.newStreamingNode(storage, coordinator, growingRows, settings));
+    StreamingNode streaming = register(host.newStreamingNode(storage, coordinator, rows, settings));
     serve(StreamingService.class, streaming);
-    QueryConfig config = settings.workers().query();
-    Function<ServiceRegistry<QueryNodeService>, DelegatorDeps> deps =
-        nodes ->
-            new DelegatorDeps(
-                streaming, nodes, threads, pool, filters, windows, config, metrics, growingRows);
-    LocalServiceRegistry<QueryNodeService> local = new LocalServiceRegistry<>();
-    local.add(
-        ParkShard.NODE, register(new QueryNode(loader, threads, pool, filters, windows, metrics)));
-    ParkedShards parked =
-        new ParkedShards(
-            deps.apply(local),
-            streaming::term,
-            () -> isAlive() && leader.hadLeaderWithin(Duration.ZERO),
-            /* isLatestUsual= */ storage.hasSlowWal());
-    var queryNodes = members.registry(Role.QUERY_NODE, QueryNodeService.class);
-    Delegators delegators = register(new Delegators(deps.apply(queryNodes), parked));
-    serve(DelegatorService.class, delegators);
-    streamingNode = streaming;
-    shardDelegators = delegators;
+    serve(TailService.class, streaming);
+    return streaming;
   }
 
   private ProxyNode createProxy(InferenceRuntime models) {
-    CatalogMirror mirror =
-        new CatalogMirror(leader::client, router::withCurrentOwner, host.threads(), loop);
+    ShardLocator locator =
+        new ShardLocator(
+            router::withCurrentOwner,
+            members.registry(Role.QUERY_NODE, DelegatorService.class),
+            host.threads().clock());
+    CatalogMirror mirror = new CatalogMirror(leader::client, locator, host.threads(), loop);
     ProxyNode node =
         register(
             new ProxyNode(
@@ -356,7 +375,7 @@ public final class ClusterProcess implements AutoCloseable {
                     leader.client(DataCoordService.class, mirror::answer),
                     leader.client(QueryCoordService.class, mirror::answer),
                     router,
-                    members.registry(Role.STREAMING_NODE, DelegatorService.class),
+                    members.delegators(/* isLeader= */ null),
                     leader.client(ReplicationService.class)),
                 new ProxyNode.Environment(
                     host.threads(),
@@ -523,6 +542,7 @@ public final class ClusterProcess implements AutoCloseable {
       return CompletableFuture.allOf(
           channelsClosed,
           current == null ? Futures.done() : replace(current, channelsClosed),
+          shardDelegators == null ? Futures.done() : shardDelegators.stopFollowers(),
           detector.readmission());
     }
 
@@ -599,7 +619,9 @@ public final class ClusterProcess implements AutoCloseable {
   }
 
   private boolean holdsNoSegments() {
-    return queryNode == null || !canHandOver(Role.QUERY_NODE) || queryNode.isIdle();
+    return queryNode == null
+        || !canHandOver(Role.QUERY_NODE)
+        || (queryNode.isIdle() && !Objects.requireNonNull(shardDelegators).hasFollowers());
   }
 
   /// Returns whether another node can take over the work of `role`, and a coordinator can move it.

@@ -21,7 +21,6 @@ import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.DdlRequest;
-import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.ProxyCacheService;
 import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.QueryNodeService;
@@ -109,7 +108,7 @@ final class CoordinatorCandidate implements AutoCloseable {
                 stores,
                 new CoordinatorDeps.Nodes(
                     nodes(Role.STREAMING_NODE, StreamingService.class),
-                    nodes(Role.STREAMING_NODE, DelegatorService.class),
+                    members.delegators(this::isElected),
                     nodes(Role.QUERY_NODE, QueryNodeService.class),
                     nodes(Role.DATA_NODE, DataNodeService.class),
                     nodes(Role.PROXY, ProxyCacheService.class)),

@@ -14,6 +14,7 @@ import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.QuotaService;
 import io.elanus.wire.service.ReplicationService;
 import io.elanus.wire.service.StreamingService;
+import io.elanus.wire.service.TailService;
 import io.elanus.wire.service.TsoService;
 import io.elanus.wire.service.WalRetention;
 import java.lang.reflect.Modifier;
@@ -44,6 +45,7 @@ final class Endpoints {
               QuotaService.class,
               ReplicationService.class,
               StreamingService.class,
+              TailService.class,
               TsoService.class,
               WalRetention.class)
           .collect(Collectors.toUnmodifiableMap(service -> service, Endpoints::derive));

@@ -102,7 +102,9 @@ final class SearchCodec {
     if (readTs != null) {
       out.i64(readTs.value());
     }
-    out.u8(guarantee.iterating() ? 1 : 0).u8(guarantee.latest() ? 1 : 0).string(search.filter());
+    out.u8(guarantee.iterating() ? 1 : 0)
+        .u8(guarantee.latest() ? 1 + guarantee.stalenessS() : 0)
+        .string(search.filter());
 
     Search.Target target = search.target();
     out.i64(target.field().value()).string(target.metric().name());
@@ -114,6 +116,14 @@ final class SearchCodec {
     out.string(search.outputLimit().operation()).i64(search.outputLimit().bytes());
   }
 
+  private static Guarantee readGuarantee(ByteReader in) {
+    HybridTs guaranteeTs = readTs(in);
+    HybridTs readTs = in.u8() == 0 ? null : readTs(in);
+    boolean iterating = in.u8() != 0;
+    int latest = in.u8();
+    return new Guarantee(guaranteeTs, readTs, iterating, latest != 0, Math.max(0, latest - 1));
+  }
+
   private static Search readSearch(ByteReader in, AttachmentReader attachments) {
     return new Search(
         new Scope(
@@ -122,7 +132,7 @@ final class SearchCodec {
             readIds(in, PartitionId::new),
             in.u8() != 0,
             in.i32()),
-        new Guarantee(readTs(in), in.u8() == 0 ? null : readTs(in), in.u8() != 0, in.u8() != 0),
+        readGuarantee(in),
         in.string(),
         new Search.Target(
             new FieldId(in.i64()),

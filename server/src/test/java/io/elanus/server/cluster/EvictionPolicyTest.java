@@ -106,6 +106,8 @@ final class EvictionPolicyTest {
 
   @Test
   void blamesTheEndThatIsCutFromAWholeRoleWhicheverReportsHaveArrived() {
+    add(Role.QUERY_NODE); // QueryNodes call each other only if one of several replicas has two.
+
     for (Member victim : all) {
       for (Role other : Role.values()) {
         for (boolean isOutbound : new boolean[] {true, false}) {

@@ -41,7 +41,7 @@ class CatalogMirrorTest {
   private final CatalogMirror mirror =
       new CatalogMirror(
           service -> SessionGuard.intercept(service, this, (arguments, _) -> serve(arguments[1])),
-          UnaryOperator.identity(),
+          new ShardLocator(UnaryOperator.identity(), new LocalServiceRegistry<>(), threads.clock()),
           threads,
           threads.loop("mirror", 1024));
 

@@ -23,6 +23,7 @@ import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.QuotaService;
 import io.elanus.wire.service.ReplicationService;
 import io.elanus.wire.service.StreamingService;
+import io.elanus.wire.service.TailService;
 import io.elanus.wire.service.TsoService;
 import io.elanus.wire.service.WalRetention;
 import io.grpc.ServerServiceDefinition;
@@ -102,6 +103,7 @@ class EndpointsTest {
     assertThat(Endpoints.ALL)
         .containsOnlyKeys(
             NodeService.class,
+            TailService.class,
             TsoService.class,
             CatalogService.class,
             BroadcastService.class,

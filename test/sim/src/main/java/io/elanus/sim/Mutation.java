@@ -29,6 +29,8 @@ import io.elanus.wire.service.FailsafeService.Vouch;
 import io.elanus.wire.service.QueryNodeService.LoadSegment;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.StreamingService.AppendRequest;
+import io.elanus.wire.service.TailService.FetchTail;
+import io.elanus.wire.service.TailService.Watermark;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
@@ -36,6 +38,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /// A bug injected at an interface between components to show that the simulation detects violations
 /// of a specification rule.
@@ -114,6 +117,12 @@ enum Mutation {
   SESSIONS_RESUME_TOO_LATE("R-25", Scenario.PARTITIONED_READERS, Checker.DDL_HISTORY),
   /// The second replica's delegator does not pass deletes on to its sealed segments.
   SECOND_REPLICA_MISSES_DELETES("R-15", Scenario.STEADY_LOAD, Checker.ROW_COUNT),
+  /// A follower continues one record after its position.
+  FOLLOWERS_SKIP_RECORDS("C-14", Scenario.STEADY_LOAD, Checker.KEY_HISTORY),
+
+  /// A follower advances to a watermark before it has the messages below it.
+  WATERMARKS_OVERTAKE_MESSAGES("C-14", Scenario.STEADY_LOAD, Checker.ARRAY_HISTORY),
+
   /// Reads do not wait for their guarantee timestamp.
   GUARANTEES_ARE_IGNORED("C-01", Scenario.STEADY_LOAD, Checker.ARRAY_HISTORY),
   /// Deletes do not reach sealed segments on other nodes.
@@ -195,6 +204,8 @@ enum Mutation {
     return switch (this) {
       case PLEDGES_ARE_NOT_KEPT ->
           request instanceof Vouch vouch ? new Vouch(vouch.node(), /* durationMs= */ 0) : request;
+      case FOLLOWERS_SKIP_RECORDS ->
+          request instanceof FetchTail fetch ? withComponent(fetch, fetch.from().next()) : request;
       case GUARANTEES_ARE_IGNORED ->
           request instanceof ReadRequest read
               ? withComponent((Record) read, new ReadRequest.Guarantee(new HybridTs(1), null))
@@ -252,6 +263,13 @@ enum Mutation {
               : request;
       default -> request;
     };
+  }
+
+  /// Returns the response to deliver in place of `response`.
+  @Nullable Object mutateResponse(@Nullable Object response) {
+    return this == WATERMARKS_OVERTAKE_MESSAGES && response instanceof Watermark mark
+        ? new Watermark(mark.tick(), MessageId.NONE)
+        : response;
   }
 
   private static Object withoutFunctions(Compact task) {

@@ -42,6 +42,9 @@ final class SimCluster implements Deployment {
   /// A key among the settings that selects three processes with all roles.
   static final String NODES = "sim.nodes";
 
+  /// The setting without which each replica would be on one node.
+  static final String SMALL_COLLECTIONS = "elanus.queryCoord.smallCollectionMb";
+
   private static final Duration RESTART_DELAY = Duration.ofMillis(500);
 
   private static final Duration PROXY_DRAIN_DELAY = Duration.ofSeconds(1);
@@ -62,6 +65,7 @@ final class SimCluster implements Deployment {
           Map.entry("dataCoord.compaction.checkDelay", "50ms"),
           Map.entry("dataCoord.compaction.min.segment", "2"),
           Map.entry("dataCoord.segment.maxRows", "8"),
+          Map.entry(SMALL_COLLECTIONS, "0"),
           Map.entry("elanus.compaction.retention", "0"),
           Map.entry("elanus.backfill.rowsPerSecond", "100000"),
           Map.entry("elanus.model.allowedEndpoints", "http://model"),

@@ -384,7 +384,7 @@ final class SimNetwork {
       }
       response.whenComplete((value, failure) -> {
         if (!host.machine().isDead()) {
-          sendResponse(value, failure);
+          sendResponse(mutation.mutateResponse(value), failure);
         }
       });
     }

@@ -79,6 +79,9 @@ public final class Simulation {
     this.network = new SimNetwork(scheduler, rng.split("network"), mutation);
     Rng deploymentRng = rng.split("deployment");
     Map<String, String> settings = new TreeMap<>(SimCluster.SETTINGS);
+    if (Math.floorMod(seed, 11) > 6) {
+      settings.remove(SimCluster.SMALL_COLLECTIONS);
+    }
     if (!scenario.compacts()) {
       settings.put("dataCoord.compaction.enableAutoCompaction", "false");
     }
@@ -223,7 +226,10 @@ public final class Simulation {
 
   private void startFaults() {
     switch (scenario) {
-      case RANDOM_FAULTS -> faults.start();
+      case RANDOM_FAULTS -> {
+        faults.start();
+        changeReplicas();
+      }
       case LOST_RESPONSES, RETRIED_WRITES, INDEX_REPLACEMENT, BACKFILL ->
           network.loseWriteResponses();
       case POWER_FAILURE ->
@@ -255,6 +261,18 @@ public final class Simulation {
           REPLICATED_GRAY_FAILURE,
           REPLICATION,
           STEADY_REPLICATION -> {}
+    }
+  }
+
+  /// Makes the delegators move between the owners of their channels and the QueryNodes.
+  private void changeReplicas() {
+    Rng rng = new Rng(seed).split("replicas");
+    SimClient client = clients.getFirst();
+    for (int i = deployment instanceof SimCluster ? rng.nextInt(4) : 0; i > 0; i--) {
+      var load =
+          new DdlRequest.Load(
+              SimClient.DATABASE, SimClient.COLLECTION, List.of(), 1 + rng.nextInt(3), List.of());
+      afterMs(rng.nextInt(14_000), () -> client.proxy().ddl(client.context(), load));
     }
   }
 

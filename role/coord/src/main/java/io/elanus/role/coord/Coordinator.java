@@ -34,8 +34,6 @@ import io.elanus.role.coord.segment.DataCoordConfig;
 import io.elanus.role.coord.tso.ChannelTerms;
 import io.elanus.role.coord.tso.Tso;
 import io.elanus.wire.meta.ClusterVersion;
-import io.elanus.wire.meta.CollectionMeta;
-import io.elanus.wire.meta.LoadMeta;
 import io.elanus.wire.service.BroadcastService;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
@@ -50,7 +48,6 @@ import io.elanus.wire.service.ReplicationService;
 import io.elanus.wire.service.TsoService;
 import io.elanus.wire.service.WalRetention;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -294,31 +291,22 @@ public final class Coordinator implements AutoCloseable {
   /// Returns the WAL consumption progress of each loaded shard, in VChannel order. Shards whose
   /// node does not respond before the deadline are omitted.
   public CompletableFuture<List<ShardStatus>> shards(CallContext context) {
-    List<CompletableFuture<Optional<ShardStatus>>> statuses = new ArrayList<>();
-    for (LoadMeta load : rootCoord.catalog().loads()) {
-      CollectionMeta collection = rootCoord.catalog().collection(load.collectionId());
-      if (collection != null) {
-        collection.vchannels().forEach(vchannel -> statuses.add(shardStatus(context, vchannel)));
-      }
-    }
-    return Futures.allOf(statuses)
-        .thenApply(_ ->
-            statuses.stream()
-                .flatMap(status -> status.join().stream())
-                .sorted(Comparator.comparing(ShardStatus::vchannel))
-                .toList());
+    return Scheduler.on(deps.runtime().threads(), Runnable::run)
+        .withDeadline(context.deadline(), queryCoord.leaders())
+        .thenCompose(leaders ->
+            Futures.allAsList(
+                leaders.entrySet().stream()
+                    .map(each -> shardStatus(context, each.getKey(), each.getValue()))
+                    .toList()))
+        .handle((statuses, _) ->
+            statuses == null ? List.of() : statuses.stream().flatMap(Optional::stream).toList());
   }
 
-  /// A shard's delegator runs on the StreamingNode that owns its PChannel.
   private CompletableFuture<Optional<ShardStatus>> shardStatus(
-      CallContext context, VChannel vchannel) {
-    NodeId owner = channels.owner(vchannel.pchannel());
-    if (owner == null) {
-      return CompletableFuture.completedFuture(Optional.empty());
-    }
+      CallContext context, VChannel vchannel, NodeId leader) {
     try {
       CompletableFuture<ShardStatus> status =
-          deps.nodes().delegators().node(owner).status(context, new FindShardStatus(vchannel));
+          deps.nodes().delegators().node(leader).status(context, new FindShardStatus(vchannel));
       return Scheduler.on(deps.runtime().threads(), Runnable::run)
           .withDeadline(context.deadline(), status)
           .handle((response, _) -> Optional.ofNullable(response));

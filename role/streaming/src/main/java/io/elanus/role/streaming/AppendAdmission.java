@@ -10,7 +10,7 @@ import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.Deadline;
-import io.elanus.role.streaming.memory.MemoryGate;
+import io.elanus.base.work.MemoryGate;
 import io.elanus.role.streaming.memory.WalMemory;
 import io.elanus.role.streaming.pchannel.PChannelSequencer;
 import io.elanus.role.streaming.tail.ChannelTail;

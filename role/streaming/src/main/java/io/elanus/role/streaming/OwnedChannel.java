@@ -19,6 +19,7 @@ import io.elanus.role.streaming.recovery.RecoveryStore;
 import io.elanus.role.streaming.recovery.RecoveryStore.Checkpoint;
 import io.elanus.role.streaming.shard.ChannelState;
 import io.elanus.role.streaming.tail.ChannelTail;
+import io.elanus.role.streaming.tail.FollowerCursors;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -41,6 +42,7 @@ final class OwnedChannel {
   private final IdempotencyWindow window;
   private final AppendAdmission admission;
   private final LogScanner scanner;
+  private final FollowerCursors followers;
   private final RecoveryCheckpointer checkpointer;
   private final HybridTs lastTick;
   private final AtomicBoolean closing = new AtomicBoolean();
@@ -75,6 +77,8 @@ final class OwnedChannel {
         new AppendAdmission(
             node.memory(), node.deps().storage().objects().disk(), tail, sequencer, threads);
     this.scanner = new LogScanner(log, sequencer.watch(), node.memory().logReads(), threads);
+    this.followers =
+        new FollowerCursors(tail, threads, sequencer::ensurePeriodicTicks, sequencer::demandTick);
     MessageId storedPosition = recovered.stored().state().position();
     this.checkpointer =
         new RecoveryCheckpointer(
@@ -148,6 +152,10 @@ final class OwnedChannel {
 
   HybridTs lastTick() {
     return lastTick;
+  }
+
+  FollowerCursors followers() {
+    return followers;
   }
 
   long term() {

@@ -16,12 +16,11 @@ import io.elanus.base.trace.Span;
 import io.elanus.role.streaming.tail.TailCursor;
 import io.elanus.role.streaming.tail.UnitListener;
 import io.elanus.role.streaming.txn.WalUnit;
-import io.elanus.wire.message.Message;
 import io.elanus.wire.message.ReplicateHeader;
-import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.Done;
 import io.elanus.wire.service.StreamingService;
+import io.elanus.wire.service.TailService;
 import io.elanus.wire.service.WalTail;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,7 +42,7 @@ import org.slf4j.LoggerFactory;
 /// serves their appends, transactions and subscriptions.
 ///
 /// Thread-safe: `lock` guards opening and closing; other calls are delegated to the channel.
-public final class StreamingNode implements StreamingService, WalTail, AutoCloseable {
+public final class StreamingNode implements StreamingService, WalTail, TailService, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(StreamingNode.class);
   private static final long CLOSE_WAIT_S = 10;
   private static final long MAX_POLL_WAIT_MS = 10_000;
@@ -340,6 +339,20 @@ public final class StreamingNode implements StreamingService, WalTail, AutoClose
     return Futures.allOf(forgotten).thenApply(_ -> Done.INSTANCE);
   }
 
+  // ---- TailService
+
+  @Override
+  public CompletableFuture<TailBatch> fetch(CallContext context, FetchTail request) {
+    return onChannel(
+        request.vchannel().pchannel(), channel -> channel.followers().fetch(context, request));
+  }
+
+  @Override
+  public CompletableFuture<Watermark> watermark(CallContext context, FindWatermark request) {
+    return onChannel(
+        request.vchannel().pchannel(), channel -> channel.followers().watermark(context, request));
+  }
+
   // ---- WalTail
 
   @Override
@@ -356,15 +369,7 @@ public final class StreamingNode implements StreamingService, WalTail, AutoClose
   private record FlatteningListener(Listener listener) implements UnitListener {
     @Override
     public void onUnits(List<WalUnit> units, HybridTs tick, MessageId position) {
-      List<WalMessage> messages = new ArrayList<>();
-      for (WalUnit unit : units) {
-        for (WalMessage message : unit.messages()) {
-          if (!(message.body() instanceof Message.TimeTick)) {
-            messages.add(message);
-          }
-        }
-      }
-      listener.onBatch(new TailBatch(messages, tick, position));
+      listener.onBatch(new TailBatch(WalUnit.messagesOf(units), tick, position));
     }
 
     @Override

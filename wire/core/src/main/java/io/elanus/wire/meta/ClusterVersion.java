@@ -16,6 +16,9 @@ public final class ClusterVersion {
   /// Adds the phase of a restore to the replication state, and snapshots in parts.
   public static final int RESTORES = 4;
 
+  /// Adds delegators on QueryNodes.
+  public static final int FOLLOWERS = 4;
+
   public static final int LATEST = ERAS;
 
   private ClusterVersion() {}

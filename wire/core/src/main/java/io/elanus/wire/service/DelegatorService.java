@@ -1,5 +1,6 @@
 package io.elanus.wire.service;
 
+import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
@@ -10,12 +11,13 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// The shard delegators of a StreamingNode. A delegator holds a shard's growing segments and fans
-/// reads out to the QueryNodes that hold its sealed segments. Each read sees one complete view of
-/// the shard (rules C-01, C-06, R-23).
+/// The shard delegators of a StreamingNode or a QueryNode. A delegator holds a shard's growing
+/// segments and fans reads out to the QueryNodes that hold its sealed segments. Each read sees one
+/// complete view of the shard (rules C-01, C-06, R-23).
 ///
 /// A shard has one delegator per replica, each with its own query view and ServiceTime. Replicas
-/// are numbered from 0 within their collection.
+/// are numbered from 0 within their collection. A *follower* is a delegator that reads the WAL
+/// through [TailService], and therefore outlasts the owner of its channel.
 ///
 /// Thread-safe.
 public interface DelegatorService {
@@ -55,6 +57,24 @@ public interface DelegatorService {
     return CompletableFuture.completedFuture(Done.INSTANCE);
   }
 
+  /// Lists the followers of this node.
+  default CompletableFuture<Followers> followers(CallContext context, ListFollowers request) {
+    return CompletableFuture.completedFuture(new Followers(List.of()));
+  }
+
+  /// Selects followers.
+  ///
+  /// @param collection null for all
+  /// @param epoch the node rejects later watches of views below this version, which come from a
+  ///   previous coordinator
+  record ListFollowers(@Nullable CollectionId collection, long epoch) {}
+
+  /// The `followers` of a node.
+  record Followers(List<Follower> followers) {}
+
+  /// The follower that serves the shard `vchannel` for `replica`.
+  record Follower(VChannel vchannel, int replica) {}
+
   /// All that a StreamingNode needs to serve a shard by itself.
   ///
   /// @param version orders the request among the shard's views
@@ -76,13 +96,42 @@ public interface DelegatorService {
   /// @param replica the replica that the delegator belongs to
   /// @param clockReset the first timestamp after the last reset of the timestamps (rule T-08); zero
   ///   or null if there was none
+  /// @param follows whether the delegator is a follower
+  /// @param notBefore a delegator that was started with a lower view version may have missed views,
+  ///   and is replaced
   record WatchShard(
       DataCoordService.ChannelRecovery recovery,
       LoadMeta load,
       List<IndexMeta> indexes,
       QueryView view,
       int replica,
-      @Nullable HybridTs clockReset) {}
+      @Nullable HybridTs clockReset,
+      boolean follows,
+      long notBefore) {
+    /// Describes a delegator on the owner of the channel.
+    public WatchShard(
+        DataCoordService.ChannelRecovery recovery,
+        LoadMeta load,
+        List<IndexMeta> indexes,
+        QueryView view,
+        int replica,
+        @Nullable HybridTs clockReset) {
+      this(
+          recovery,
+          load,
+          indexes,
+          view,
+          replica,
+          clockReset,
+          /* follows= */ false,
+          /* notBefore= */ 0);
+    }
+
+    public WatchShard asFollower(long since) {
+      return new WatchShard(
+          recovery, load, indexes, view, replica, clockReset, /* follows= */ true, since);
+    }
+  }
 
   /// Requests that `replica` no longer serve the shard `vchannel`. Delayed watches of views below
   /// `version` are rejected from then on.

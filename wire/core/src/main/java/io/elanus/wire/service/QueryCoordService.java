@@ -118,8 +118,22 @@ public interface QueryCoordService {
     }
   }
 
-  /// The shard `vchannel` and its `leader`, the node that runs the delegators of all its replicas.
-  record Shard(VChannel vchannel, NodeId leader) {}
+  /// The nodes that run the delegators of the shard `vchannel`.
+  ///
+  /// @param leaders by replica; may be empty if all are on `leader`
+  record Shard(VChannel vchannel, NodeId leader, List<NodeId> leaders) {
+    public Shard {
+      leaders = leaders == null ? List.of() : List.copyOf(leaders);
+    }
+
+    public Shard(VChannel vchannel, NodeId leader) {
+      this(vchannel, leader, List.of());
+    }
+
+    public NodeId leaderOf(int replica) {
+      return replica < leaders.size() ? leaders.get(replica) : leader;
+    }
+  }
 
   /// The routing table of a loaded collection.
   ///

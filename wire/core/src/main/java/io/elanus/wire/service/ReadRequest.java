@@ -92,8 +92,25 @@ public sealed interface ReadRequest {
   /// @param latest whether the read must also see every write that the shard has acknowledged. This
   ///   replaces a fresh timestamp while the TSO does not respond (rule C-09), and supplements one
   ///   that a client has chosen (rule C-02).
+  /// @param stalenessS with `latest`, the read may miss the writes of this many seconds; at most
+  ///   [#MAX_STALENESS_S]
   record Guarantee(
-      HybridTs guaranteeTs, @Nullable HybridTs readTs, boolean iterating, boolean latest) {
+      HybridTs guaranteeTs,
+      @Nullable HybridTs readTs,
+      boolean iterating,
+      boolean latest,
+      int stalenessS) {
+    public static final int MAX_STALENESS_S = 254;
+
+    public Guarantee {
+      stalenessS = latest ? Math.clamp(stalenessS, 0, MAX_STALENESS_S) : 0;
+    }
+
+    public Guarantee(
+        HybridTs guaranteeTs, @Nullable HybridTs readTs, boolean iterating, boolean latest) {
+      this(guaranteeTs, readTs, iterating, latest, /* stalenessS= */ 0);
+    }
+
     public Guarantee(HybridTs guaranteeTs, @Nullable HybridTs readTs, boolean iterating) {
       this(guaranteeTs, readTs, iterating, /* latest= */ false);
     }

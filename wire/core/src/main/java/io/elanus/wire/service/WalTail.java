@@ -7,8 +7,8 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.wire.message.WalMessage;
 import java.util.List;
 
-/// The read side of the WAL, through which delegators follow their shards. It is only available
-/// within the StreamingNode's process.
+/// The read side of the WAL, through which delegators follow their shards. Other processes than the
+/// StreamingNode's reach it through [TailService].
 ///
 /// A shard's *ServiceTime* (Milvus's tSafe) is the time tick up to which its delegator has applied
 /// the WAL.

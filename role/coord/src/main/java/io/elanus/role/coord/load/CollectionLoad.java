@@ -136,6 +136,22 @@ final class CollectionLoad {
     return shards.get(vchannel);
   }
 
+  /// Returns whether each replica should be on one node, because a call to a second one would cost
+  /// about as much as the search that it takes over.
+  boolean isSmall() {
+    return weighsLessThan(context.config.smallCollectionMb() << 20);
+  }
+
+  boolean weighsLessThan(long weight) {
+    long room = weight;
+    var records = context.dataCoord.segmentCatalog().of(id).records().iterator();
+    while (room > 0 && records.hasNext()) {
+      SegmentRecord record = records.next();
+      room -= record.isLive() ? NodeWeights.of(record) : 0;
+    }
+    return room > 0;
+  }
+
   boolean mayBeServing() {
     return mayBeServing;
   }
@@ -239,7 +255,7 @@ final class CollectionLoad {
     boolean changed = isBorrowing != layout.borrowed();
     isBorrowing = layout.borrowed();
     while (replicas.size() < sets.size()) {
-      ReplicaPlacement added = new ReplicaPlacement(replicas.size(), context.weights);
+      ReplicaPlacement added = new ReplicaPlacement(id, replicas.size(), context.weights);
       replicas.add(added);
       shards.values().forEach(shard -> shard.addReplica(added));
       changed = true;
@@ -467,7 +483,7 @@ final class CollectionLoad {
     boolean isPlanned = withPlacement && isLoadedOnDemand();
     for (ShardLoad shard : shards.values()) {
       NodeId leader = isPlanned ? shard.channelOwner() : shard.leader();
-      if (leader == null || (!isPlanned && shard.needsDiscovery())) {
+      if (leader == null || (!isPlanned && shard.needsDiscovery() && !shard.hasFollowers())) {
         // Proxies wait a minute for a leader, but only ten seconds for a load.
         boolean cannotLoad =
             shard.loader().hasCorruptData()
@@ -478,7 +494,7 @@ final class CollectionLoad {
                 .asRetriable()
             : notFullyLoaded();
       }
-      routes.add(new Shard(shard.vchannel(), leader));
+      routes.add(isPlanned ? new Shard(shard.vchannel(), leader) : shard.route(leader));
       served.removeIf(partition -> !isPlanned && !shard.serves(partition));
     }
     if (served.isEmpty() && !partitions().isEmpty()) {
@@ -498,7 +514,8 @@ final class CollectionLoad {
 
   private Replica describe(String group, ReplicaPlacement replica, List<Shard> routes) {
     List<ReplicaShard> served = new ArrayList<>();
-    for (Shard route : routes) {
+    for (Shard all : routes) {
+      Shard route = new Shard(all.vchannel(), all.leaderOf(replica.number()));
       ShardReplica shard =
           Objects.requireNonNull(shards.get(route.vchannel())).replicas().get(replica.number());
       if (shard.isServiceable()) {

@@ -112,6 +112,12 @@ final class DelegatorSession {
   /// The target of the last watch, park or discovery, whether or not it succeeded.
   private @Nullable NodeId node;
 
+  /// Whether the delegator on `node` is a follower, which does not move with the channel.
+  private boolean follows;
+
+  /// The version of the first view that was sent to the follower, or 0 if it is inherited.
+  private long followsSince;
+
   /// Identifies the call in flight, or is null.
   private @Nullable Object callInFlight;
 
@@ -198,13 +204,35 @@ final class DelegatorSession {
         : unconfirmed != null && !unconfirmed.serves(partition);
   }
 
-  /// Starts afresh if the channel has moved to `owner`, without waiting for a call to the previous
-  /// owner or for its backoff.
+  /// Returns the node on which this replica may have a follower, or null.
+  @Nullable NodeId followerNode() {
+    return follows ? node : null;
+  }
+
+  /// Returns whether a follower on `host` is this replica's, or becomes so with the discovery.
+  boolean claimFollower(NodeId host) {
+    if (needsDiscovery && node == null) {
+      node = host;
+      follows = true;
+    }
+    return host.equals(followerNode());
+  }
+
+  /// Returns whether a delegator may exist elsewhere than as a follower on `host`, or than on the
+  /// owner of the channel if that is null.
+  boolean mayServeOutside(@Nullable NodeId host) {
+    return !Objects.equals(host, followerNode()) && (follows || isWatched() || unconfirmed != null);
+  }
+
+  /// Starts afresh if the channel has moved to `owner`, or a follower's node has left, without
+  /// waiting for a call to the previous node or for its backoff.
   void followChannel(@Nullable NodeId owner) {
-    if (owner != null && node != null && !owner.equals(node)) {
+    if (node != null
+        && (follows ? !delegators.contains(node) : owner != null && !owner.equals(node))) {
       callInFlight = null;
       node = null;
-      invalidateWatch("its channel moved");
+      invalidateWatch(follows ? "its node left" : "its channel moved");
+      follows = false;
       resetBackoff();
     }
   }
@@ -215,14 +243,14 @@ final class DelegatorSession {
     notBeforeNanos = loop.nanoTime();
   }
 
-  /// Asks the channel's `owner` whether it has a delegator from a previous coordinator.
-  void discover(NodeId owner) {
-    node = owner;
+  /// Asks `host` whether it has a delegator from a previous coordinator.
+  void discover(NodeId host) {
+    node = host;
     call(
         "status of " + vchannel,
         context ->
             delegators
-                .node(owner)
+                .node(host)
                 .status(context, new FindShardStatus(vchannel, replica))
                 .thenApply(Optional::of)
                 .exceptionallyCompose(failure ->
@@ -284,12 +312,38 @@ final class DelegatorSession {
 
   /// Starts serving `view` on `target`. Runs `onAcked` if the call succeeds.
   void watch(NodeId target, WatchShard request, PlannedView view, Runnable onAcked) {
+    watch(target, context -> delegators.node(target).watch(context, request), view, onAcked);
+  }
+
+  /// Like [#watch], for a follower. The channel's `owner` first discards what it knows of the
+  /// closed shard, which would become stale.
+  void follow(NodeId target, NodeId owner, WatchShard request, PlannedView view, Runnable onAcked) {
+    long version = request.view().version();
+    followsSince = unconfirmed == null ? version : followsSince;
+    follows = true;
+    WatchShard watch = request.asFollower(followsSince);
+    UnwatchShard unpark = new UnwatchShard(vchannel, replica, version);
+    boolean unparks = !inherited && !owner.equals(target);
+    watch(
+        target,
+        context ->
+            (unparks ? delegators.node(owner).unwatch(context, unpark) : Futures.done())
+                .thenCompose(_ -> delegators.node(target).watch(context, watch)),
+        view,
+        onAcked);
+  }
+
+  private void watch(
+      NodeId target,
+      Function<CallContext, CompletableFuture<Done>> send,
+      PlannedView view,
+      Runnable onAcked) {
     Invariant.check(!isWatched(), "cannot watch %s in state %s", vchannel, state);
     node = target;
     unconfirmed = unconfirmed == null ? view : view.mergedWith(unconfirmed);
     call(
         "watch " + vchannel,
-        context -> delegators.node(target).watch(context, request),
+        send,
         _ -> {
           transitionTo(state == State.UNKNOWN ? State.OUT_OF_SYNC : State.IN_SYNC);
           onAcked(view);
@@ -301,6 +355,11 @@ final class DelegatorSession {
               .log("shard is watched");
           onAcked.run();
         });
+  }
+
+  /// Records that the watch of another replica has discarded the description of the closed shard.
+  void forgetParked() {
+    parked = null;
   }
 
   /// Returns whether a closed shard has not been described to `owner` yet.
@@ -416,6 +475,7 @@ final class DelegatorSession {
   void markUnwatched() {
     transitionTo(State.UNWATCHED);
     node = null;
+    follows = false;
     needsDiscovery = false;
     serviceTime = HybridTs.ZERO;
     underMemoryPressure = false;

@@ -76,7 +76,13 @@ public record LoadConfig(
             doc =
                 "Number of loaded collections up to which a starting coordinator opens all of them."
                     + " If there are more, those that may be closed are opened by their first read.")
-        int maxOpenedAtStart) {
+        int maxOpenedAtStart,
+    @Key(
+            value = "elanus.queryCoord.smallCollectionMb",
+            min = "0",
+            defaultValue = "256",
+            doc = Key.INTERNAL)
+        long smallCollectionMb) {
   public static final LoadConfig DEFAULT = ConfigBinder.defaults(LoadConfig.class);
 
   ExponentialBackoff backoff() {

@@ -1,6 +1,7 @@
 package io.elanus.role.coord.load;
 
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.role.coord.context.CatalogView;
@@ -9,10 +10,13 @@ import io.elanus.role.coord.datacoord.DataCoord;
 import io.elanus.role.coord.task.Coalescer;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.role.coord.task.NodePenalties;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.ServiceRegistry;
+import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,6 +54,10 @@ final class LoadContext {
   /// Exceeds the epoch of every previous coordinator, whose late releases QueryNodes then reject.
   long epoch;
 
+  /// The QueryNodes that may have followers of which this coordinator does not know yet.
+  final Set<NodeId> unsurveyed = new TreeSet<>();
+
+  private final IntSupplier clusterVersion;
   private long lastVersion;
 
   LoadContext(
@@ -66,6 +74,7 @@ final class LoadContext {
     this.delegators = deps.nodes().delegators();
     this.queryNodes = deps.nodes().queryNodes();
     this.owners = owners;
+    this.clusterVersion = deps.stores().version()::current;
     this.replicaNodes = replicaNodes;
     this.isBeingAltered = isBeingAltered;
     this.config = config;
@@ -92,6 +101,11 @@ final class LoadContext {
         .addKeyValue("reason", reason)
         .log("index file is unreadable; rebuilding it");
     dataCoord.onIndexCorrupt(collection, segment, path);
+  }
+
+  /// Returns whether QueryNodes can run delegators.
+  boolean supportsFollowers() {
+    return delegators.isRemote() && clusterVersion.getAsInt() >= ClusterVersion.FOLLOWERS;
   }
 
   long nextVersion() {

@@ -35,6 +35,7 @@ import io.elanus.wire.service.TsoService.AllocTimestamp;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -63,7 +64,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
   /// The shortest time between probes of a delegator when a proxy asks for its route.
   private static final Duration ROUTE_PROBE_INTERVAL = Duration.ofMillis(200);
 
-  /// The time between probes of replicated shards. Proxies do not report the loss of one replica.
+  /// The time between probes of replicated shards. Only reads would reveal the loss of a replica.
   private static final Duration REPLICA_PROBE_INTERVAL = Duration.ofSeconds(10);
 
   /// The balancer waits this long after the start, until all shards have placed their segments.
@@ -75,6 +76,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
   private final LoadContext loadContext;
   private final NodeTopology topology;
   private final SegmentBalancer balancer;
+  private final FollowerSurvey followers;
   private final AtomicBoolean isTopologyEventPending = new AtomicBoolean();
   private final LoadConfig config;
   private final Leadership leadership;
@@ -113,6 +115,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
         new LoadContext(
             catalog, dataCoord, context.deps(), owners, replicaNodes, isBeingAltered, config);
     this.topology = loadContext.topology;
+    this.followers = new FollowerSurvey(loadContext, loads);
     this.balancer = new SegmentBalancer(loadContext);
     SegmentListener listener = this::onSegmentsChanged;
     SegmentUsage usage = this::isUsed;
@@ -170,6 +173,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     }
     loadContext.weights.setLiveNodes(topology.queryNodes());
     loadContext.inventory.setLiveNodes(topology.queryNodes());
+    followers.setLiveNodes(topology.queryNodes());
     for (CollectionLoad load : List.copyOf(loads.values())) {
       load.shards().forEach(ShardLoad::resetBackoff);
       boolean changed = load.refreshNodes();
@@ -308,6 +312,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     loop.post(() -> {
       closed = true;
       check.cancel();
+      followers.setLiveNodes(Set.of());
       loads.values().forEach(CollectionLoad::stop);
       loads.clear();
     });
@@ -472,6 +477,17 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
       SortedMap<CollectionId, SortedSet<NodeId>> nodes = new TreeMap<>();
       loads.forEach((id, load) -> nodes.put(id, load.servingNodes()));
       return nodes;
+    });
+  }
+
+  /// Returns a node with a delegator for each shard that has one.
+  public CompletableFuture<SortedMap<VChannel, NodeId>> leaders() {
+    return loop.supply(() -> {
+      SortedMap<VChannel, NodeId> leaders = new TreeMap<>();
+      loads.values().stream()
+          .flatMap(load -> load.shards().stream())
+          .forEach(shard -> leaders.compute(shard.vchannel(), (_, _) -> shard.leader()));
+      return leaders;
     });
   }
 

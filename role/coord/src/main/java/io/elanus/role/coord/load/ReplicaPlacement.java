@@ -1,13 +1,17 @@
 package io.elanus.role.coord.load;
 
+import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.random.Rng;
 import io.elanus.role.coord.load.ReplicaNodes.NodeSet;
 import io.elanus.role.coord.segment.SegmentRecord;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A node's *score* is the [weight][NodeWeights] of this replica's segments on it, plus a tenth of
 /// the weight of all its segments. Preferring low scores spreads each collection, and also evens
-/// out many small ones.
+/// out many small ones. A [small][CollectionLoad#isSmall] collection is not spread, but has a
+/// [#home].
 ///
 /// Confined to the coordinator's data loop.
 final class ReplicaPlacement {
@@ -35,6 +40,7 @@ final class ReplicaPlacement {
     long weight;
   }
 
+  private final CollectionId collection;
   private final int number;
   private final NodeWeights weights;
   private final TreeMap<SegmentId, Placed> bySegment = new TreeMap<>();
@@ -44,7 +50,8 @@ final class ReplicaPlacement {
   /// The time until which the balancer must leave this replica alone, or null.
   private @Nullable Long suspendedUntilNanos;
 
-  ReplicaPlacement(int number, NodeWeights weights) {
+  ReplicaPlacement(CollectionId collection, int number, NodeWeights weights) {
+    this.collection = collection;
     this.number = number;
     this.weights = weights;
   }
@@ -70,6 +77,33 @@ final class ReplicaPlacement {
     List<NodeId> left = byNode.keySet().stream().filter(node -> !next.contains(node)).toList();
     left.forEach(node -> segmentsOn(node).forEach(placed -> remove(placed.segment)));
     return !left.isEmpty() || before.nodes().isEmpty() != next.nodes().isEmpty();
+  }
+
+  /// Returns the node with the largest part of the replica, or `fallback` if it has no segments.
+  @Nullable NodeId home(@Nullable NodeId fallback) {
+    return byNode.entrySet().stream()
+        .max(Comparator.comparingLong(share -> share.getValue().weight))
+        .map(Map.Entry::getKey)
+        .orElse(fallback);
+  }
+
+  /// Returns the node for the delegator of a shard, or null without nodes. Those of a small
+  /// collection are with its segments, and the others are spread evenly. A hash spreads the
+  /// collections.
+  ///
+  /// @param current is preferred, because a move replays the WAL
+  /// @param others the nodes of the other shards' delegators
+  @Nullable NodeId hostOf(@Nullable NodeId current, List<NodeId> others, boolean isSmall) {
+    return nodes.nodes().stream()
+        .min(
+            Comparator.<NodeId>comparingInt(node ->
+                    isSmall
+                        ? (byNode.containsKey(node) ? 0 : 1)
+                        : Collections.frequency(others, node))
+                .thenComparing(node -> !node.equals(current))
+                .thenComparingLong(node ->
+                    new Rng(Long.rotateLeft(collection.value(), 32) ^ node.value()).nextLong()))
+        .orElse(null);
   }
 
   @Nullable NodeId nodeOf(SegmentId segment) {
@@ -151,6 +185,14 @@ final class ReplicaPlacement {
     // A move shifts each score by OWN_FACTOR + 1 times its weight. The extra half rules out moves
     // that gain next to nothing.
     return gap <= score(source) / TOLERANCE_DIVISOR ? 0 : (long) (gap / (OWN_FACTOR + 1.5));
+  }
+
+  /// Returns whether moving all of the replica's segments on `source` to `target` narrows a
+  /// significant gap between the nodes' weights.
+  boolean isWorthMovingAll(NodeId source, NodeId target) {
+    long gap = weights.of(source) - weights.of(target);
+    return gap > weights.of(source) / TOLERANCE_DIVISOR
+        && gap > 1.5 * Objects.requireNonNull(byNode.get(source)).weight;
   }
 
   /// Keeps the balancer away at least until the given time, or until the replica's nodes change.

@@ -77,13 +77,40 @@ final class SegmentBalancer {
     for (CollectionLoad load : loads) {
       int first = inFlight.size();
       for (ReplicaPlacement replica : load.balanceableReplicas()) {
-        if (inFlight.size() < limit) {
+        if (inFlight.size() < limit && load.isSmall()) {
+          moveHome(load, replica);
+        } else if (inFlight.size() < limit) {
           balance(load, replica, limit);
         }
       }
       if (inFlight.size() > first) {
         load.step();
       }
+    }
+  }
+
+  /// Gathers the segments of a small collection on one node, or moves them together. Gathering
+  /// starts at half of the limit, so that a collection near it does not alternate.
+  private void moveHome(CollectionLoad load, ReplicaPlacement replica) {
+    NodeId home = replica.home(/* fallback= */ null);
+    NodeId target =
+        replica.lowestScore(
+            context.penalties.preferred(context.weights.candidates(replica.nodes())));
+    List<NodeId> holders = replica.heaviestFirst();
+    if (home != null && holders.size() > 1) {
+      if (load.weighsLessThan(context.config.smallCollectionMb() << 19)
+          && !context.penalties.isAvoided(home)) {
+        holders.stream()
+            .filter(node -> !node.equals(home))
+            .flatMap(node -> replica.segmentsOn(node).stream())
+            .filter(placed -> load.isServed(replica, placed))
+            .forEach(placed -> inFlight.add(move(load, replica, placed, home)));
+      }
+    } else if (home != null
+        && target != null
+        && replica.isWorthMovingAll(home, target)
+        && replica.segmentsOn(home).stream().allMatch(placed -> load.isServed(replica, placed))) {
+      replica.segmentsOn(home).forEach(placed -> inFlight.add(move(load, replica, placed, target)));
     }
   }
 

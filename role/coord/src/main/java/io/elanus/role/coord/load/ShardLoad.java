@@ -9,6 +9,7 @@ import io.elanus.role.coord.load.SegmentDistribution.LoadedCopy;
 import io.elanus.role.coord.load.SegmentLoadScheduler.TargetCopy;
 import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.SegmentRecord;
+import io.elanus.wire.service.QueryCoordService;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,6 +33,9 @@ import org.jspecify.annotations.Nullable;
 final class ShardLoad {
   /// Load progress, counted in segment copies plus one for the channel of each replica.
   record Progress(long done, long target) {}
+
+  /// Routes the reads of a replica without a delegator, which then fail in the proxy.
+  private static final NodeId NO_NODE = new NodeId(0);
 
   private final LoadContext context;
   private final CollectionLoad load;
@@ -68,9 +72,28 @@ final class ShardLoad {
     return vchannel;
   }
 
-  /// Returns the node with the shard's delegators, or null if no replica has one.
+  /// Returns a node with a delegator of the shard, or null if no replica has one.
   @Nullable NodeId leader() {
-    return replicas.stream().anyMatch(ShardReplica::hasLeader) ? channelOwner() : null;
+    return replicas.stream()
+        .filter(ShardReplica::hasLeader)
+        .findFirst()
+        .map(replica -> replica.session.leader())
+        .orElse(null);
+  }
+
+  /// Returns whether the [#route] names the node of each replica.
+  boolean hasFollowers() {
+    return replicas.stream().anyMatch(replica -> replica.session.followerNode() != null);
+  }
+
+  /// Returns the route of a shard that has a `leader`.
+  QueryCoordService.Shard route(NodeId leader) {
+    List<NodeId> leaders =
+        replicas.stream()
+            .limit(hasFollowers() ? load.meta().replicas() : 0)
+            .map(replica -> Objects.requireNonNullElse(replica.session.leader(), NO_NODE))
+            .toList();
+    return new QueryCoordService.Shard(vchannel, leader, leaders);
   }
 
   boolean isStopped() {
@@ -112,7 +135,8 @@ final class ShardLoad {
   boolean serves(PartitionId partition) {
     boolean served = false;
     for (ShardReplica replica : replicas) {
-      if (replica.session.mayServeWithout(partition)) {
+      boolean isRouted = !replica.session.needsDiscovery() || !hasFollowers();
+      if (isRouted && replica.session.mayServeWithout(partition)) {
         return false;
       }
       served |= replica.session.serves(partition);

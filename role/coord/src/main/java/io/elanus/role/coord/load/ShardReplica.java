@@ -46,6 +46,7 @@ import org.jspecify.annotations.Nullable;
 /// | not discovered | the channel has an owner | `status` |
 /// | loading | a committed import is registering its segments | wait |
 /// | wanted, not watched | all live segments loaded, collection not being altered | `watch` |
+/// | wanted | the delegator belongs on another node and [may move][#shouldMove] | `unwatch` |
 /// | watched | segments, partitions or indexes changed | `updateView` |
 /// | closed, no replica is watched | the segments or the checkpoint changed | `park` |
 /// | not wanted | another replica serves, this one cannot, or the collection is closed | `unwatch` |
@@ -108,7 +109,9 @@ final class ShardReplica implements QueryViewPlanner.Availability {
   boolean hasLeader() {
     NodeId leader = session.leader();
     return leader != null
-        && leader.equals(shard.channelOwner())
+        && (leader.equals(session.followerNode())
+            ? context.delegators.contains(leader)
+            : leader.equals(shard.channelOwner()))
         && placement.number() < load.meta().replicas();
   }
 
@@ -122,8 +125,47 @@ final class ShardReplica implements QueryViewPlanner.Availability {
     return isWanted()
         ? !session.isWatched()
             || !hasLeader()
+            || session.mayServeOutside(wantedHost())
             || !session.viewNodes().stream().allMatch(placement.nodes()::contains)
         : !isIdle();
+  }
+
+  /// Returns the QueryNode that should run the delegator, or null for the owner of the channel. A
+  /// single replica shares the growing rows with the flusher there.
+  private @Nullable NodeId wantedHost() {
+    return load.meta().replicas() > 1 && isWanted() && context.supportsFollowers()
+        ? placement.hostOf(session.followerNode(), hostsOfOtherShards(), load.isSmall())
+        : null;
+  }
+
+  private List<NodeId> hostsOfOtherShards() {
+    return load.shards().stream()
+        .filter(other -> other != shard)
+        .map(other -> other.replicas().get(placement.number()).session.followerNode())
+        .filter(Objects::nonNull)
+        .toList();
+  }
+
+  /// Returns whether to stop the delegator, so that it starts on another node. The replica serves
+  /// no reads in between. One that does therefore moves only if nothing defers the next watch, and
+  /// while another replica serves unless none is about to.
+  private boolean shouldMove() {
+    if (!isWanted() || session.isInherited() || !session.mayServeOutside(wantedHost())) {
+      return false;
+    }
+    if (!isServiceable()) {
+      return true;
+    }
+    List<ShardReplica> others =
+        shard.replicas().stream().filter(other -> other != this && other.isWanted()).toList();
+    NodeId host = session.followerNode();
+    boolean isUrgent = host != null && (wantedHost() == null || !placement.nodes().contains(host));
+    boolean isAlone = others.isEmpty() || shard.loader().failureReason() != null;
+    return ((isUrgent && isAlone) || others.stream().anyMatch(ShardReplica::isServiceable))
+        && shard.channelOwner() != null
+        && !context.isBeingAltered.test(load.id())
+        && !shard.awaitsImport()
+        && targetIds.stream().allMatch(this::isInPlace);
   }
 
   /// Returns whether the delegator may still use the segment; true if in doubt.
@@ -162,11 +204,13 @@ final class ShardReplica implements QueryViewPlanner.Availability {
         isIdle() || load.isClosed()
             ? NO_TARGET
             : planner().target(load.partitions(), session.isUnderMemoryPressure());
+    // A compaction can replace all segments at once.
+    NodeId formerHome = placement.home(session.followerNode());
     Set<SegmentId> before = targetIds;
     targetIds =
         target.segments().stream().map(SegmentRecord::id).collect(toCollection(TreeSet::new));
     before.stream().filter(id -> !targetIds.contains(id)).forEach(placement::remove);
-    placeNewSegments();
+    placeNewSegments(formerHome);
     for (SegmentRecord record : target.segments()) {
       NodeId node = placement.nodeOf(record.id());
       if (node != null) {
@@ -195,7 +239,7 @@ final class ShardReplica implements QueryViewPlanner.Availability {
   }
 
   /// Places segments on nodes that hold them already, and the others largest first.
-  private void placeNewSegments() {
+  private void placeNewSegments(@Nullable NodeId formerHome) {
     List<SegmentRecord> unplaced = new ArrayList<>(target.segments());
     unplaced.removeIf(record -> placement.nodeOf(record.id()) != null);
     unplaced.removeIf(record ->
@@ -206,8 +250,13 @@ final class ShardReplica implements QueryViewPlanner.Availability {
       return;
     }
     unplaced.sort(Comparator.<SegmentRecord>comparingLong(NodeWeights::of).reversed());
-    unplaced.forEach(
-        record -> placement.place(record, context.weights.candidates(placement.nodes())));
+    boolean isSmall = !unplaced.isEmpty() && load.isSmall();
+    for (SegmentRecord record : unplaced) {
+      NodeId home = isSmall ? placement.home(formerHome) : null;
+      if (home == null || !placement.place(record, List.of(home))) {
+        placement.place(record, context.weights.candidates(placement.nodes()));
+      }
+    }
   }
 
   private TargetCopy copyOn(SegmentRecord record, NodeId node) {
@@ -279,13 +328,15 @@ final class ShardReplica implements QueryViewPlanner.Availability {
   void reconcile(@Nullable NodeId owner) {
     if (!isIdle() && !session.isCallInFlight() && !deferForBackoff()) {
       if (session.needsDiscovery()) {
-        if (owner != null) {
-          session.discover(owner);
-        }
+        discover(owner);
       } else if (load.isClosed()
           || (!isWanted() && (!isServiceable() || shard.isServedByWantedReplica()))) {
         if (tryUnwatch(owner, /* allReplicas= */ false)) {
           shard.notifyUsageChanged();
+        }
+      } else if (shouldMove()) {
+        if (tryUnwatch(owner, /* allReplicas= */ false)) {
+          shard.postStep();
         }
       } else if (shard.awaitsImport()) {
         session.deferWatch("an import is being committed");
@@ -299,6 +350,15 @@ final class ShardReplica implements QueryViewPlanner.Availability {
     if (target.reliesOnGrowingCopies() || session.isUnderMemoryPressure()) {
       session.probe(DelegatorSession.PROBE_INTERVAL);
       shard.scheduleStep(DelegatorSession.PROBE_INTERVAL);
+    }
+  }
+
+  private void discover(@Nullable NodeId owner) {
+    NodeId host = session.followerNode();
+    if (host != null) {
+      session.discover(host);
+    } else if (owner != null && (load.meta().replicas() == 1 || context.unsurveyed.isEmpty())) {
+      session.discover(owner);
     }
   }
 
@@ -325,8 +385,8 @@ final class ShardReplica implements QueryViewPlanner.Availability {
     return waitNanos > 0;
   }
 
-  /// Makes the delegator on `owner` consume and serve the shard, once all target segments are
-  /// loaded. If the collection is closed, it only describes the shard to `owner`.
+  /// Makes the delegator consume and serve the shard, once all target segments are loaded. If the
+  /// collection is closed, it only describes the shard to `owner`.
   void tryWatch(@Nullable NodeId owner) {
     if (owner == null) {
       session.deferWatch("no node serves channel " + vchannel.pchannel());
@@ -372,8 +432,18 @@ final class ShardReplica implements QueryViewPlanner.Availability {
     if (load.isClosed()) {
       List<LoadSegment> segments = initial.segments().stream().map(this::withoutIndexes).toList();
       session.park(owner, new ParkShard(version, watch, segments), next, shard::notifyUsageChanged);
+      return;
+    }
+    Runnable onAcked =
+        () -> {
+          shard.replicas().getFirst().session.forgetParked();
+          shard.notifyUsageChanged();
+        };
+    NodeId host = session.isInherited() ? session.followerNode() : wantedHost();
+    if (host == null) {
+      session.watch(owner, watch, next, onAcked);
     } else {
-      session.watch(owner, watch, next, shard::notifyUsageChanged);
+      session.follow(host, owner, watch, next, onAcked);
     }
   }
 

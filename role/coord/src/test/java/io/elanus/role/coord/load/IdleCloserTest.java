@@ -84,6 +84,7 @@ class IdleCloserTest {
   @Test
   void partialLoadStaysOpenInACluster() {
     fixture.delegators.isRemote = true;
+    fixture.delegators.add(DataCoordFixture.QUERY_NODE, fixture.delegator);
     idle();
 
     assertThat(fixture.delegator.shards).hasSize(2);

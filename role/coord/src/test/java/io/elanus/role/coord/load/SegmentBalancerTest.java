@@ -83,6 +83,26 @@ class SegmentBalancerTest {
   }
 
   @Test
+  void smallCollectionStaysOnOneNodeUntilItGrows() {
+    FakeQueryNode b = fixture.addQueryNode(B.value());
+    fixture.flush(1, 10_000);
+    fixture.flush(2, 10_000);
+    fixture.load();
+    settle();
+    assertThat(a.loaded).hasSize(2);
+    assertThat(b.everLoaded).isEmpty();
+
+    fixture.threads.await(move(A, List.of(B), a.loaded.firstKey()), Duration.ofSeconds(1));
+    fixture.threads.advance(Duration.ofMinutes(11));
+    assertThat(a.loaded).hasSize(2);
+
+    fixture.flush(3, ROWS);
+    fixture.flush(4, ROWS);
+    settle();
+    assertThat(b.loaded).isNotEmpty();
+  }
+
+  @Test
   void weighsRowsAndBytes() {
     FakeQueryNode b = fixture.addQueryNode(B.value());
     SegmentStats small = DataCoordFixture.stats(1, ROWS);

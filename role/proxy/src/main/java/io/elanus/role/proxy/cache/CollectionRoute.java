@@ -30,6 +30,19 @@ public record CollectionRoute(
     indexes = new TreeMap<>(indexes);
   }
 
+  /// Keeps the selectors of `previous` if no delegator has moved, so that a replica that is still
+  /// missing stays avoided.
+  CollectionRoute succeeding(CollectionRoute previous) {
+    return shards.equals(previous.shards) && replicas() == previous.replicas()
+        ? new CollectionRoute(
+            shards, loadedPartitions, loadingPartitions, indexes, previous.selectors)
+        : this;
+  }
+
+  private int replicas() {
+    return selectors.values().stream().mapToInt(ReplicaSelector::size).findAny().orElse(1);
+  }
+
   /// Returns the index of a field, or null if it has none.
   public @Nullable IndexMeta index(FieldId field) {
     return indexes.get(field);

@@ -57,6 +57,10 @@ public final class ReplicaSelector {
     }
   }
 
+  int size() {
+    return replicas.length;
+  }
+
   /// Chooses a replica and counts a read as in flight there, until the caller reports its end.
   ///
   /// @param tried the replicas that this read has already been sent to

@@ -19,6 +19,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /// Caches the routes of loaded collections. An entry is loaded on a miss and evicted after a DDL.
@@ -125,7 +126,8 @@ public final class RouteCache {
     load(context.detached(Deadline.after(clock, LOAD_TIMEOUT)), id)
         .whenComplete((route, failure) -> {
           if (failure == null) {
-            routes.replace(id, cached, CompletableFuture.completedFuture(route));
+            routes.replace(
+                id, cached, CompletableFuture.completedFuture(route.succeeding(suspect)));
           } else if (NO_ROUTE.contains(WireStatus.classify(failure).code())) {
             routes.remove(id, cached);
           }
@@ -134,6 +136,17 @@ public final class RouteCache {
             refreshed.complete(null);
           }
         });
+  }
+
+  /// Returns the nodes of a shard by the latest route, or `known` if there is none.
+  public QueryCoordService.Shard latest(CollectionId id, QueryCoordService.Shard known) {
+    CompletableFuture<CollectionRoute> cached = routes.get(id);
+    return cached == null || cached.state() != Future.State.SUCCESS
+        ? known
+        : cached.join().shards().stream()
+            .filter(shard -> shard.vchannel().equals(known.vchannel()))
+            .findAny()
+            .orElse(known);
   }
 
   /// Runs `action` when the [#refresh] in flight succeeds. Does nothing if there is none.

@@ -141,7 +141,7 @@ public final class GuaranteeTs {
   /// Returns a guarantee that keeps the read's consistency level without a fresh timestamp, or
   /// empty if there is none (rule C-09). Each shard then waits for the last write that it
   /// acknowledged.
-  public static Optional<ReadRequest.Guarantee> withoutTimestamp(
+  public Optional<ReadRequest.Guarantee> withoutTimestamp(
       Consistency requested, CollectionMeta collection, boolean iterator) {
     Mode mode = mode(requested, collection.options().consistency(), iterator);
     // A Strong read is one snapshot of all shards, and rows expire by the read timestamp.
@@ -150,10 +150,14 @@ public final class GuaranteeTs {
             && collection.ttlMs() <= 0
             && collection.expiryField() == null;
     HybridTs floor = HybridTs.max(new HybridTs(requested.lowerBound()), collection.updateTs());
+    int stalenessS =
+        mode == Mode.BOUNDED && requested.lowerBound() == 0
+            ? Math.clamp(gracefulTime.toSeconds(), 0, ReadRequest.Guarantee.MAX_STALENESS_S)
+            : 0;
     return isEquivalent
         ? Optional.of(
             new ReadRequest.Guarantee(
-                floor, /* readTs= */ null, /* iterating= */ false, /* latest= */ true))
+                floor, /* readTs= */ null, /* iterating= */ false, /* latest= */ true, stalenessS))
         : Optional.empty();
   }
 

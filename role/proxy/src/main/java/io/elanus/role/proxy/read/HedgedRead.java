@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
 
 /// One read of a shard that has several replicas. It moves on to the next replica after an error
 /// that may be due to the replica (rule R-29), and also sends the request there if a response is
-/// overdue. The first response wins, and the other calls are cancelled. Each replica is tried at
-/// most once. Only an input error ends the read while another call may still succeed, so hedging
-/// cannot make a slow read fail.
+/// overdue. The first response wins, and the other calls are cancelled. A replica is tried again
+/// only after a routing error, while another one keeps the read waiting. Only an input error ends
+/// the read while another call may still succeed, so hedging cannot make a slow read fail.
 ///
 /// Thread-safe.
 final class HedgedRead {
@@ -86,6 +86,11 @@ final class HedgedRead {
     return replica;
   }
 
+  private synchronized int acquireAgain(int replica) {
+    tried.clear(replica);
+    return acquire();
+  }
+
   private void send(int replica) {
     if (replica < 0) {
       return;
@@ -139,6 +144,9 @@ final class HedgedRead {
         next = isLocal ? acquire() : -1;
         isLast = pending.isEmpty();
       }
+    }
+    if (isRouting && !isLast) {
+      retrier.schedule(selector.hedgeDelay(), () -> send(acquireAgain(replica)));
     }
     if (!isLast) {
       send(next);

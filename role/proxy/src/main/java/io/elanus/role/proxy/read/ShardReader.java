@@ -3,6 +3,7 @@ package io.elanus.role.proxy.read;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.Invariant;
+import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.VChannel;
@@ -14,6 +15,7 @@ import io.elanus.role.proxy.api.Consistency;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.cache.CollectionRoute;
 import io.elanus.role.proxy.cache.ReplicaSelector;
+import io.elanus.role.proxy.cache.RouteCache;
 import io.elanus.role.proxy.consistency.GuaranteeTs;
 import io.elanus.role.proxy.consistency.RecentTimestamp;
 import io.elanus.role.proxy.context.ProxyDeps;
@@ -82,7 +84,8 @@ public final class ShardReader {
       History.@Nullable Time asOf,
       boolean iterating) {
     if (asOf == null && deps.guarantees().avoidsTimestamps()) {
-      var acknowledged = GuaranteeTs.withoutTimestamp(consistency, collection.meta(), iterating);
+      var acknowledged =
+          deps.guarantees().withoutTimestamp(consistency, collection.meta(), iterating);
       if (acknowledged.isPresent()) {
         return CompletableFuture.completedFuture(acknowledged.get());
       }
@@ -164,7 +167,8 @@ public final class ShardReader {
           recorder.accept(now);
           return guarantees.guarantee(consistency, level, iterating, now, schemaTs);
         };
-    return GuaranteeTs.withoutTimestamp(consistency, collection.meta(), iterating)
+    return guarantees
+        .withoutTimestamp(consistency, collection.meta(), iterating)
         .map(fallback ->
             deps.timestamps().tryNext(context).thenApply(now -> now.map(at).orElse(fallback)))
         .orElseGet(() -> deps.timestamps().next(context).thenApply(at));
@@ -299,15 +303,7 @@ public final class ShardReader {
       BiFunction<CollectionRoute, QueryCoordService.Shard, ReadRequest> request) {
     context.cancellation().check();
     return route(context, collection, partitions)
-        .thenCompose(route -> {
-          CompletableFuture<List<ReadResponse>> responses =
-              send(context, route, shardFilter, request);
-          return responses.whenComplete((_, failure) -> {
-            if (failure != null && RequestRetrier.isRoutingError(failure)) {
-              deps.caches().routes().refresh(context, collection.id(), route);
-            }
-          });
-        });
+        .thenCompose(route -> send(context, route, shardFilter, request));
   }
 
   /// Returns a route that covers `partitions`. A cached route that does not is refreshed once
@@ -357,11 +353,22 @@ public final class ShardReader {
       if (shardFilter.test(shard.vchannel())) {
         ReadRequest read = request.apply(route, shard);
         ReplicaSelector selector = route.selectors().get(shard.vchannel());
+        RouteCache routes = deps.caches().routes();
+        CollectionId id = read.scope().collectionId();
+        // Refreshes even if another replica responds, or the proxy would not learn where this one
+        // has moved.
+        HedgedRead.Sender sender =
+            (call, sent) ->
+                send(call, selector == null ? shard : routes.latest(id, shard), sent)
+                    .whenComplete((_, failure) -> {
+                      if (failure != null && RequestRetrier.isRoutingError(failure)) {
+                        routes.refresh(context, id, route);
+                      }
+                    });
         calls.add(
             selector == null
-                ? send(context, shard, read)
-                : new HedgedRead(context, read, selector, (c, r) -> send(c, shard, r), deps.retry())
-                    .start());
+                ? sender.send(context, read)
+                : new HedgedRead(context, read, selector, sender, deps.retry()).start());
       }
     }
     if (calls.size() == 1) {
@@ -389,7 +396,10 @@ public final class ShardReader {
       CallContext context, QueryCoordService.Shard shard, ReadRequest request) {
     try {
       CompletableFuture<ReadResponse> read =
-          deps.services().delegators().node(shard.leader()).read(context, request);
+          deps.services()
+              .delegators()
+              .node(shard.leaderOf(request.scope().replica()))
+              .read(context, request);
       return context.span().equals(Span.NONE)
           ? read
           : read.thenApply(response -> {

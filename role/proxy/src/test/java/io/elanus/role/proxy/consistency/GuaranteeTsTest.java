@@ -181,12 +181,14 @@ class GuaranteeTsTest {
             plain.updateTs());
 
     Optional<ReadRequest.Guarantee> guarantee =
-        GuaranteeTs.withoutTimestamp(
-            new Consistency(/* useDefault= */ true, level, 0), collection, iterator);
+        new GuaranteeTs(Duration.ofMillis(5_900), /* hasSlowWal= */ false)
+            .withoutTimestamp(
+                new Consistency(/* useDefault= */ true, level, 0), collection, iterator);
 
     assertThat(guarantee.isPresent()).isEqualTo(replaced);
     guarantee.ifPresent(found -> {
       assertThat(found.latest()).isTrue();
+      assertThat(found.stalenessS()).isEqualTo(level == ConsistencyLevel.BOUNDED ? 5 : 0);
       assertThat(found.guaranteeTs()).isEqualTo(plain.updateTs());
     });
   }

@@ -149,7 +149,20 @@ class HedgedReadTest {
     slow.complete(responding(1000, 0).get().join());
 
     assertThat(read).isCompleted();
-    assertThat(sentTo).containsExactly(1, 0);
+    assertThat(sentTo).startsWith(1, 0).containsOnlyOnce(1);
+  }
+
+  @Test
+  void replicaThatWasMissingIsTriedAgainWhileTheOtherIsFrozen() {
+    replicas.set(1, failing(ErrorCode.NODE_NOT_FOUND));
+    replicas.set(0, CompletableFuture::new);
+
+    CompletableFuture<ReadResponse> read = read();
+    replicas.set(1, responding(1000, 0));
+    threads.advance(Duration.ofSeconds(1));
+
+    assertThat(read).isCompleted();
+    assertThat(sentTo).containsExactly(1, 0, 1);
   }
 
   @Test

@@ -420,7 +420,7 @@ class ReadTasksTest {
 
     cluster.readFailures.add(DbException.of(ErrorCode.NODE_NOT_AVAILABLE));
     assertThat(proxy.search(CONTEXT, search(params()))).isCompleted();
-    assertThat(cluster.routeLookups).isEqualTo(1);
+    assertThat(cluster.routeLookups).as("the replica may have moved").isEqualTo(2);
   }
 
   @Test

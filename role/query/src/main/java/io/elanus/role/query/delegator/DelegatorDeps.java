@@ -11,13 +11,15 @@ import io.elanus.role.query.search.FilterCache;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.ServiceRegistry;
 import io.elanus.wire.service.WalTail;
+import org.jspecify.annotations.Nullable;
 
 /// The dependencies shared by all delegators of a node.
 ///
-/// `tail` delivers the WAL, `nodes` resolves QueryNodes, and `pool` runs the reads. `rows` stores
-/// growing rows, which the StreamingNode's flushers share.
+/// `tail` delivers the WAL of this process or is null without a StreamingNode, `nodes` resolves
+/// QueryNodes, and `pool` runs the reads. `rows` stores growing rows, which the StreamingNode's
+/// flushers share.
 public record DelegatorDeps(
-    WalTail tail,
+    @Nullable WalTail tail,
     ServiceRegistry<QueryNodeService> nodes,
     Threads threads,
     FairPool pool,

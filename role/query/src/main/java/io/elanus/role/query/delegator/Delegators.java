@@ -2,22 +2,32 @@ package io.elanus.role.query.delegator;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.WorkPool;
+import io.elanus.base.memory.MemoryPool;
+import io.elanus.base.memory.MemoryUse;
+import io.elanus.base.time.Deadline;
+import io.elanus.base.time.HybridTs;
 import io.elanus.base.trace.Span;
+import io.elanus.base.work.MemoryGate;
 import io.elanus.engine.index.vector.kernel.SimdSupport;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.Done;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
+import io.elanus.wire.service.TailService;
+import io.elanus.wire.service.WalTail;
 import io.micrometer.core.instrument.Meter;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -25,11 +35,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Implements [DelegatorService] by routing each call to the [ShardDelegator] of its VChannel and
-/// replica. There is one instance per StreamingNode. The replicas of a shard share the memory of
-/// its growing rows, and nothing else.
+/// replica. There is one instance per process. Its delegators of one shard share the memory of the
+/// growing rows, and nothing else.
 ///
 /// To *watch* a shard is to start consuming its WAL and serving its reads. The coordinator's query
 /// view lists the shard's sealed segments and their nodes.
@@ -44,8 +55,16 @@ public final class Delegators implements DelegatorService, AutoCloseable {
   /// The number of recent unwatches that are remembered to reject delayed watches.
   private static final int MAX_FENCES = 16_384;
 
+  /// In place of a replica, identifies the fence against delayed parks.
+  private static final int PARKED = -2;
+
+  /// The part of the WAL pool that allows one more follower to replay at a time.
+  private static final long BYTES_PER_REPLAY = 8 << 20;
+
   private final DelegatorDeps deps;
+  private final MemoryGate replays;
   private final @Nullable ParkedShards parked;
+  private final @Nullable TailService owners;
   private final WorkPool deleteWorkers;
   private final GrowingEncoder encoder;
   private final KernelWarmer warmer;
@@ -58,6 +77,10 @@ public final class Delegators implements DelegatorService, AutoCloseable {
   @GuardedBy("this")
   private final SequencedMap<Key, Long> fences = new LinkedHashMap<>();
 
+  /// The lowest view version with which any shard may be watched.
+  @GuardedBy("this")
+  private long epoch;
+
   private record Key(VChannel vchannel, int replica) implements Comparable<Key> {
     @Override
     public int compareTo(Key other) {
@@ -69,12 +92,22 @@ public final class Delegators implements DelegatorService, AutoCloseable {
   /// The shards of one PChannel, and the gauge of their largest lag.
   private record Served(Set<ShardDelegator> shards, Meter lagGauge) {}
 
-  /// Creates the delegators of a node that ignores [#park].
+  /// Creates the delegators of a node that ignores [#park] and runs no followers.
   public Delegators(DelegatorDeps deps) {
-    this(deps, /* parked= */ null);
+    this(deps, /* parked= */ null, /* owners= */ null);
   }
 
-  public Delegators(DelegatorDeps deps, @Nullable ParkedShards parked) {
+  /// Creates the delegators of a cluster process.
+  ///
+  /// @param owners routes the calls of followers to the owners of their channels
+  public Delegators(
+      DelegatorDeps deps, @Nullable ParkedShards parked, @Nullable TailService owners) {
+    this.owners = owners;
+    MemoryPool wal = deps.memory().pool(MemoryUse.WAL);
+    this.replays =
+        new MemoryGate(
+            wal.open("replays of followers"),
+            Math.clamp(wal.limitBytes() / BYTES_PER_REPLAY, 4, 256));
     this.parked = parked;
     this.deps = deps;
     this.deleteWorkers =
@@ -137,7 +170,58 @@ public final class Delegators implements DelegatorService, AutoCloseable {
 
   @Override
   public CompletableFuture<Done> watch(CallContext context, WatchShard request) {
-    return discoverNodes(request.view()).thenCompose(_ -> watch(request));
+    return discoverNodes(request.view())
+        .thenCompose(_ -> tailFor(request))
+        .thenCompose(tail -> watch(request, tail));
+  }
+
+  private CompletableFuture<WalTail> tailFor(WatchShard request) {
+    if (!request.follows()) {
+      return CompletableFuture.completedFuture(Objects.requireNonNull(deps.tail()));
+    }
+    TailService owner = Objects.requireNonNull(owners);
+    VChannel vchannel = request.recovery().checkpoint().vchannel();
+    Deadline deadline = Deadline.after(deps.threads().clock(), FollowerTail.WATERMARK_TIMEOUT);
+    return owner
+        .watermark(
+            new CallContext(deadline, "watch"),
+            new TailService.FindWatermark(vchannel, HybridTs.ZERO))
+        .handle((first, failure) -> {
+          if (failure != null) {
+            // A routing error would tell the coordinator that this node has lost the shard.
+            throw DbException.withMessageSuffix(
+                ErrorCode.SERVICE_UNAVAILABLE,
+                "cannot reach the WAL: " + Futures.errorOf(failure).getMessage());
+          }
+          return new FollowerTail(
+              owner, replays, deps.threads(), vchannel, request.view().version(), first);
+        });
+  }
+
+  @Override
+  public synchronized CompletableFuture<Followers> followers(
+      CallContext context, ListFollowers request) {
+    epoch = Math.max(epoch, request.epoch());
+    CollectionId only = request.collection();
+    return CompletableFuture.completedFuture(
+        new Followers(
+            followers()
+                .filter(shard -> only == null || only.equals(shard.vchannel().collection()))
+                .map(shard -> new Follower(shard.vchannel(), shard.replica()))
+                .toList()));
+  }
+
+  private Stream<ShardDelegator> followers() {
+    return shards.values().stream().filter(ShardDelegator::isFollower);
+  }
+
+  public boolean hasFollowers() {
+    return followers().findAny().isPresent();
+  }
+
+  /// Stops the followers, which get no more views once the process has lost its session.
+  public CompletableFuture<?> stopFollowers() {
+    return Futures.allOf(followers().toList(), ShardDelegator::stop);
   }
 
   private synchronized void fence(Key key, long version) {
@@ -148,11 +232,12 @@ public final class Delegators implements DelegatorService, AutoCloseable {
   }
 
   private synchronized boolean isFenced(Key key, long version) {
-    return version < fences.getOrDefault(key, 0L)
+    return version < epoch
+        || version < fences.getOrDefault(key, 0L)
         || version < fences.getOrDefault(new Key(key.vchannel, ALL_REPLICAS), 0L);
   }
 
-  private CompletableFuture<Done> watch(WatchShard request) {
+  private CompletableFuture<Done> watch(WatchShard request, WalTail tail) {
     VChannel vchannel = request.recovery().checkpoint().vchannel();
     // A previous coordinator may have failed before it stopped the replicas that were removed.
     for (ShardDelegator removed : select(vchannel, request.load().replicas(), Integer.MAX_VALUE)) {
@@ -164,9 +249,13 @@ public final class Delegators implements DelegatorService, AutoCloseable {
     }
     unpark(vchannel, request.view().version());
     ShardDelegator existing = shards.get(key);
+    if (existing != null && existing.isSupersededBy(request)) {
+      remove(existing);
+      return existing.stop().thenCompose(_ -> watch(request, tail));
+    }
     if (existing == null) {
       ShardDelegator created =
-          new ShardDelegator(request, deps, encoder, deleteWorkers, this::remove);
+          new ShardDelegator(request, deps, tail, encoder, deleteWorkers, this::remove);
       existing = shards.putIfAbsent(key, created);
       if (existing == null) {
         deps.metrics().addShards(1);
@@ -208,8 +297,12 @@ public final class Delegators implements DelegatorService, AutoCloseable {
   public CompletableFuture<Done> unwatch(CallContext context, UnwatchShard request) {
     fence(new Key(request.vchannel(), request.replica()), request.version());
     unpark(request.vchannel(), request.version());
-    return Futures.allOf(select(request.vchannel(), request.replica()), ShardDelegator::stop)
-        .thenApply(_ -> Done.INSTANCE);
+    // A delayed request must not stop the delegator of a later watch.
+    List<ShardDelegator> older =
+        select(request.vchannel(), request.replica()).stream()
+            .filter(shard -> request.version() == 0 || shard.firstVersion <= request.version())
+            .toList();
+    return Futures.allOf(older, ShardDelegator::stop).thenApply(_ -> Done.INSTANCE);
   }
 
   @Override
@@ -219,7 +312,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
       // A delayed request may arrive after the shard has been reopened.
       if (parked != null
           && select(vchannel, ALL_REPLICAS).isEmpty()
-          && !isFenced(new Key(vchannel, 0), request.version())) {
+          && !isFenced(new Key(vchannel, PARKED), request.version())) {
         parked.park(vchannel, request);
       }
       return CompletableFuture.completedFuture(Done.INSTANCE);
@@ -228,12 +321,15 @@ public final class Delegators implements DelegatorService, AutoCloseable {
 
   private void unpark(VChannel vchannel, long version) {
     if (parked != null) {
+      fence(new Key(vchannel, PARKED), version);
       parked.discard(vchannel, version);
     }
   }
 
   private ShardDelegator startParked(WatchShard request, DelegatorDeps local) {
-    ShardDelegator shard = new ShardDelegator(request, local, encoder, deleteWorkers, _ -> {});
+    ShardDelegator shard =
+        new ShardDelegator(
+            request, local, Objects.requireNonNull(local.tail()), encoder, deleteWorkers, _ -> {});
     shard.start(request);
     return shard;
   }

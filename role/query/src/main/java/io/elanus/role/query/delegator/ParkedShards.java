@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
@@ -82,7 +83,7 @@ public final class ParkedShards {
     // Loading another partition does not wait for the new plan, so the old one could lack its rows.
     if (plan.watch().load().wholeCollection() && shards.size() < MAX_SHARDS) {
       shards.putIfAbsent(vchannel, new Parked(plan, term));
-      deps.tail().demandTick(vchannel, plan.watch().view().readableFrom());
+      Objects.requireNonNull(deps.tail()).demandTick(vchannel, plan.watch().view().readableFrom());
     }
   }
 

@@ -5,6 +5,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Tasks;
 import io.elanus.base.memory.MemoryPool;
@@ -28,6 +29,7 @@ import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
 import io.elanus.wire.service.WalTail;
 import io.elanus.wire.service.WalTail.TailBatch;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -60,6 +62,8 @@ final class ShardDelegator implements WalTail.Listener {
   private final VChannel vchannel;
   private final int replica;
   private final DelegatorDeps deps;
+  private final WalTail tail;
+  final long firstVersion;
   private final GrowingEncoder encoder;
   private final Loop loop;
   private final GuaranteeWaitQueue waiters;
@@ -115,6 +119,7 @@ final class ShardDelegator implements WalTail.Listener {
   ShardDelegator(
       WatchShard request,
       DelegatorDeps deps,
+      WalTail tail,
       GrowingEncoder encoder,
       Executor deleteWorkers,
       Consumer<ShardDelegator> onClose) {
@@ -122,6 +127,8 @@ final class ShardDelegator implements WalTail.Listener {
     this.vchannel = request.recovery().checkpoint().vchannel();
     this.replica = request.replica();
     this.deps = deps;
+    this.tail = tail;
+    this.firstVersion = request.view().version();
     this.growing = new GrowingSegmentSet(deps.rows());
     this.deletes = new DeleteBuffer(deps.memory());
     this.onClose = onClose;
@@ -150,7 +157,7 @@ final class ShardDelegator implements WalTail.Listener {
     }
     // A parked shard opens without a TSO, so no further tick will come.
     boolean isParked = queryView.version() == DelegatorService.ParkShard.VIEW_VERSION;
-    this.catchUpTo = deps.tail().lastTick(vchannel).plus(isParked ? 0 : 1);
+    this.catchUpTo = tail.lastTick(vchannel).plus(isParked ? 0 : 1);
     this.activeNanos = deps.threads().clock().nanoTime();
   }
 
@@ -160,6 +167,16 @@ final class ShardDelegator implements WalTail.Listener {
 
   int replica() {
     return replica;
+  }
+
+  boolean isFollower() {
+    return tail instanceof FollowerTail;
+  }
+
+  /// Returns whether a later watch needs a new delegator instead of this one.
+  boolean isSupersededBy(WatchShard request) {
+    return firstVersion
+        < (request.follows() == isFollower() ? request.notBefore() : request.view().version());
   }
 
   void setClockReset(@Nullable HybridTs reset) {
@@ -236,10 +253,9 @@ final class ShardDelegator implements WalTail.Listener {
     sealed = SealedSegmentSet.acquire(request.view(), deps.nodes());
     retireGrowing(request.view());
     publishView();
-    subscription =
-        deps.tail().subscribe(vchannel, request.recovery().checkpoint().position(), loop, this);
+    subscription = tail.subscribe(vchannel, request.recovery().checkpoint().position(), loop, this);
     serviceTime.follow(subscription);
-    deps.tail().demandTick(vchannel, catchUpTo);
+    tail.demandTick(vchannel, catchUpTo);
   }
 
   /// Drops the growing segments that `newView` covers in sealed or compacted form, and truncated
@@ -573,15 +589,22 @@ final class ShardDelegator implements WalTail.Listener {
   /// Starts a read, or queues it until ServiceTime reaches its guarantee timestamp.
   CompletableFuture<ReadResponse> read(CallContext context, ReadRequest request) {
     markActive();
-    HybridTs minTs = catchUpTo;
-    if (request.guarantee().latest()) {
-      try {
-        minTs = HybridTs.max(minTs, deps.tail().lastTick(vchannel));
-      } catch (DbException e) {
-        return CompletableFuture.failedFuture(e);
+    boolean isLatest = request.guarantee().latest();
+    if (tail instanceof FollowerTail follower) {
+      follower.onRead();
+      if (isLatest) {
+        return follower
+            .acknowledgedTick(Duration.ofSeconds(request.guarantee().stalenessS()))
+            .thenCompose(tick -> read(context, request, tick));
       }
     }
-    ShardRead read = ShardRead.of(this, context, request, minTs);
+    return Futures.call(
+        () -> read(context, request, isLatest ? tail.lastTick(vchannel) : catchUpTo));
+  }
+
+  private CompletableFuture<ReadResponse> read(
+      CallContext context, ReadRequest request, HybridTs minTs) {
+    ShardRead read = ShardRead.of(this, context, request, HybridTs.max(minTs, catchUpTo));
     HybridTs requiredTs = read.requiredTs();
     HybridTs now = serviceTime.get();
     if (now.isAtLeast(requiredTs)) {
@@ -611,7 +634,7 @@ final class ShardDelegator implements WalTail.Listener {
     read.startWaitSpan(now);
     try {
       if (waiters.add(read)) {
-        deps.tail().demandTick(vchannel, requiredTs);
+        tail.demandTick(vchannel, requiredTs);
       } else {
         read.onReady();
       }
@@ -666,6 +689,9 @@ final class ShardDelegator implements WalTail.Listener {
   ///
   /// @throws DbException `CHANNEL_NOT_AVAILABLE` if the shard is not being served
   ShardStatus status() {
+    if (tail instanceof FollowerTail follower) {
+      follower.refresh(); // The coordinator may be polling for a time tick.
+    }
     ShardReadView current = pin();
     try {
       List<GrowingStatus> status = new ArrayList<>();

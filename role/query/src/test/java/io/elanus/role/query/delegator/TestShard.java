@@ -169,7 +169,8 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
     this.delegators =
         new Delegators(
             deps,
-            new ParkedShards(deps, _ -> term, () -> hasCoordinator, /* isLatestUsual= */ false));
+            new ParkedShards(deps, _ -> term, () -> hasCoordinator, /* isLatestUsual= */ false),
+            /* owners= */ null);
   }
 
   /// Creates a QueryNode that loads its own copies of segments.

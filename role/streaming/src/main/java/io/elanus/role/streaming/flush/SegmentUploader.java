@@ -5,7 +5,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.time.Clock;
-import io.elanus.role.streaming.memory.MemoryGate;
+import io.elanus.base.work.MemoryGate;
 import io.elanus.role.streaming.tail.ChannelTail;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.CallContext;

@@ -4,6 +4,7 @@ import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.MemoryPool;
 import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.memory.Reservation;
+import io.elanus.base.work.MemoryGate;
 import io.elanus.engine.segment.growing.GrowingRowStore;
 import java.util.concurrent.atomic.AtomicLong;
 

@@ -5,7 +5,7 @@ import io.elanus.base.id.MessageId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.time.HybridTs;
-import io.elanus.role.streaming.memory.MemoryGate;
+import io.elanus.base.work.MemoryGate;
 import io.elanus.role.streaming.recovery.WalUnitReader;
 import io.elanus.role.streaming.txn.WalUnit;
 import java.util.ArrayDeque;

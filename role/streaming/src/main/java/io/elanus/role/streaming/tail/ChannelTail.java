@@ -16,6 +16,7 @@ import io.elanus.role.streaming.memory.WalMemory;
 import io.elanus.role.streaming.txn.WalUnit;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;
+import io.elanus.wire.service.TailService.Watermark;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -210,7 +211,7 @@ public final class ChannelTail {
         max = Math.max(max, cursor.backlog().bytes(vchannel));
       }
       for (TailCursor cursor : cursors.filteredBy(vchannel)) {
-        max = Math.max(max, cursor.backlog().bytes(vchannel));
+        max = Math.max(max, cursor.isAwaited ? cursor.backlog().bytes(vchannel) : 0);
       }
       return closed == null ? max : 0;
     }
@@ -360,16 +361,23 @@ public final class ChannelTail {
     }
   }
 
+  Watermark watermark(VChannel vchannel) {
+    synchronized (lock) {
+      return new Watermark(synced, lastUnits.getOrDefault(vchannel, end));
+    }
+  }
+
   long cachedBytes() {
     synchronized (lock) {
       return cachedBytes;
     }
   }
 
-  /// Returns the lowest position that an open cursor has yet to read, at most the one after [#end].
+  /// Returns the lowest position that a reader in this process has yet to read, at most the one
+  /// after [#end].
   public MessageId retentionPosition() {
     synchronized (lock) {
-      return cursors.slowest(end);
+      return cursors.slowest(end, cursor -> cursor.isAwaited);
     }
   }
 
@@ -486,7 +494,7 @@ public final class ChannelTail {
       return 0;
     }
     long before = cachedBytes;
-    MessageId slowest = cursors.slowest(end);
+    MessageId slowest = cursors.slowest(end, _ -> true);
     while (!entries.isEmpty()) {
       Map.Entry<Long, Entry> oldest = entries.firstEntry();
       boolean read = oldest.getKey() < slowest.value();

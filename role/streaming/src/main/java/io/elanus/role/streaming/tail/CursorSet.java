@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /// The open cursors of a [ChannelTail], indexed so that no operation visits those of idle
 /// VChannels.
@@ -98,11 +99,12 @@ final class CursorSet {
     }
   }
 
-  /// Returns the lowest position that a cursor has yet to read, at most the one after `end`.
-  MessageId slowest(MessageId end) {
+  /// Returns the lowest position that a matching cursor has yet to read, at most the one after
+  /// `end`.
+  MessageId slowest(MessageId end, Predicate<TailCursor> filter) {
     MessageId slowest = end.next();
     for (TailCursor cursor : lagging) {
-      if (slowest.isAfter(cursor.next())) {
+      if (filter.test(cursor) && slowest.isAfter(cursor.next())) {
         slowest = cursor.next();
       }
     }

@@ -54,6 +54,9 @@ public final class TailCursor implements WalTail.Subscription {
 
   private volatile boolean cancelled;
 
+  /// Whether writers and truncation wait for this reader. Set before the first [#wake].
+  volatile boolean isAwaited = true;
+
   // Confined to the loop.
   private HybridTs delivered = HybridTs.ZERO;
   private boolean reading;

@@ -3,7 +3,9 @@ package io.elanus.role.streaming.txn;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
+import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;
+import java.util.ArrayList;
 import java.util.List;
 
 /// The messages that become visible atomically at one tick: a single message, or the bodies of a
@@ -27,6 +29,14 @@ public record WalUnit(
   /// Returns the unit of a non-transactional message.
   public static WalUnit of(WalMessage message, MessageId id) {
     return new WalUnit(List.of(message), List.of(id), message.timeTick(), id, id);
+  }
+
+  /// Returns the messages of `units`, except for time ticks.
+  public static List<WalMessage> messagesOf(List<WalUnit> units) {
+    List<WalMessage> messages = new ArrayList<>();
+    units.forEach(unit -> messages.addAll(unit.messages));
+    messages.removeIf(message -> message.body() instanceof Message.TimeTick);
+    return messages;
   }
 
   /// Returns the VChannel of all messages in the unit.

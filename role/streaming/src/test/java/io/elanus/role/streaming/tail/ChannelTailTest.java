@@ -26,6 +26,11 @@ import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageCodec;
 import io.elanus.wire.message.MessageHeader;
 import io.elanus.wire.message.WalMessage;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.TailService.FetchTail;
+import io.elanus.wire.service.TailService.FindWatermark;
+import io.elanus.wire.service.TailService.Watermark;
+import io.elanus.wire.service.WalTail.TailBatch;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -54,6 +59,8 @@ final class ChannelTailTest {
           new TailConfig(Long.toString(CAPACITY_BYTES), 1),
           new TailMetrics(meters),
           new WalMemory(new GrowingRowStore(MemoryBudget.unlimited())));
+  private final FollowerCursors followers =
+      new FollowerCursors(tail, threads, () -> {}, tail::demand);
   private long lastTick;
 
   private static final class Listener implements UnitListener {
@@ -88,6 +95,68 @@ final class ChannelTailTest {
     Listener listener = new Listener();
     tail.openCursor(vchannel, MessageId.NONE, loop, listener).wake();
     return listener;
+  }
+
+  private TailBatch fetch(MessageId from) {
+    return threads.await(
+        followers.fetch(CallContext.background("test"), new FetchTail(A, 1, from)));
+  }
+
+  @Test
+  void slowFollowerHoldsBackNeitherWritersNorTruncation() {
+    publish(A);
+    MessageId position = fetch(MessageId.NONE).position();
+    for (int i = 0; i < 1000; i++) {
+      publish(A);
+    }
+    threads.pump();
+
+    assertThat(tail.backlogBytes(A)).isZero();
+    assertThat(tail.retentionPosition()).isEqualTo(tail.end().next());
+    log.truncate(tail.end()).join();
+    assertThatThrownBy(() -> fetch(position))
+        .isInstanceOfSatisfying(
+            DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.IO_KEY_NOT_FOUND));
+  }
+
+  @Test
+  void followerThatLosesResponsesGetsEachMessageOnce() {
+    for (int i = 0; i < 1000; i++) {
+      publish(i % 2 == 0 ? B : A);
+    }
+    List<WalMessage> received = new ArrayList<>();
+    MessageId position = MessageId.NONE;
+    for (int call = 0; !position.isAfter(tail.end()); call++) {
+      TailBatch batch = fetch(position);
+      if (call % 3 != 0) {
+        received.addAll(batch.messages());
+        position = batch.position();
+      }
+    }
+
+    assertThat(received)
+        .extracting(WalMessage::timeTick)
+        .hasSize(500)
+        .isSorted()
+        .doesNotHaveDuplicates();
+    threads.advance(Duration.ofSeconds(11));
+    assertThat(tail.hasSubscribers()).isFalse();
+  }
+
+  @Test
+  void watermarkWaitsForTheDemandedTickAndNamesTheLastMessage() {
+    publish(A);
+    MessageId last = tail.end();
+    var mark =
+        followers.watermark(CallContext.background("test"), new FindWatermark(A, new HybridTs(3)));
+    publish(B);
+    threads.pump();
+    assertThat(mark).isNotDone();
+
+    publish(B);
+    threads.pump();
+    assertThat(mark).isCompletedWithValue(new Watermark(new HybridTs(3), last));
+    assertThat(tail.hasSubscribers()).isFalse();
   }
 
   @Test

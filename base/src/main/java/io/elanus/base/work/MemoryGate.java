@@ -1,9 +1,7 @@
-package io.elanus.role.streaming.memory;
+package io.elanus.base.work;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.memory.Reservation;
-import io.elanus.base.work.FairKey;
-import io.elanus.base.work.FairQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -30,7 +28,7 @@ public final class MemoryGate {
 
   private record Waiter(long bytes, CompletableFuture<Permit> admitted) {}
 
-  MemoryGate(Reservation reservation, int maxHolders) {
+  public MemoryGate(Reservation reservation, int maxHolders) {
     this.reservation = reservation;
     this.maxHolders = maxHolders;
   }
