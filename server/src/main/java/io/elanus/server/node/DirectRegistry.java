@@ -18,6 +18,11 @@ record DirectRegistry<S>(ServiceRegistry<S> cluster, Supplier<NodeId> self, S lo
   }
 
   @Override
+  public boolean isRemote() {
+    return cluster.isRemote();
+  }
+
+  @Override
   public CompletableFuture<Void> refresh() {
     return cluster.refresh();
   }

@@ -483,7 +483,7 @@ final class CollectionLoad {
     boolean isPlanned = withPlacement && isLoadedOnDemand();
     for (ShardLoad shard : shards.values()) {
       NodeId leader = isPlanned ? shard.channelOwner() : shard.leader();
-      if (leader == null || (!isPlanned && shard.needsDiscovery() && !shard.hasFollowers())) {
+      if (leader == null || (!isPlanned && shard.awaitsDiscovery())) {
         // Proxies wait a minute for a leader, but only ten seconds for a load.
         boolean cannotLoad =
             shard.loader().hasCorruptData()

@@ -62,6 +62,7 @@ import org.slf4j.LoggerFactory;
 final class DelegatorSession {
   private static final Logger log = LoggerFactory.getLogger(DelegatorSession.class);
   private static final Duration SERVICE_TIME_POLL_INTERVAL = Duration.ofMillis(200);
+  private static final int TOLERATED_FAILURES = 3;
   static final Duration PROBE_INTERVAL = Duration.ofSeconds(1);
 
   enum State {
@@ -209,9 +210,14 @@ final class DelegatorSession {
     return follows ? node : null;
   }
 
+  /// Returns whether a follower has failed to start several times in a row.
+  boolean isFollowerFailing() {
+    return follows && leader() == null && failures >= TOLERATED_FAILURES;
+  }
+
   /// Returns whether a follower on `host` is this replica's, or becomes so with the discovery.
   boolean claimFollower(NodeId host) {
-    if (needsDiscovery && node == null) {
+    if (needsDiscovery && node == null && !isCallInFlight()) {
       node = host;
       follows = true;
     }

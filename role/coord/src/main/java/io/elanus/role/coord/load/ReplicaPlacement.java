@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// The node on which one replica of a collection should hold each of its segments. A segment stays
@@ -93,10 +94,12 @@ final class ReplicaPlacement {
   ///
   /// @param current is preferred, because a move replays the WAL
   /// @param others the nodes of the other shards' delegators
-  @Nullable NodeId hostOf(@Nullable NodeId current, List<NodeId> others, boolean isSmall) {
+  @Nullable NodeId hostOf(
+      @Nullable NodeId current, List<NodeId> others, boolean isSmall, Predicate<NodeId> isAvoided) {
     return nodes.nodes().stream()
         .min(
-            Comparator.<NodeId>comparingInt(node ->
+            Comparator.<NodeId, Boolean>comparing(isAvoided::test)
+                .thenComparingInt(node ->
                     isSmall
                         ? (byNode.containsKey(node) ? 0 : 1)
                         : Collections.frequency(others, node))

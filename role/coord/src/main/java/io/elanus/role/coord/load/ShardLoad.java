@@ -82,8 +82,23 @@ final class ShardLoad {
   }
 
   /// Returns whether the [#route] names the node of each replica.
-  boolean hasFollowers() {
+  private boolean hasFollowers() {
     return replicas.stream().anyMatch(replica -> replica.session.followerNode() != null);
+  }
+
+  private boolean isRouted(ShardReplica replica) {
+    return replica.session.isWatched() || replica.session.followerNode() != null || !hasFollowers();
+  }
+
+  /// Returns whether a route has to wait until more delegators are discovered.
+  boolean awaitsDiscovery() {
+    return replicas.stream()
+        .anyMatch(replica -> replica.session.needsDiscovery() && !isAbsent(replica));
+  }
+
+  /// Followers are read although a replica without one has yet to ask the owner of the channel.
+  private boolean isAbsent(ShardReplica replica) {
+    return replica.session.needsDiscovery() && context.unsurveyed.isEmpty() && !isRouted(replica);
   }
 
   /// Returns the route of a shard that has a `leader`.
@@ -91,7 +106,10 @@ final class ShardLoad {
     List<NodeId> leaders =
         replicas.stream()
             .limit(hasFollowers() ? load.meta().replicas() : 0)
-            .map(replica -> Objects.requireNonNullElse(replica.session.leader(), NO_NODE))
+            .map(replica ->
+                isRouted(replica)
+                    ? Objects.requireNonNullElse(replica.session.leader(), NO_NODE)
+                    : NO_NODE)
             .toList();
     return new QueryCoordService.Shard(vchannel, leader, leaders);
   }
@@ -135,8 +153,7 @@ final class ShardLoad {
   boolean serves(PartitionId partition) {
     boolean served = false;
     for (ShardReplica replica : replicas) {
-      boolean isRouted = !replica.session.needsDiscovery() || !hasFollowers();
-      if (isRouted && replica.session.mayServeWithout(partition)) {
+      if (!isAbsent(replica) && replica.session.mayServeWithout(partition)) {
         return false;
       }
       served |= replica.session.serves(partition);

@@ -134,7 +134,11 @@ final class ShardReplica implements QueryViewPlanner.Availability {
   /// single replica shares the growing rows with the flusher there.
   private @Nullable NodeId wantedHost() {
     return load.meta().replicas() > 1 && isWanted() && context.supportsFollowers()
-        ? placement.hostOf(session.followerNode(), hostsOfOtherShards(), load.isSmall())
+        ? placement.hostOf(
+            session.followerNode(),
+            hostsOfOtherShards(),
+            load.isSmall(),
+            node -> context.penalties.isAvoided(node) && !node.equals(session.leader()))
         : null;
   }
 
@@ -160,7 +164,10 @@ final class ShardReplica implements QueryViewPlanner.Availability {
         shard.replicas().stream().filter(other -> other != this && other.isWanted()).toList();
     NodeId host = session.followerNode();
     boolean isUrgent = host != null && (wantedHost() == null || !placement.nodes().contains(host));
-    boolean isAlone = others.isEmpty() || shard.loader().failureReason() != null;
+    boolean isAlone =
+        others.isEmpty()
+            || shard.loader().failureReason() != null
+            || others.stream().allMatch(other -> other.session.isFollowerFailing());
     return ((isUrgent && isAlone) || others.stream().anyMatch(ShardReplica::isServiceable))
         && shard.channelOwner() != null
         && !context.isBeingAltered.test(load.id())
@@ -326,6 +333,9 @@ final class ShardReplica implements QueryViewPlanner.Availability {
 
   /// Starts the call that brings the delegator closer to the last [#plan], if one is due.
   void reconcile(@Nullable NodeId owner) {
+    if (session.isFollowerFailing()) {
+      context.penalties.recordFailure(Objects.requireNonNull(session.followerNode()));
+    }
     if (!isIdle() && !session.isCallInFlight() && !deferForBackoff()) {
       if (session.needsDiscovery()) {
         discover(owner);

@@ -138,15 +138,14 @@ public final class RouteCache {
         });
   }
 
-  /// Returns the nodes of a shard by the latest route, or `known` if there is none.
-  public QueryCoordService.Shard latest(CollectionId id, QueryCoordService.Shard known) {
+  /// Returns the cached route if it has the partitions of `known`, and otherwise `known`.
+  public CollectionRoute latest(CollectionId id, CollectionRoute known) {
     CompletableFuture<CollectionRoute> cached = routes.get(id);
-    return cached == null || cached.state() != Future.State.SUCCESS
-        ? known
-        : cached.join().shards().stream()
-            .filter(shard -> shard.vchannel().equals(known.vchannel()))
-            .findAny()
-            .orElse(known);
+    return cached != null
+            && cached.state() == Future.State.SUCCESS
+            && cached.join().loadedPartitions().equals(known.loadedPartitions())
+        ? cached.join()
+        : known;
   }
 
   /// Runs `action` when the [#refresh] in flight succeeds. Does nothing if there is none.

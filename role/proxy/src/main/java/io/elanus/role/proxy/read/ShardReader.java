@@ -3,7 +3,6 @@ package io.elanus.role.proxy.read;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.Invariant;
-import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.VChannel;
@@ -15,7 +14,6 @@ import io.elanus.role.proxy.api.Consistency;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.cache.CollectionRoute;
 import io.elanus.role.proxy.cache.ReplicaSelector;
-import io.elanus.role.proxy.cache.RouteCache;
 import io.elanus.role.proxy.consistency.GuaranteeTs;
 import io.elanus.role.proxy.consistency.RecentTimestamp;
 import io.elanus.role.proxy.context.ProxyDeps;
@@ -349,25 +347,22 @@ public final class ShardReader {
       BiFunction<CollectionRoute, QueryCoordService.Shard, ReadRequest> request) {
     List<QueryCoordService.Shard> shards = route.shards();
     List<CompletableFuture<ReadResponse>> calls = new ArrayList<>(shards.size());
-    for (QueryCoordService.Shard shard : shards) {
+    for (int i = 0; i < shards.size(); i++) {
+      int index = i;
+      QueryCoordService.Shard shard = shards.get(i);
       if (shardFilter.test(shard.vchannel())) {
         ReadRequest read = request.apply(route, shard);
         ReplicaSelector selector = route.selectors().get(shard.vchannel());
-        RouteCache routes = deps.caches().routes();
-        CollectionId id = read.scope().collectionId();
-        // Refreshes even if another replica responds, or the proxy would not learn where this one
-        // has moved.
         HedgedRead.Sender sender =
             (call, sent) ->
-                send(call, selector == null ? shard : routes.latest(id, shard), sent)
-                    .whenComplete((_, failure) -> {
-                      if (failure != null && RequestRetrier.isRoutingError(failure)) {
-                        routes.refresh(context, id, route);
-                      }
-                    });
+                send(
+                    call,
+                    deps.caches().routes().latest(sent.scope().collectionId(), route),
+                    index,
+                    sent);
         calls.add(
             selector == null
-                ? sender.send(context, read)
+                ? send(context, route, index, read)
                 : new HedgedRead(context, read, selector, sender, deps.retry()).start());
       }
     }
@@ -389,6 +384,18 @@ public final class ShardReader {
         context.memory().shrink(read.join().heapBytes());
       }
     }
+  }
+
+  /// Refreshes the route after a routing error even if another replica responds, or the proxy would
+  /// not learn where this one has moved.
+  private CompletableFuture<ReadResponse> send(
+      CallContext context, CollectionRoute route, int shard, ReadRequest request) {
+    return send(context, route.shards().get(shard), request)
+        .whenComplete((_, failure) -> {
+          if (failure != null && RequestRetrier.isRoutingError(failure)) {
+            deps.caches().routes().refresh(context, request.scope().collectionId(), route);
+          }
+        });
   }
 
   /// Reports an unknown leader as a failed future, so that the route is refreshed.

@@ -262,6 +262,9 @@ public final class Delegators implements DelegatorService, AutoCloseable {
         addToLagGauge(created);
         warmer.onWatched(created.initialSchema());
         created.start(request);
+        if (isFenced(key, request.view().version())) {
+          created.stop(); // The call that has set the fence meanwhile may have missed it.
+        }
         return created.caughtUp().copy();
       }
     }

@@ -1,19 +1,21 @@
 package io.elanus.role.query.delegator;
 
+import io.elanus.base.error.DbException;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.Tasks;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.segment.format.HashedKeys;
 import io.elanus.role.query.delegator.DeleteBuffer.Chunk;
 import io.elanus.role.query.delegator.DeleteBuffer.Entry;
 import io.elanus.wire.service.Done;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -25,15 +27,21 @@ final class DeleteApplier {
   /// The largest number of key lookups, keys times segments, that a batch may take on the loop.
   private static final long MAX_LOOKUPS_ON_LOOP = 4096;
 
+  private static final Duration RETRY_DELAY = Duration.ofMillis(100);
+
+  /// Whether the files of sealed segments are cached, so that a delete may have to download them.
+  private final boolean isCached;
+
   private final Loop loop;
   private final Timers timers;
   private final Executor workers;
   private final DeleteForwarder forwarder;
   private volatile boolean closed;
 
-  DeleteApplier(Loop loop, Timers timers, Executor workers, DeleteForwarder forwarder) {
+  DeleteApplier(Loop loop, DelegatorDeps deps, Executor workers, DeleteForwarder forwarder) {
     this.loop = loop;
-    this.timers = timers;
+    this.timers = deps.threads().timers();
+    this.isCached = deps.nodes().isRemote();
     this.workers = workers;
     this.forwarder = forwarder;
   }
@@ -41,7 +49,8 @@ final class DeleteApplier {
   /// Applies deletes to local segments at once if they are few, and returns whether it did.
   boolean tryApplyNow(List<Entry> deletes, List<ShardSegment> segments) {
     long keys = deletes.stream().mapToLong(delete -> delete.keys().size()).sum();
-    if (keys * segments.size() > MAX_LOOKUPS_ON_LOOP) {
+    if (keys * segments.size() > MAX_LOOKUPS_ON_LOOP
+        || (isCached && !segments.stream().allMatch(ShardSegment::isGrowing))) {
       return false;
     }
     apply(deletes, segments);
@@ -95,23 +104,34 @@ final class DeleteApplier {
     for (ShardSegment segment : segments) {
       Invariant.check(segment.segment().retain(), "segment %s is freed", segment.id());
     }
-    Runnable release = () -> segments.forEach(segment -> segment.segment().release());
-    try {
-      workers.execute(() -> {
-        try {
-          List<Entry> deletes = source.get();
-          apply(deletes, segments);
-          onLoop(() -> onApplied.accept(deletes));
-        } catch (RuntimeException | InternalError e) {
-          onLoop(() -> onFailure.accept(e));
-        } finally {
-          release.run();
-        }
-      });
-    } catch (RejectedExecutionException e) {
-      release.run();
-      onLoop(() -> onFailure.accept(e));
-    }
+    CompletableFuture<List<Entry>> applied = new CompletableFuture<>();
+    applied.whenComplete((deletes, failure) -> {
+      segments.forEach(segment -> segment.segment().release());
+      onLoop(failure == null ? () -> onApplied.accept(deletes) : () -> onFailure.accept(failure));
+    });
+    attempt(source, segments, applied);
+  }
+
+  /// Repeats the deletes, which are idempotent, until a damaged cache file has been replaced.
+  private void attempt(
+      Supplier<List<Entry>> source,
+      List<ShardSegment> segments,
+      CompletableFuture<List<Entry>> applied) {
+    Runnable task =
+        () -> {
+          try {
+            List<Entry> deletes = source.get();
+            apply(deletes, segments);
+            applied.complete(deletes);
+          } catch (RuntimeException | InternalError e) {
+            if (isCached && e instanceof DbException error && error.isRetriable()) {
+              timers.after(RETRY_DELAY, Runnable::run, () -> attempt(source, segments, applied));
+            } else {
+              applied.completeExceptionally(e);
+            }
+          }
+        };
+    Tasks.executeOrFail(workers, task, applied::completeExceptionally);
   }
 
   private void apply(List<Entry> deletes, List<ShardSegment> segments) {

@@ -144,7 +144,7 @@ final class ShardDelegator implements WalTail.Listener {
             deps.metrics());
     this.forwarder =
         new DeleteForwarder(loop, deps, this::isNeeded, this::advanceServiceTime, waiters::failAll);
-    this.applier = new DeleteApplier(loop, deps.threads().timers(), deleteWorkers, forwarder);
+    this.applier = new DeleteApplier(loop, deps, deleteWorkers, forwarder);
     this.schema =
         ShardSchema.of(
                 request.recovery().collection(), request.load(), request.indexes(), List.of())
@@ -707,7 +707,7 @@ final class ShardDelegator implements WalTail.Listener {
           serviceTime.get(),
           current.version(),
           status,
-          isUnderMemoryPressure(status),
+          !(isFollower() && status.isEmpty()) && isUnderMemoryPressure(status),
           new Serving(current.schema().load(), List.copyOf(current.remote().copies().keySet())),
           waiters.summary(),
           idleMs());
