@@ -26,8 +26,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Keeps a [Link] to each store and peer that this process calls, and is the [Connector] through
@@ -59,6 +62,10 @@ public final class LinkMonitor implements Connector, AutoCloseable {
   /// A link, with the last round in which this process could call the peer.
   private record Peer(Member member, String subject, Link link, long round) {}
 
+  /// A `client` that was created after this many `disconnects`.
+  private record Connected(long disconnects, Object client) {}
+
+  private final AtomicLong disconnects = new AtomicLong();
   private final Connector connector;
   private final Threads threads;
   private final Clock clock;
@@ -114,13 +121,21 @@ public final class LinkMonitor implements Connector, AutoCloseable {
     }
   }
 
+  /// The client connects again after a [#disconnect]. A process has several watches of the members,
+  /// and one may see a session expire while another only sees it resumed and keeps its clients.
   @Override
   public <S> S connect(Member member, Class<S> service) {
-    S client = connector.connect(member, service);
+    Supplier<Connected> connect =
+        () -> new Connected(disconnects.get(), connector.connect(member, service));
+    AtomicReference<Connected> latest = new AtomicReference<>(connect.get());
     return SessionGuard.intercept(
         service,
-        client,
+        this,
         (arguments, call) -> {
+          Object client =
+              latest.updateAndGet(
+                      last -> last.disconnects == disconnects.get() ? last : connect.get())
+                  .client;
           // A fetch waits for messages, so its silence means nothing.
           Peer peer =
               arguments[1] instanceof TailService.FetchTail ? null : peers.get(member.node());
@@ -131,6 +146,7 @@ public final class LinkMonitor implements Connector, AutoCloseable {
   @Override
   public void disconnect(Member member) {
     connector.disconnect(member);
+    disconnects.incrementAndGet();
   }
 
   /// Any error of the peer itself is a response, such as that of a release without the service.
@@ -163,7 +179,7 @@ public final class LinkMonitor implements Connector, AutoCloseable {
     for (Peer peer : List.copyOf(peers.values())) {
       if (round - peer.round > MAX_ABSENT_ROUNDS) {
         peers.remove(peer.member.node());
-        connector.disconnect(peer.member); // A probe may have connected after it left.
+        disconnect(peer.member); // A probe may have connected after it left.
       }
     }
     long failures = objectFailures.getAsLong();
