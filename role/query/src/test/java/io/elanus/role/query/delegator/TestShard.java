@@ -108,6 +108,7 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
   final MemoryObjectStore store = new MemoryObjectStore();
   private final Supplier<QueryNode> nodeFactory;
   final QueryNode node;
+  final DelegatorDeps deps;
   final Delegators delegators;
   final Map<NodeId, QueryNodeService> nodes = new TreeMap<>();
 
@@ -141,6 +142,7 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
   long version = 1;
   long term = 1;
   boolean hasCoordinator = true;
+  boolean isInCluster;
   private long nextDelta = 1;
 
   private record Deleted(long key, long tick) {}
@@ -164,7 +166,7 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
     this.node = nodeFactory.get();
     nodes.put(NODE, node);
     GrowingRowStore rows = new GrowingRowStore(memory);
-    DelegatorDeps deps =
+    this.deps =
         new DelegatorDeps(tail, this, threads, pool, filters, windows, config, metrics, rows);
     this.delegators =
         new Delegators(
@@ -181,6 +183,11 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
   @Override
   public List<NodeId> nodes() {
     return List.copyOf(nodes.keySet());
+  }
+
+  @Override
+  public boolean isRemote() {
+    return isInCluster;
   }
 
   @Override
