@@ -609,7 +609,9 @@ public final class ClusterProcess implements AutoCloseable {
         ? CompletableFuture.completedFuture(null)
         : drain
             .await("running DDL requests", current::finishDdl, MAX_DDL_WAIT)
-            .thenRun(current::resign);
+            .thenRun(current::resign)
+            // Its background work would otherwise continue while the other roles drain.
+            .thenRunAsync(current::close, waits);
   }
 
   private boolean holdsNoChannels() {

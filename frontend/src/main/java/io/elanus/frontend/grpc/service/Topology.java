@@ -50,9 +50,12 @@ record Topology(ProxyInfo local, List<NodeReport> nodes) {
         problems.add("no " + role + " is running");
       }
     }
+    // A standalone server, or the only process with all roles, needs no name.
+    boolean namesAll = nodes.stream().filter(node -> node.roles().size() > 1).count() > 1;
     for (NodeReport node : nodes) {
       problems.addAll(node.clusterProblems());
-      String name = node.roles().size() == 1 ? node.roles().getFirst() + node.id() + ": " : "";
+      String kind = node.roles().size() == 1 ? node.roles().getFirst() : "node";
+      String name = namesAll || node.roles().size() == 1 ? kind + node.id() + ": " : "";
       node.problems().forEach(problem -> problems.add(name + problem));
     }
     // A proxy without a session is missing from the list.
