@@ -46,9 +46,9 @@ public final class BlockLoop {
     Method runTask =
         server
             .classesByName("io.elanus.base.loop.MailboxLoop")
-            .getFirst()
+            .get(0)
             .methodsByName("runReporting")
-            .getFirst();
+            .get(0);
     BreakpointRequest request =
         server.eventRequestManager().createBreakpointRequest(runTask.location());
     request.setSuspendPolicy(EventRequest.SUSPEND_EVENT_THREAD);
@@ -56,7 +56,7 @@ public final class BlockLoop {
     while (true) {
       EventSet events = server.eventQueue().remove();
       if (events.eventIterator().next() instanceof BreakpointEvent hit
-          && hit.thread().frame(0).getArgumentValues().getFirst() instanceof StringReference name
+          && hit.thread().frame(0).getArgumentValues().get(0) instanceof StringReference name
           && name.value().matches(loop)) {
         request.disable();
         return;
