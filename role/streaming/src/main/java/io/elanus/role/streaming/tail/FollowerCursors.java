@@ -129,7 +129,7 @@ public final class FollowerCursors implements TailService {
     private final ArrayDeque<WalUnit> unsent = new ArrayDeque<>();
     private HybridTs tick = HybridTs.ZERO;
 
-    /// Where the follower continues.
+    /// The position of the next fetch.
     private MessageId position;
 
     private @Nullable CompletableFuture<TailBatch> response;
