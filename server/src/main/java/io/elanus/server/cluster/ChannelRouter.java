@@ -94,10 +94,11 @@ public final class ChannelRouter implements StreamingService, AutoCloseable {
         this,
         (arguments, call) -> {
           PChannel pchannel =
-              (arguments[1] instanceof TailService.FetchTail fetch
-                      ? fetch.vchannel()
-                      : ((TailService.FindWatermark) arguments[1]).vchannel())
-                  .pchannel();
+              switch (arguments[1]) {
+                case TailService.FetchTail fetch -> fetch.vchannel().pchannel();
+                case TailService.FindWatermark find -> find.vchannel().pchannel();
+                default -> ((TailService.FindWatermarks) arguments[1]).pchannel();
+              };
           Route route = routes.get(pchannel);
           if (route == null) {
             return CompletableFuture.failedFuture(notAvailable(pchannel));

@@ -31,6 +31,7 @@ import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.StreamingService.AppendRequest;
 import io.elanus.wire.service.TailService.FetchTail;
 import io.elanus.wire.service.TailService.Watermark;
+import io.elanus.wire.service.TailService.Watermarks;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
@@ -267,9 +268,19 @@ enum Mutation {
 
   /// Returns the response to deliver in place of `response`.
   @Nullable Object mutateResponse(@Nullable Object response) {
-    return this == WATERMARKS_OVERTAKE_MESSAGES && response instanceof Watermark mark
-        ? new Watermark(mark.tick(), MessageId.NONE)
-        : response;
+    if (this != WATERMARKS_OVERTAKE_MESSAGES) {
+      return response;
+    }
+    return switch (response) {
+      case Watermark mark -> overtaking(mark);
+      case Watermarks all ->
+          new Watermarks(all.watermarks().stream().map(Mutation::overtaking).toList());
+      case null, default -> response;
+    };
+  }
+
+  private static Watermark overtaking(Watermark mark) {
+    return new Watermark(mark.tick(), MessageId.NONE);
   }
 
   private static Object withoutFunctions(Compact task) {

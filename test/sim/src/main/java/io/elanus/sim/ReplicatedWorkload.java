@@ -106,7 +106,7 @@ final class ReplicatedWorkload {
     followsPrimary = follow;
   }
 
-  CompletableFuture<?> setUp() {
+  CompletableFuture<?> setUp(int replicas) {
     return ddl(createRequest(ROWS, /* shards= */ 2))
         .thenCompose(_ ->
             ddl(
@@ -117,7 +117,7 @@ final class ReplicatedWorkload {
                     "",
                     Map.of("index_type", "FLAT", "metric_type", "L2"),
                     Map.of())))
-        .thenCompose(_ -> ddl(new DdlRequest.Load(DATABASE, ROWS, List.of(), 1, List.of())));
+        .thenCompose(_ -> ddl(new DdlRequest.Load(DATABASE, ROWS, List.of(), replicas, List.of())));
   }
 
   void start() {

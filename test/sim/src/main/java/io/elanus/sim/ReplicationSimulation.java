@@ -49,6 +49,7 @@ final class ReplicationSimulation {
   private final SimMachine client;
   private final ReplicatedWorkload workload;
   private final boolean hasFaults;
+  private final int replicas;
   private SimSite primary;
   private int switchovers;
 
@@ -63,6 +64,8 @@ final class ReplicationSimulation {
     int count = !isGray && rng.nextInt(4) == 0 ? 3 : 2;
     IDS.subList(0, count).forEach(id -> addSite(id, seed, isGray));
     this.primary = sites.getFirst();
+    this.replicas =
+        hasFaults && seed % 4 == 0 && primary.deployment() instanceof SimCluster ? 2 : 1;
     this.client = new SimMachine(scheduler, rng.split("client"), "client", violations::reportFault);
     this.workload = new ReplicatedWorkload(client, rng.split("workload"), violations, sites);
   }
@@ -133,7 +136,7 @@ final class ReplicationSimulation {
   }
 
   private void addSecondaries() {
-    require("setup", workload::setUp);
+    require("setup", () -> workload.setUp(replicas));
     workload.writeTo(primary, /* follow= */ false);
     workload.start();
     pass(1_500);

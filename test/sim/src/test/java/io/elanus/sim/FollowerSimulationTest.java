@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -67,9 +68,10 @@ class FollowerSimulationTest {
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void boundedReadsContinueWhileTheOwnerFailsOver(boolean isObjectWal) {
+  @CsvSource({"false, 0", "true, 0", "false, 32", "true, 34"})
+  void boundedReadsContinueWhileTheOwnerFailsOver(boolean isObjectWal, int idleS) {
     SingleShardRun run = start(2, isObjectWal ? SingleShardRun.OBJECT_WAL : Map.of());
+    run.pass(Duration.ofSeconds(idleS));
     List.of("stream-a", "stream-b").forEach(run.cluster::crash);
     CompletableFuture<List<Long>> strong = run.read();
 

@@ -353,6 +353,12 @@ public final class StreamingNode implements StreamingService, WalTail, TailServi
         request.vchannel().pchannel(), channel -> channel.followers().watermark(context, request));
   }
 
+  @Override
+  public CompletableFuture<Watermarks> watermarks(CallContext context, FindWatermarks request) {
+    return onChannel(
+        request.pchannel(), channel -> channel.followers().watermarks(context, request));
+  }
+
   // ---- WalTail
 
   @Override

@@ -64,7 +64,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
   private final DelegatorDeps deps;
   private final MemoryGate replays;
   private final @Nullable ParkedShards parked;
-  private final @Nullable TailService owners;
+  private final @Nullable WatermarkPoller poller;
   private final WorkPool deleteWorkers;
   private final GrowingEncoder encoder;
   private final KernelWarmer warmer;
@@ -102,7 +102,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
   /// @param owners routes the calls of followers to the owners of their channels
   public Delegators(
       DelegatorDeps deps, @Nullable ParkedShards parked, @Nullable TailService owners) {
-    this.owners = owners;
+    this.poller = owners == null ? null : new WatermarkPoller(owners, deps.threads());
     MemoryPool wal = deps.memory().pool(MemoryUse.WAL);
     this.replays =
         new MemoryGate(
@@ -179,10 +179,11 @@ public final class Delegators implements DelegatorService, AutoCloseable {
     if (!request.follows()) {
       return CompletableFuture.completedFuture(Objects.requireNonNull(deps.tail()));
     }
-    TailService owner = Objects.requireNonNull(owners);
+    WatermarkPoller watermarks = Objects.requireNonNull(poller);
     VChannel vchannel = request.recovery().checkpoint().vchannel();
     Deadline deadline = Deadline.after(deps.threads().clock(), FollowerTail.WATERMARK_TIMEOUT);
-    return owner
+    return watermarks
+        .owners()
         .watermark(
             new CallContext(deadline, "watch"),
             new TailService.FindWatermark(vchannel, HybridTs.ZERO))
@@ -194,7 +195,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
                 "cannot reach the WAL: " + Futures.errorOf(failure).getMessage());
           }
           return new FollowerTail(
-              owner, replays, deps.threads(), vchannel, request.view().version(), first);
+              watermarks, replays, deps.threads(), vchannel, request.view().version(), first);
         });
   }
 

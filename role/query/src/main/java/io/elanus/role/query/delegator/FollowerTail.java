@@ -21,21 +21,17 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /// The WAL of one delegator, fetched from whichever node owns the channel (rule C-14). It has one
 /// subscription, which outlasts changes of the owner and ends if its position is truncated.
 ///
 /// One fetch is always waiting for messages. Time advances through watermarks, which are requested
-/// on demand, and periodically while the shard is being read.
+/// on demand, and periodically by the [WatermarkPoller].
 ///
 /// Thread-safe: the state is confined to the delegator's event loop.
 final class FollowerTail implements WalTail, WalTail.Subscription {
-  /// Adds to the staleness with which Bounded reads enter a failover.
-  private static final Duration REFRESH_INTERVAL = Duration.ofMillis(200);
-
-  /// How long the periodic watermarks continue after a read.
+  /// How long polls and retries are more frequent after a read.
   private static final Duration ACTIVE_PERIOD = Duration.ofSeconds(30);
 
   static final Duration WATERMARK_TIMEOUT = Duration.ofSeconds(3);
@@ -49,6 +45,7 @@ final class FollowerTail implements WalTail, WalTail.Subscription {
   /// No write that was acknowledged before `askedNanos` has a higher time tick than `tick`.
   private record Acknowledged(HybridTs tick, long askedNanos) {}
 
+  private final WatermarkPoller poller;
   private final TailService owner;
   private final Threads threads;
   private final Clock clock;
@@ -61,7 +58,6 @@ final class FollowerTail implements WalTail, WalTail.Subscription {
   private final Lane demands = new Lane();
   private final Lane lookups = new Lane();
 
-  private final AtomicBoolean isRefreshing = new AtomicBoolean();
   private volatile Deadline activeUntil;
   private volatile @Nullable Loop loop;
   private volatile boolean cancelled;
@@ -85,13 +81,14 @@ final class FollowerTail implements WalTail, WalTail.Subscription {
 
   /// Creates the tail of the follower `id`, with a watermark that was requested for it.
   FollowerTail(
-      TailService owner,
+      WatermarkPoller poller,
       MemoryGate replays,
       Threads threads,
       VChannel vchannel,
       long id,
       Watermark first) {
-    this.owner = owner;
+    this.poller = poller;
+    this.owner = poller.owners();
     this.replays = replays;
     this.threads = threads;
     this.clock = threads.clock();
@@ -107,6 +104,7 @@ final class FollowerTail implements WalTail, WalTail.Subscription {
     position = from;
     listener = subscriber;
     loop = on;
+    poller.add(this);
     fetch(/* timeouts= */ 0);
     return this;
   }
@@ -172,10 +170,7 @@ final class FollowerTail implements WalTail, WalTail.Subscription {
     int inARow = error.code() == ErrorCode.DEADLINE_EXCEEDED ? timeouts + 1 : 0;
     threads
         .timers()
-        .after(
-            isRefreshing.get() ? ACTIVE_RETRY_DELAY : IDLE_RETRY_DELAY,
-            this::post,
-            () -> fetch(inARow));
+        .after(isActive() ? ACTIVE_RETRY_DELAY : IDLE_RETRY_DELAY, this::post, () -> fetch(inARow));
   }
 
   private void deliver() {
@@ -204,21 +199,25 @@ final class FollowerTail implements WalTail, WalTail.Subscription {
     }
   }
 
-  /// Keeps the time ticks recent for a while.
   void onRead() {
     activeUntil = Deadline.after(clock, ACTIVE_PERIOD);
-    if (loop != null && isRefreshing.compareAndSet(false, true)) {
-      post(this::refreshWhileActive);
-    }
   }
 
-  private void refreshWhileActive() {
-    if (activeUntil.hasPassed(clock)) {
-      isRefreshing.set(false);
-    } else {
-      refresh();
-      threads.timers().after(REFRESH_INTERVAL, this::post, this::refreshWhileActive);
-    }
+  boolean isActive() {
+    return !activeUntil.hasPassed(clock);
+  }
+
+  boolean isCancelled() {
+    return cancelled;
+  }
+
+  VChannel vchannel() {
+    return vchannel;
+  }
+
+  /// Applies a watermark that was requested at `askedNanos`.
+  void offer(Watermark mark, long askedNanos) {
+    post(() -> onWatermark(mark, askedNanos));
   }
 
   /// Requests the owner's latest time tick.
@@ -293,7 +292,7 @@ final class FollowerTail implements WalTail, WalTail.Subscription {
           .watermark(context, request)
           .whenComplete((mark, failure) -> {
             if (failure == null) {
-              post(() -> onWatermark(mark, askedNanos));
+              offer(mark, askedNanos);
               result.complete(mark.tick());
             } else {
               result.completeExceptionally(ShardDelegator.unavailable(vchannel).causedBy(failure));

@@ -96,6 +96,12 @@ public final class FollowerCursors implements TailService {
     });
   }
 
+  @Override
+  public CompletableFuture<Watermarks> watermarks(CallContext context, FindWatermarks request) {
+    return CompletableFuture.completedFuture(
+        new Watermarks(request.vchannels().stream().map(tail::watermark).toList()));
+  }
+
   private TailCursor open(VChannel vchannel, MessageId from, UnitListener listener) {
     TailCursor cursor = tail.openCursor(vchannel, from, loop, listener);
     cursor.isAwaited = false;
