@@ -144,7 +144,7 @@ record LogDirectory(ObjectStore objects, PChannel pchannel) {
   static DbException damaged(String key, String problem) {
     return DbException.withMessageSuffix(
         ErrorCode.DATA_INTEGRITY,
-        "the WAL object %s %s; bring it back, or see docs/guides/lost-cluster-stores.md"
+        "the WAL object %s %s; bring it back, or see docs/guides/recovery.md"
             .formatted(key, problem));
   }
 }
