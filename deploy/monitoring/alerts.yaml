@@ -136,3 +136,16 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The secondary {{ $labels.target }} is more than a minute behind."
+      # Assumes daily backups. The series exists from the first successful one on.
+      - alert: ElanusBackupOverdue
+        expr: max by (job) (elanus_backup_age_seconds) > 26 * 3600
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The last successful backup of {{ $labels.job }} is more than 26 hours old."
+      - alert: ElanusCertificateExpiring
+        expr: elanus_certificate_remaining_seconds < 14 * 86400
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The {{ $labels.use }} TLS {{ $labels.kind }} of {{ $labels.instance }} expires within 14 days or has expired."

@@ -234,3 +234,28 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: elanus, target: west}
             exp_annotations: {summary: "The secondary west is more than a minute behind."}
+  # Another coordinator takes over while the alert is pending, and later a backup succeeds.
+  - interval: 1m
+    input_series:
+      - {series: 'elanus_backup_age_seconds{job="elanus",instance="a"}', values: 93000+60x19 stale}
+      - {series: 'elanus_backup_age_seconds{job="elanus",instance="b"}', values: _x20 94200+60x10 0+60x5}
+    alert_rule_test:
+      - {alertname: ElanusBackupOverdue, eval_time: 10m, exp_alerts: []}
+      - alertname: ElanusBackupOverdue
+        eval_time: 28m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: elanus}
+            exp_annotations: {summary: "The last successful backup of elanus is more than 26 hours old."}
+      - {alertname: ElanusBackupOverdue, eval_time: 33m, exp_alerts: []}
+  - interval: 1m
+    input_series:
+      - {series: 'elanus_certificate_remaining_seconds{instance="a",use="client",kind="certificate"}', values: 1210200-60x30 7776000x5}
+      - {series: 'elanus_certificate_remaining_seconds{instance="a",use="client",kind="authority"}', values: 7776000-60x36}
+    alert_rule_test:
+      - {alertname: ElanusCertificateExpiring, eval_time: 10m, exp_alerts: []}
+      - alertname: ElanusCertificateExpiring
+        eval_time: 28m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, use: client, kind: certificate}
+            exp_annotations: {summary: "The client TLS certificate of a expires within 14 days or has expired."}
+      - {alertname: ElanusCertificateExpiring, eval_time: 33m, exp_alerts: []}

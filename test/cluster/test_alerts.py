@@ -1,6 +1,6 @@
 """Causes the fault behind each shipped alert in real processes, and has promtool evaluate the rule on their metrics.
 
-The expressions are unchanged, but need to hold only for three scrapes. Requires promtool, libfaketime, a JDK and user
+The expressions are unchanged, but need to hold only for three scrapes. Requires promtool, libfaketime, OpenSSL, a JDK and user
 namespaces. The slow scenarios need a network namespace and what matrix.py requires, and run only if this file is run as a script.
 """
 import contextlib
@@ -20,6 +20,7 @@ from cluster import TWO_OF_EACH, Cluster, blocked_loop, debug_option
 from harness import ROOT, CallFailed, rest
 from harness.process import free_port, wait_for
 from harness.server import standalone
+from harness.tls import self_signed
 from network import Namespaces
 from test_recovery import WEST, create, segments
 
@@ -125,6 +126,13 @@ def fill_disk(process):
         os.posix_fallocate(ballast.fileno(), 0, shutil.disk_usage(directory).free - (20 << 20))
 
 
+def faketime():
+    """Returns the variables that load libfaketime."""
+    library = next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)
+    assert library, "libfaketime is missing"
+    return {"LD_PRELOAD": str(library), "FAKETIME_DONT_FAKE_MONOTONIC": "1", "FAKETIME_FORCE_MONOTONIC_FIX": "0"}
+
+
 @scenario("DiskAlmostFull", "Down")
 def full_disk_and_crash(site):
     server = site.start(give_small_disk(standalone(site.directory)))
@@ -222,10 +230,8 @@ def wrong_clock(site):
         return max(server.metric("milvus_wal_last_confirmed_time_tick")) > time.time() + 3000
 
     set_offset("+0")
-    library = next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)
-    assert library, "libfaketime is missing"
-    server = site.standalone("elanus.clock.stepProbation=0", LD_PRELOAD=str(library), FAKETIME_TIMESTAMP_FILE=str(site.directory / "clock"),
-                             FAKETIME_CACHE_DURATION="1", FAKETIME_DONT_FAKE_MONOTONIC="1", FAKETIME_FORCE_MONOTONIC_FIX="0")
+    server = site.standalone("elanus.clock.stepProbation=0", FAKETIME_TIMESTAMP_FILE=str(site.directory / "clock"),
+                             FAKETIME_CACHE_DURATION="1", **faketime())
     create(server, "notes", [1])
     yield
     set_offset("+1h")
@@ -238,6 +244,29 @@ def wrong_clock(site):
     while not site.fires("ElanusTimestampsAhead"):
         yield
     set_offset("+2h")
+
+
+@scenario("BackupOverdue")
+def failed_backup_two_days_later(site):
+    server = site.standalone()
+    create(server, "notes", [1])
+    assert not server.metric("elanus_backup_age_seconds")
+    server.run("backup", "--to", site.directory / "backups")
+    wait_for("the age", lambda: server.metric("elanus_backup_age_seconds"))
+    yield
+    server.kill()
+    server.options["env"] = server.environment | faketime() | {"FAKETIME": "+2d"}
+    server.start()
+    server.await_ready()
+    obstruct(site.directory / "backups/backup-files")
+    assert "The backup is incomplete" in server.run("backup", "--to", site.directory / "backups", status=1).stderr
+
+
+@scenario("CertificateExpiring")
+def renewal_with_a_short_validity(site):
+    site.standalone("common.security.tlsMode=1", *self_signed(site.directory, days=15))
+    yield
+    self_signed(site.directory, days=13)
 
 
 @scenario("MemoryExhausted", "MetadataAlmostFull")

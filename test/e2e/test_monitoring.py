@@ -1,4 +1,4 @@
-"""Checks the dashboard and the alerting rules against a real Prometheus. Requires prometheus, promtool and PyYAML."""
+"""Checks the dashboard and the alerting rules against a real Prometheus. Requires prometheus, promtool, OpenSSL and PyYAML."""
 import json
 import math
 import random
@@ -14,13 +14,15 @@ from harness import ROOT
 from harness.process import Process, free_port, wait_for
 from harness.rest import HTTP
 from harness.server import standalone
+from harness.tls import self_signed
 
 FILES = ROOT / "deploy/monitoring"
 
 
 @pytest.fixture
 def server(tmp_path):
-    with standalone(tmp_path / "east", "elanus.recall.timeShare=1") as started:
+    self_signed(tmp_path, days=90)
+    with standalone(tmp_path / "east", "elanus.recall.timeShare=1", f"elanus.replication.tls.caPemPath={tmp_path}/server.pem") as started:
         yield started
 
 
@@ -80,6 +82,7 @@ def test_every_query_returns_data(server, tmp_path):
     with (standalone(tmp_path / "west", "msgChannel.chanNamePrefix.cluster=west") as secondary,
           Process(command, tmp_path / "prometheus.log", cwd=tmp_path)):
         server.run("replication", "add", "--target", secondary.uri)
+        server.run("backup", "--to", tmp_path / "backups")
         wait_for("the first scrape", lambda: has_data(port, "up == 1"))
         missing = queries()
         for number in range(20):

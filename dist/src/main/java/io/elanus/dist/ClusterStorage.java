@@ -21,6 +21,7 @@ import io.elanus.engine.storage.object.LocalObjectStore;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.server.node.PrivateDirectory;
 import io.elanus.server.node.StorageBackends;
+import io.elanus.server.transport.CertificateMeters;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -81,6 +82,16 @@ record ClusterStorage(
     @Override
     public Optional<Path> spillDirectory() {
       return Optional.of(localDirectory().resolve("spill"));
+    }
+
+    @Override
+    public void exportCertificates(CertificateMeters meters) {
+      if (etcd.sslEnabled()) {
+        meters.read("etcd", etcd.sslCertificate(), etcd.sslAuthorities());
+      }
+      if (stores.usesKafka() && kafka.tlsEnabled()) {
+        meters.read("kafka", kafka.tlsCert(), kafka.tlsCaCert());
+      }
     }
 
     @Override

@@ -72,21 +72,26 @@ public final class OnlineBackup implements FileCopy.Transport {
   public static Result run(ApiClient client, BackupRepository repository, Terminal terminal) {
     Progress progress = new Progress(terminal, "backing up", "MB");
     OnlineBackup backup = new OnlineBackup(client, repository, progress);
+    boolean isComplete = false;
     try (progress) {
-      return backup.copyAll();
+      Result result = backup.copyAll();
+      isComplete = true;
+      return result;
     } catch (CommandException | DbException | IOException e) {
       throw new CommandException(
           e.getMessage() + ". The backup is incomplete; run the command again to resume it", e);
     } finally {
-      backup.end(terminal);
+      backup.end(terminal, isComplete);
     }
   }
 
-  private void end(Terminal terminal) {
+  private void end(Terminal terminal, boolean isComplete) {
     try {
-      call(new EndBackup(id), ReplicationResponse.class);
+      call(new EndBackup(id, isComplete), ReplicationResponse.class);
     } catch (CommandException e) {
-      terminal.note("elanus: the server may keep obsolete files for ten more minutes");
+      terminal.note(
+          "elanus: the server may keep obsolete files for ten more minutes"
+              + (isComplete ? ", and its metrics may omit this backup" : ""));
     }
   }
 

@@ -101,6 +101,8 @@ public final class ClusterNode extends ServerNode {
     StorageMonitor monitor = runtime.storageMonitor();
     StorageBackends storage = runtime.register(opener.open(threads));
     storage.spillDirectory().ifPresent(runtime.memory()::spillTo);
+    storage.exportCertificates(runtime.certificates());
+    runtime.certificates().watch("internal", auth.serverTls());
     checkFormats(storage);
     NodeId id = await(Session.newNodeId(storage.meta()), "the metadata store");
     GrpcConnector connector =

@@ -44,6 +44,7 @@ final class CoordinatorMeters {
   private final MultiGauge unindexedRows;
   private final MultiGauge failedIndexes;
   private final MultiGauge timestampLead;
+  private final MultiGauge backupAge;
 
   @GuardedBy("this")
   private Deadline nextRefresh;
@@ -67,6 +68,7 @@ final class CoordinatorMeters {
         gauge(registry, "elanus_index_failed", "Number of indexes with a failed build");
     this.timestampLead =
         gauge(registry, "elanus_clock_lead_seconds", "Lead of the timestamps over the clock");
+    this.backupAge = gauge(registry, "elanus_backup_age_seconds", "Age of the last backup");
   }
 
   private MultiGauge gauge(MeterRegistry registry, String name, String description) {
@@ -97,6 +99,9 @@ final class CoordinatorMeters {
     set(collections, active.catalogView().collections().size());
     set(loaded, active.catalogView().loads().size());
     set(timestampLead, active.timestampLeadMs() / 1000);
+    if (active.lastBackupMs() > 0) {
+      set(backupAge, (clock.wallMs() - active.lastBackupMs()) / 1000);
+    }
     return CompletableFuture.allOf(
         active
             .dataCoord()

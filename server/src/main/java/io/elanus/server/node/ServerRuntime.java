@@ -34,8 +34,10 @@ import io.elanus.server.management.ManagementAuthentication;
 import io.elanus.server.management.ManagementHandler;
 import io.elanus.server.management.MetricsExporter;
 import io.elanus.server.rpc.GrpcReplicationConnector;
+import io.elanus.server.rpc.ReplicationTlsConfig;
 import io.elanus.server.transport.Admission;
 import io.elanus.server.transport.BrowserGuard;
+import io.elanus.server.transport.CertificateMeters;
 import io.elanus.server.transport.EventLoops;
 import io.elanus.server.transport.HttpPort;
 import io.elanus.server.transport.PortConfig;
@@ -171,7 +173,12 @@ final class ServerRuntime implements AutoCloseable {
     }
   }
 
-  private void watchForRenewal(@Nullable TlsIdentity identity) {
+  CertificateMeters certificates() {
+    return new CertificateMeters(metrics(), clock);
+  }
+
+  private void watchForRenewal(String use, @Nullable TlsIdentity identity) {
+    certificates().watch(use, identity);
     if (identity != null) {
       Executor blocking = threads().blocking("server/tls");
       register(threads().timers().every(TLS_RELOAD_INTERVAL, blocking, identity::refresh)::cancel);
@@ -308,7 +315,7 @@ final class ServerRuntime implements AutoCloseable {
             accessLog,
             settings.frontend().proxy().rest().int64AsNumber());
     rest = restHandler;
-    watchForRenewal(tls);
+    watchForRenewal("client", tls);
     try {
       PortServer server =
           register(
@@ -373,7 +380,9 @@ final class ServerRuntime implements AutoCloseable {
                 management,
                 new Console(authenticator, consoleData(), BuildVersion.PRODUCT, blocking, pages))
             .acceptingOwnOrigin();
-    watchForRenewal(managementTls);
+    watchForRenewal("management", managementTls);
+    ReplicationTlsConfig peers = settings.frontend().security().replication();
+    certificates().read("replication", peers.certificate(), peers.authorities());
     HttpPort.Tls secured =
         managementTls == null
             ? null

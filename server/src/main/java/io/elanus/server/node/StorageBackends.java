@@ -3,6 +3,7 @@ package io.elanus.server.node;
 import io.elanus.engine.log.WalBackend;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.server.transport.CertificateMeters;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.IntConsumer;
@@ -44,6 +45,9 @@ public interface StorageBackends extends AutoCloseable {
   default Optional<Path> spillDirectory() {
     return Optional.empty();
   }
+
+  /// Exports the expiry of the certificates with which the backends connect.
+  default void exportCertificates(CertificateMeters meters) {}
 
   @Override
   void close();

@@ -65,6 +65,17 @@ record PemFile(String setting, String path, String text) {
     throw error("has no certificate", null);
   }
 
+  /// Returns the earliest expiry in a chain, or the latest among authorities, whose bundles often
+  /// keep expired ones.
+  long expiryMs(boolean isAuthority) throws IOException {
+    List<Long> times =
+        certificates().stream()
+            .map(each -> each.getNotAfter().toInstant().toEpochMilli())
+            .sorted()
+            .toList();
+    return isAuthority ? times.getLast() : times.getFirst();
+  }
+
   /// Returns the first private key, which may be in PKCS #8, PKCS #1 (RSA) or SEC 1 (EC) format.
   PrivateKey privateKey() throws IOException {
     // PEMParser alone would reject a byte order mark, indentation, missing line breaks, and

@@ -41,7 +41,8 @@ public final class TlsIdentity {
 
   private record Files(PemFile certificate, PemFile key, @Nullable PemFile authorities) {}
 
-  private record Loaded(Files files, SslContext context) {}
+  private record Loaded(
+      Files files, SslContext context, long chainExpiryMs, long authorityExpiryMs) {}
 
   private final String settingPrefix;
   private final TlsConfig config;
@@ -61,12 +62,16 @@ public final class TlsIdentity {
   public TlsIdentity(String settingPrefix, TlsConfig config) throws IOException {
     this.settingPrefix = settingPrefix;
     this.config = config;
-    Files files = read();
-    current = new Loaded(files, context(files));
+    current = load(read());
   }
 
   SslContext context() {
     return current.context();
+  }
+
+  /// Returns the Unix time at which the chain or the authorities expire; 0 if there are none.
+  long expiryMs(boolean isAuthority) {
+    return isAuthority ? current.authorityExpiryMs() : current.chainExpiryMs();
   }
 
   /// Returns a context that presents the same certificate as a gRPC client. Requires mutual TLS.
@@ -84,7 +89,7 @@ public final class TlsIdentity {
     try {
       Files files = read();
       if (!files.equals(current.files())) {
-        current = new Loaded(files, context(files));
+        current = load(files);
         log.atInfo().addKeyValue("certificate", config.certificate()).log("certificates renewed");
       }
       lastProblem = "";
@@ -108,7 +113,7 @@ public final class TlsIdentity {
             : null);
   }
 
-  private static SslContext context(Files files) throws IOException {
+  private static Loaded load(Files files) throws IOException {
     List<X509Certificate> chain = files.certificate().certificates();
     PrivateKey key = files.key().privateKey();
     if (!isKeyPair(key, chain.getFirst().getPublicKey())) {
@@ -124,7 +129,11 @@ public final class TlsIdentity {
     if (files.authorities() != null) {
       builder.clientAuth(ClientAuth.REQUIRE).trustManager(files.authorities().certificates());
     }
-    return builder.build();
+    return new Loaded(
+        files,
+        builder.build(),
+        files.certificate().expiryMs(/* isAuthority= */ false),
+        files.authorities() == null ? 0 : files.authorities().expiryMs(/* isAuthority= */ true));
   }
 
   /// Tests whether the keys match by signing and verifying an empty message.

@@ -5,12 +5,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.testkit.Certificates;
 import io.elanus.testkit.Certificates.Pair;
+import io.elanus.testkit.ManualClock;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyPairGenerator;
 import java.security.interfaces.ECPrivateKey;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
@@ -120,6 +123,25 @@ class TlsIdentityTest {
     Files.writeString(key, Files.readString(next.key()));
     identity.refresh();
     assertThat(identity.context()).isNotSameAs(first);
+  }
+
+  @Test
+  void exportsRemainingValidityOfReadableCertificates() throws IOException {
+    String path = rsa.certificate().toString();
+    long expiryMs = PemFile.read("certificate", path).expiryMs(/* isAuthority= */ false);
+    ManualClock clock = new ManualClock(expiryMs - 60_000);
+    SimpleMeterRegistry registry = new SimpleMeterRegistry();
+    CertificateMeters meters = new CertificateMeters(registry, clock);
+
+    meters.watch("client", identity(ONE_WAY_TLS, rsa.certificate(), rsa.key()));
+    meters.read("etcd", path, /* authorities= */ "");
+    meters.read("kafka", "missing.pem", path);
+    clock.advance(Duration.ofSeconds(70));
+
+    assertThat(registry.get("elanus_certificate_remaining_seconds").gauges())
+        .allMatch(gauge -> gauge.value() == -10)
+        .map(gauge -> gauge.getId().getTag("use") + " " + gauge.getId().getTag("kind"))
+        .containsExactlyInAnyOrder("client certificate", "etcd certificate", "kafka authority");
   }
 
   /// SEC 1 is the format of `openssl ecparam -genkey`.

@@ -343,6 +343,11 @@ public final class Coordinator implements AutoCloseable {
     return Stream.concat(dataCoord.scrubber().problems().stream(), tso.problem().stream()).toList();
   }
 
+  /// Returns [Replicator#lastBackupMs]. Does not block.
+  public long lastBackupMs() {
+    return replicator.lastBackupMs();
+  }
+
   /// Returns the time by which the timestamps are ahead of the clock. Does not block.
   public long timestampLeadMs() {
     return tso.leadMs();

@@ -61,8 +61,8 @@ public sealed interface ReplicationRequest {
   /// `id`.
   record ReadBackup(long id, String key, long offset) implements ReplicationRequest {}
 
-  /// Releases the files of the backup `id`.
-  record EndBackup(long id) implements ReplicationRequest {}
+  /// Releases the files of the backup `id`, and records the time if it is `complete`.
+  record EndBackup(long id, boolean complete) implements ReplicationRequest {}
 
   /// Makes an empty cluster read-only and ready for the backup with the timestamp `ts`, whose files
   /// need `idCount` ids, or resumes that restore. Returns a [ReplicationResponse.RestoreTarget].

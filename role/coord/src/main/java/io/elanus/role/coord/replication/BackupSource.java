@@ -23,6 +23,7 @@ import io.elanus.wire.service.ReplicationRequest.ReadBackup;
 import io.elanus.wire.service.ReplicationResponse.AllocatedIds;
 import io.elanus.wire.service.ReplicationResponse.BackupObjects;
 import io.elanus.wire.service.ReplicationResponse.BackupPart;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collection;
@@ -43,12 +44,16 @@ final class BackupSource {
   static final Duration IDLE_TIMEOUT = Duration.ofMinutes(10);
   private static final int MAX_BACKUPS = 4;
   private static final int PART_BYTES = 2 << 20;
+  private static final String LAST_BACKUP_KEY = "coord/last-backup";
 
   private final ReplicationDeps deps;
   private final SyncPoints syncPoints;
 
   /// The most recently used backup is the last.
   private final SequencedMap<Long, Backup> backups = new LinkedHashMap<>();
+
+  /// The Unix time at which the last backup was completed, or 0. Any thread may read it.
+  volatile long completedMs;
 
   private static final class Backup {
     final SyncPoints.Expectation point;
@@ -63,6 +68,15 @@ final class BackupSource {
   BackupSource(ReplicationDeps deps, SyncPoints syncPoints) {
     this.deps = deps;
     this.syncPoints = syncPoints;
+  }
+
+  CompletableFuture<Void> load() {
+    return deps.context()
+        .store()
+        .get(LAST_BACKUP_KEY)
+        .thenAccept(found ->
+            found.ifPresent(entry ->
+                completedMs = Long.parseLong(new String(entry.value(), StandardCharsets.UTF_8))));
   }
 
   CompletableFuture<AllocatedIds> begin(CallContext context) {
@@ -199,6 +213,13 @@ final class BackupSource {
     backup.expiry.cancel();
     backup.expiry = deps.loop().schedule(IDLE_TIMEOUT, () -> end(id));
     return backup;
+  }
+
+  CompletableFuture<Void> complete(long id) {
+    end(id);
+    long nowMs = deps.clock().wallMs();
+    byte[] value = Long.toString(nowMs).getBytes(StandardCharsets.UTF_8);
+    return deps.context().store().put(LAST_BACKUP_KEY, value).thenRun(() -> completedMs = nowMs);
   }
 
   CompletableFuture<Void> end(long id) {

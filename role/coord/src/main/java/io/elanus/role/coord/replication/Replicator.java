@@ -155,6 +155,11 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
     return links.values().stream().anyMatch(Link::isShortOfSpace);
   }
 
+  /// Returns the Unix time at which the last backup was completed, or 0 if there was none.
+  public long lastBackupMs() {
+    return backups.completedMs;
+  }
+
   public TopologyChecks checks() {
     return checks;
   }
@@ -164,6 +169,7 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
     return shared
         .store()
         .load()
+        .thenCompose(_ -> backups.load())
         .thenCompose(_ ->
             loop.submit(() -> {
               running = true;
@@ -273,7 +279,7 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
       case BeginBackup _ -> backups.begin(context);
       case ListBackup r -> backups.list(r);
       case ReadBackup r -> backups.read(r);
-      case EndBackup r -> backups.end(r.id());
+      case EndBackup r -> r.complete() ? backups.complete(r.id()) : backups.end(r.id());
       case BeginRestore r -> restores.begin(context, r);
       case VerifyUpload r -> onUpload(r.copyId(), r.path(), () -> receiver.verify(r.path()));
       case RestoreSegmentAsOf r -> restores.restore(context, r);
