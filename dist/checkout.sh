@@ -24,14 +24,14 @@ is_up_to_date() {
 
 # Builds the server without tests or static analysis. Shows the current module if stderr is a terminal.
 build() {
-  local log=$home/dist/target/build.log pending=$home/dist/target/sources.pending step pid
-  command -v mvn >/dev/null || fail "building the server requires Maven 3.8.7 or newer; install it"
+  local log=$home/dist/target/build.log pending=$home/dist/target/sources.pending step pid mvn=mvn
+  command -v mvn >/dev/null || mvn=./mvnw
   if [ -f "$stamp" ]; then step="sources changed, rebuilding"; else step="first use, building"; fi
   echo "elanus: $step (a minute or two; log: $log)" >&2
   # Recorded before the build, so that an edit during the build triggers another one.
   source_checksum >"$pending"
   (cd "$home" && JAVA_HOME=$jdk MAVEN_OPTS=${MAVEN_OPTS:--XX:+UseParallelGC -Xms1g} \
-    exec mvn -B -Dmaven.test.skip -Dfast -pl dist -am package) >"$log" 2>&1 &
+    exec "$mvn" -B -Dmaven.test.skip -Dfast -pl dist -am package) >"$log" 2>&1 &
   pid=$!
   trap 'kill "$pid" 2>/dev/null; exit 130' INT TERM
   while [ -t 2 ] && kill -0 "$pid" 2>/dev/null; do
@@ -41,7 +41,7 @@ build() {
   done
   if [ -t 2 ]; then printf '\r\033[K' >&2; fi
   if ! wait "$pid"; then
-    grep -m 5 '^\[ERROR\]' "$log" >&2 || true
+    grep -m 5 '^\[ERROR\]' "$log" >&2 || tail -n 5 "$log" >&2
     fail "build failed, see $log"
   fi
   trap - INT TERM

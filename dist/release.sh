@@ -13,7 +13,8 @@ export JAVA_HOME
 out=$PWD/dist/target/release
 rm -rf "$out"
 mkdir -p "$out"
-maven() { mvn -B -q -Dfast -Dmaven.test.skip "$@" >&2; }
+mvn=$(command -v mvn || echo ./mvnw)
+maven() { "$mvn" -B -q -Dfast -Dmaven.test.skip "$@" >&2; }
 
 if [ $# = 0 ]; then
   say "Maven artifacts"
