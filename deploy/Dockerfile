@@ -3,15 +3,18 @@ FROM maven:3.9-eclipse-temurin-25 AS build
 WORKDIR /src
 COPY . .
 RUN mvn -B -ntp -Dmaven.test.skip -Dfast -pl dist -am package
+# Permissions are set in this stage, because changing them in a later layer would store every file again.
+RUN install -D -m 755 -t /opt/elanus/bin bin/elanus deploy/healthcheck \
+    && mv dist/target/elanus/lib /opt/elanus/ \
+    && chmod -R a+rX /opt/elanus
 
 # A JDK rather than a JRE, for the tools that diagnose a running server.
 FROM eclipse-temurin:25-jdk
-COPY --from=build /src/dist/target/elanus/lib /opt/elanus/lib
-COPY bin/elanus deploy/healthcheck /opt/elanus/bin/
+COPY --from=build /opt/elanus /opt/elanus
 ENV PATH=/opt/elanus/bin:$PATH
 # The cache is valid only for this JDK and these paths, so that of the build stage cannot be copied.
 RUN elanus train \
-    && chmod -R a+rX /opt/elanus \
+    && chmod -R a+rX /opt/elanus/aot \
     && groupadd --gid 10001 elanus \
     && useradd --uid 10001 --gid 10001 --home-dir /var/lib/elanus --no-create-home elanus \
     && install -d -o elanus -g elanus -m 700 /var/lib/elanus

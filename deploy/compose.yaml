@@ -24,10 +24,14 @@ x-role: &role
     ELANUS_COMMON_SECURITY_DEFAULTROOTPASSWORD: ${ROOT_PASSWORD:?set it to the password of the user root}
     ELANUS_COMMON_GRACEFULSTOPTIMEOUT: 30s
     ELANUS_MEMORY_BUDGETMB: ${MEMORY_BUDGET_MB:-1024}
+    # For the download of models. Each is passed on only if it is set.
+    HF_ENDPOINT:
+    HTTPS_PROXY:
+    NO_PROXY:
   stop_grace_period: 45s
   restart: unless-stopped
   read_only: true
-  # Compression libraries unpack their native code here.
+  # Compression libraries and models unpack their native code here.
   tmpfs: ["/tmp:exec"]
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
