@@ -18,6 +18,7 @@ STORES = {"config.etcd.endpoints": "{a:2379,b:2379}", "config.minio.address": "s
 KAFKA = {"config.kafka.brokerList": "k:9092"}
 SECRETS = {"secrets.clusterSecret": "cluster-secret-value", "secrets.rootPassword": "root-password-value",
            "secrets.s3AccessKey": "access-key-value", "secrets.s3SecretKey": "secret-key-value"}
+STANDALONE = {"profile": "standalone", "secrets.rootPassword": "root-password-value"}
 COMPOSE_SECRETS = {"CLUSTER_SECRET": "cluster-secret-value", "ROOT_PASSWORD": "password", "S3_SECRET_KEY": "secret-key"}
 IMAGE_ENVIRONMENT = dict(re.findall(r"^ENV (ELANUS_\w+)=(.*)", (ROOT / "deploy/Dockerfile").read_text(), re.MULTILINE))
 SERVICE_LINKS = {"ELANUS_PORT": "tcp://10.0.0.1:19530", "ELANUS_SERVICE_HOST": "10.0.0.1", "MINIO_PORT": "tcp://10.0.0.2:9000"}
@@ -72,6 +73,7 @@ def chart():
 
 def test_chart_passes_lint():
     helm("lint", "--strict", CHART, values=STORES | SECRETS)
+    helm("lint", "--strict", CHART, values=STANDALONE)
 
 
 def test_server_accepts_the_settings_of_every_pod(chart, tmp_path):
@@ -91,6 +93,44 @@ def test_profile_of_nodes_needs_no_kafka(chart, tmp_path):
     assert objects["PodDisruptionBudget"][0]["spec"]["selector"]["matchLabels"].items() <= pod["metadata"]["labels"].items()
     assert "client" in [port["name"] for port in pod["spec"]["containers"][0]["ports"]]
     check_pod(pod, objects, objects["Secret"][0]["stringData"], tmp_path)
+
+
+def test_standalone_profile_needs_only_a_password_and_a_volume(tmp_path):
+    objects = render(STANDALONE | {"persistence.storageClass": "fast"})
+    [deployment], [claim], pod = objects["Deployment"], objects["PersistentVolumeClaim"], pods(objects)["standalone"]
+    [container] = pod["spec"]["containers"]
+    mounts = {each["name"]: each["mountPath"] for each in container["volumeMounts"]}
+
+    assert (deployment["spec"]["replicas"], deployment["spec"]["strategy"]) == (1, {"type": "Recreate"})
+    assert {"name": "files", "persistentVolumeClaim": {"claimName": claim["metadata"]["name"]}} in pod["spec"]["volumes"]
+    assert container["args"][container["args"].index("--data") + 1].startswith(mounts["files"] + "/")
+    assert claim["spec"]["storageClassName"] == "fast"
+    assert objects["Service"][0]["spec"]["selector"].items() <= pod["metadata"]["labels"].items()
+    assert [port["name"] for port in container["ports"]] == ["client", "management"]
+    assert "PodDisruptionBudget" not in objects
+    check_pod(pod, objects, objects["Secret"][0]["stringData"], tmp_path)
+
+
+def test_existing_claim_is_not_created():
+    objects = render(STANDALONE | {"persistence.existingClaim": "mine"})
+
+    assert "PersistentVolumeClaim" not in objects
+    assert {"name": "files", "persistentVolumeClaim": {"claimName": "mine"}} in pods(objects)["standalone"]["spec"]["volumes"]
+
+
+@pytest.mark.parametrize("key, value", [("roles.querynod.replicas", 3), ("roles.proxy.replica", 3), ("node.resources.limit.cpu", 1),
+                                        ("node.replicas", "two"), ("standalone.replicas", 2), ("profil", "nodes"), ("profile", "node"),
+                                        ("persistence.storageclass", "fast"), ("networkPolicy.enable", "false"), ("antiAffinity", "hard")])
+def test_schema_rejects_a_mistake(key, value):
+    with pytest.raises(AssertionError, match="specifications of the schema"):
+        render(STORES | SECRETS | {key: value})
+
+
+def test_native_libraries_can_be_unpacked(chart):
+    for pod in (pods(chart) | pods(render(STANDALONE))).values():
+        assert {"name": "tmp", "mountPath": "/tmp"} in pod["spec"]["containers"][0]["volumeMounts"]
+    for service in (compose(COMPOSE_SECRETS) | compose(COMPOSE_SECRETS, "nodes")).values():
+        assert not service.get("read_only") or service["tmpfs"] == ["/tmp:exec"]
 
 
 def test_mistyped_variable_fails_the_check():
@@ -177,7 +217,18 @@ def test_server_accepts_the_settings_of_every_compose_service(tmp_path, profile,
         assert set(services[role]["depends_on"]) == stores
         command = [word.replace("$$", "$") for word in services[role]["entrypoint"] + services[role]["command"]]
         path = {"PATH": f"{tmp_path}:{os.environ['PATH']}"}
-        assert "valid" in run(*command, environment=IMAGE_ENVIRONMENT | services[role]["environment"] | path)
+        variables = {name: value for name, value in services[role]["environment"].items() if value is not None}
+        assert "valid" in run(*command, environment=IMAGE_ENVIRONMENT | variables | path)
+
+
+@pytest.mark.parametrize("profile, service", [("roles", "proxy"), ("nodes", "node-1")])
+def test_compose_passes_download_variables_only_if_set(monkeypatch, profile, service):
+    variables = {"HF_ENDPOINT": "http://mirror", "HTTPS_PROXY": "http://gateway:3128", "NO_PROXY": "s3"}
+    for name in variables:
+        monkeypatch.delenv(name, raising=False)
+
+    assert variables.items() <= compose(COMPOSE_SECRETS | variables, profile)[service]["environment"].items()
+    assert set(map(compose(COMPOSE_SECRETS, profile)[service]["environment"].get, variables)) == {None}
 
 
 @pytest.mark.parametrize("missing", COMPOSE_SECRETS)

@@ -7,9 +7,10 @@ image:
   pullSecrets: []
 
 # `roles` runs the Deployments under `roles`, and `nodes` one Deployment whose pods have all roles.
+# `standalone` runs one pod with a persistent volume, and needs no other service.
 profile: roles
 
-# The configuration file of all processes; any setting can be added. The addresses of etcd and S3 are required.
+# The configuration file of all processes; any setting can be added. A cluster requires the addresses of etcd and S3.
 # The WAL is in Kafka if brokerList is set, and otherwise in the bucket.
 config:
   etcd:
@@ -27,6 +28,7 @@ config:
 
 secrets:
   # A Secret with the keys cluster-secret, root-password, s3-access-key and s3-secret-key, instead of the values below.
+  # A standalone server needs only the root password.
   existingSecret: ""
   # At least 16 characters; authenticates internal RPC. Changing it requires stopping all pods.
   clusterSecret: ""
@@ -46,39 +48,54 @@ javaOptions: -XX:MaxRAMPercentage=40
 
 # Each role also accepts affinity, nodeSelector and tolerations, which replace the values further down.
 # There are no CPU limits, because a throttled process can miss the renewal of its session.
+# The requests are for a first installation. Raise the memory with the loaded data, and the CPUs with the load.
 roles:
   coordinator:
     replicas: 2
     resources:
-      requests: {cpu: 500m, memory: 2Gi}
+      requests: {cpu: 250m, memory: 2Gi}
       limits: {memory: 2Gi}
   proxy:
     replicas: 2
     resources:
-      requests: {cpu: "1", memory: 2Gi}
+      requests: {cpu: 500m, memory: 2Gi}
       limits: {memory: 2Gi}
   streamingnode:
     replicas: 2
     resources:
-      requests: {cpu: "1", memory: 4Gi}
+      requests: {cpu: 500m, memory: 4Gi}
       limits: {memory: 4Gi}
   querynode:
     replicas: 2
     resources:
-      requests: {cpu: "2", memory: 8Gi}
-      limits: {memory: 8Gi}
+      requests: {cpu: 500m, memory: 4Gi}
+      limits: {memory: 4Gi}
   datanode:
     replicas: 1
     resources:
-      requests: {cpu: "1", memory: 4Gi}
+      requests: {cpu: 500m, memory: 4Gi}
       limits: {memory: 4Gi}
 
 # The pods of the profile `nodes`, with the same keys as a role.
 node:
   replicas: 3
   resources:
-    requests: {cpu: "2", memory: 8Gi}
-    limits: {memory: 8Gi}
+    requests: {cpu: 500m, memory: 4Gi}
+    limits: {memory: 4Gi}
+
+# The pod of the profile `standalone`, with the keys of a role except replicas.
+standalone:
+  resources:
+    requests: {cpu: 500m, memory: 4Gi}
+    limits: {memory: 4Gi}
+
+# The volume of the profile `standalone`. Uninstalling keeps it.
+persistence:
+  # A PersistentVolumeClaim to use instead of creating one.
+  existingClaim: ""
+  # Empty selects the default class. Use block storage, because the server relies on file locks and syncs.
+  storageClass: ""
+  size: 20Gi
 
 service:
   type: ClusterIP
@@ -119,6 +136,7 @@ podSecurityContext:
   runAsUser: 10001
   runAsGroup: 10001
   fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch
   seccompProfile: {type: RuntimeDefault}
 
 securityContext:

@@ -14,31 +14,45 @@ app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end -}}
 
+{{/* Empty for a standalone server. */}}
+{{- define "elanus.isCluster" -}}
+{{- if ne .Values.profile "standalone" }}true{{ end -}}
+{{- end -}}
+
+{{/* The command of the pods that serve clients. */}}
+{{- define "elanus.clientRole" -}}
+{{- get (dict "roles" "proxy" "nodes" "node" "standalone" "standalone") .Values.profile -}}
+{{- end -}}
+
 {{/* The values of each Deployment by its command, as YAML. */}}
 {{- define "elanus.roles" -}}
-{{- if not (has .Values.profile (list "roles" "nodes")) }}{{ fail "profile must be roles or nodes" }}{{ end -}}
-{{- ternary (dict "node" .Values.node) .Values.roles (eq .Values.profile "nodes") | toYaml -}}
+{{- ternary .Values.roles (pick .Values (include "elanus.clientRole" .)) (eq .Values.profile "roles") | toYaml -}}
 {{- end -}}
 
 {{/* The environment of every role. */}}
 {{- define "elanus.env" -}}
-{{- $secrets := dict "ELANUS_CLUSTER_SECRET" "cluster-secret" "ELANUS_COMMON_SECURITY_DEFAULTROOTPASSWORD" "root-password" -}}
+{{- $secrets := dict "ELANUS_COMMON_SECURITY_DEFAULTROOTPASSWORD" "root-password" -}}
+{{- if include "elanus.isCluster" . -}}
+{{- $_ := set $secrets "ELANUS_CLUSTER_SECRET" "cluster-secret" -}}
 {{- if not .Values.config.minio.useIAM -}}
 {{- $secrets = merge $secrets (dict "ELANUS_MINIO_ACCESSKEYID" "s3-access-key" "ELANUS_MINIO_SECRETACCESSKEY" "s3-secret-key") -}}
+{{- end -}}
 {{- end -}}
 - {name: JAVA_OPTS, value: {{ .Values.javaOptions | quote }}}
 - {name: ELANUS_PROXY_BIND, value: 0.0.0.0}
 - {name: ELANUS_PROXY_PORT, value: "19530"}
 - {name: ELANUS_MANAGEMENT_BIND, value: 0.0.0.0}
 - {name: ELANUS_COMMON_HTTP_MANAGEMENTPORT, value: "9091"}
+- {name: ELANUS_COMMON_GRACEFULSTOPTIMEOUT, value: {{ int .Values.drain.timeoutSeconds }}s}
+{{- if include "elanus.isCluster" . }}
 - {name: ELANUS_CLUSTER_BIND, value: 0.0.0.0}
 - {name: ELANUS_CLUSTER_PORT, value: "19531"}
 - name: ELANUS_CLUSTER_ADDRESS
   valueFrom:
     fieldRef: {fieldPath: status.podIP}
 - {name: ELANUS_CLUSTER_DRAINDELAY, value: {{ int .Values.drain.delaySeconds }}s}
-- {name: ELANUS_COMMON_GRACEFULSTOPTIMEOUT, value: {{ int .Values.drain.timeoutSeconds }}s}
 - {name: ELANUS_LOCALSTORAGE_PATH, value: /var/lib/elanus/files}
+{{- end }}
 {{- range $variable, $key := $secrets }}
 - name: {{ $variable }}
   valueFrom:
@@ -59,11 +73,9 @@ podAntiAffinity:
 {{- if eq .root.Values.antiAffinity "required" }}
   requiredDuringSchedulingIgnoredDuringExecution:
     - {{ toJson $term }}
-{{- else if eq .root.Values.antiAffinity "preferred" }}
+{{- else }}
   preferredDuringSchedulingIgnoredDuringExecution:
     - weight: 100
       podAffinityTerm: {{ toJson $term }}
-{{- else }}
-{{- fail "antiAffinity must be preferred or required" }}
 {{- end }}
 {{- end -}}

@@ -1,8 +1,12 @@
+{{- $config := deepCopy .Values.config -}}
+{{- if include "elanus.isCluster" . -}}
 {{- $_ := required "set config.etcd.endpoints" .Values.config.etcd.endpoints -}}
 {{- $_ := required "set config.minio.address" .Values.config.minio.address -}}
-{{- $config := deepCopy .Values.config -}}
 {{- if not $config.kafka.brokerList -}}
 {{- $config = merge (omit $config "kafka") (dict "mq" (dict "type" "object")) -}}
+{{- end -}}
+{{- else -}}
+{{- $config = omit $config "etcd" "kafka" "minio" -}}
 {{- end -}}
 apiVersion: v1
 kind: ConfigMap

@@ -1,6 +1,7 @@
 {{- if ge (int .Values.drain.delaySeconds) (int .Values.drain.timeoutSeconds) }}
 {{- fail "drain.delaySeconds must be less than drain.timeoutSeconds" }}
 {{- end }}
+{{- $isCluster := include "elanus.isCluster" . }}
 {{- range $role, $values := include "elanus.roles" . | fromYaml }}
 ---
 apiVersion: apps/v1
@@ -11,10 +12,16 @@ metadata:
     {{- include "elanus.labels" $ | nindent 4 }}
     app.kubernetes.io/component: {{ $role }}
 spec:
+  {{- if $isCluster }}
   replicas: {{ int $values.replicas }}
   # A new pod is ready before an old one drains, so there is always one to take over.
   strategy:
     rollingUpdate: {maxSurge: 1, maxUnavailable: 0}
+  {{- else }}
+  replicas: 1
+  # Only one process can open the data directory.
+  strategy: {type: Recreate}
+  {{- end }}
   minReadySeconds: 5
   selector:
     matchLabels:
@@ -45,13 +52,15 @@ spec:
         - name: {{ $role }}
           image: "{{ $.Values.image.repository }}:{{ $.Values.image.tag | default $.Chart.AppVersion }}"
           imagePullPolicy: {{ $.Values.image.pullPolicy }}
-          args: [{{ $role }}, --config, /etc/elanus/elanus.yaml]
+          args: [{{ $role }}, --config, /etc/elanus/elanus.yaml{{ if not $isCluster }}, --data, /var/lib/elanus/elanus-data{{ end }}]
           env: {{- include "elanus.env" $ | nindent 12 }}
           ports:
-            {{- if has $role (list "proxy" "node") }}
+            {{- if eq $role (include "elanus.clientRole" $) }}
             - {name: client, containerPort: 19530}
             {{- end }}
+            {{- if $isCluster }}
             - {name: internal, containerPort: 19531}
+            {{- end }}
             - {name: management, containerPort: 9091}
           startupProbe:
             httpGet: {path: /livez, port: management}
@@ -81,7 +90,14 @@ spec:
         - name: config
           configMap:
             name: {{ include "elanus.name" $ }}
+        {{- if $isCluster }}
         - {name: files, emptyDir: {}}
+        {{- else }}
+        - name: files
+          persistentVolumeClaim:
+            claimName: {{ $.Values.persistence.existingClaim | default (include "elanus.name" $) }}
+        {{- end }}
+        # Compression libraries and models unpack their native code here.
         - {name: tmp, emptyDir: {}}
         {{- with $.Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}

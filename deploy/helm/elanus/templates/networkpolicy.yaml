@@ -9,10 +9,12 @@ spec:
     matchLabels: {{- include "elanus.selector" . | nindent 6 }}
   policyTypes: [Ingress]
   ingress:
+    {{- if include "elanus.isCluster" . }}
     - ports: [{port: 19531}]
       from:
         - podSelector:
             matchLabels: {{- include "elanus.selector" . | nindent 14 }}
+    {{- end }}
     - ports: [{port: 19530}]
       from: {{- toYaml .Values.networkPolicy.clientsFrom | nindent 8 }}
     {{- with .Values.networkPolicy.managementFrom }}

@@ -1,4 +1,4 @@
-{{- if .Values.podDisruptionBudget.enabled }}
+{{- if and (include "elanus.isCluster" .) .Values.podDisruptionBudget.enabled }}
 {{- range $role := include "elanus.roles" . | fromYaml | keys | sortAlpha }}
 ---
 apiVersion: policy/v1

@@ -6,11 +6,13 @@ metadata:
   labels: {{- include "elanus.labels" . | nindent 4 }}
 stringData:
   {{- with .Values.secrets }}
-  cluster-secret: {{ required "set secrets.clusterSecret or secrets.existingSecret" .clusterSecret | quote }}
   root-password: {{ required "set secrets.rootPassword or secrets.existingSecret" .rootPassword | quote }}
+  {{- if include "elanus.isCluster" $ }}
+  cluster-secret: {{ required "set secrets.clusterSecret or secrets.existingSecret" .clusterSecret | quote }}
   {{- if not $.Values.config.minio.useIAM }}
   s3-access-key: {{ required "set secrets.s3AccessKey or config.minio.useIAM" .s3AccessKey | quote }}
   s3-secret-key: {{ required "set secrets.s3SecretKey or config.minio.useIAM" .s3SecretKey | quote }}
+  {{- end }}
   {{- end }}
   {{- end }}
 {{- end }}

@@ -8,6 +8,6 @@ spec:
   type: {{ .Values.service.type }}
   selector:
     {{- include "elanus.selector" . | nindent 4 }}
-    app.kubernetes.io/component: {{ ternary "node" "proxy" (eq .Values.profile "nodes") }}
+    app.kubernetes.io/component: {{ include "elanus.clientRole" . }}
   ports:
     - {name: client, port: {{ int .Values.service.port }}, targetPort: client}
