@@ -1,4 +1,4 @@
-# Runs .ci/run for every change, and .ci/run --long every night or on request.
+# Runs .ci/run for every change, and .ci/run --long every night or on request. Other jobs run the deployment files.
 name: CI
 on:
   push:
@@ -59,6 +59,30 @@ jobs:
         with:
           name: test-reports
           path: "**/target/*-reports"
+
+  compose:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - name: Build the image, start both profiles, import and search
+        run: pipx run --spec "$(grep '^pytest==' test/requirements/pymilvus-3.txt)" pytest test/containers/test_compose.py
+
+  chart:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          environment-name: chart
+          create-args: etcd kubernetes-client=1.34 kubernetes-helm kubernetes-server=1.34 pytest
+      - name: Install and upgrade each profile
+        run: micromamba run -n chart pytest test/containers/test_kubernetes.py
 
   advisories:
     if: github.event_name == 'pull_request'
