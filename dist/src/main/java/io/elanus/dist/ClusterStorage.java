@@ -67,7 +67,7 @@ record ClusterStorage(
     return new LazyBackends(threads);
   }
 
-  /// Connects to each backend on first use. Confined to the startup thread.
+  /// Connects to each backend on first use. Confined to the startup thread, except for [#objects].
   private final class LazyBackends implements StorageBackends {
     private final Threads threads;
     private @Nullable MetaStore meta;
@@ -120,7 +120,7 @@ record ClusterStorage(
     }
 
     @Override
-    public ObjectStore objects() {
+    public synchronized ObjectStore objects() {
       if (objects == null) {
         Path directory = localDirectory();
         objects =
@@ -147,7 +147,7 @@ record ClusterStorage(
     }
 
     @Override
-    public void close() {
+    public synchronized void close() {
       if (cached != null) {
         cached.close();
       }

@@ -24,6 +24,8 @@ record Installation(Path jdk, Path directory) {
           "-Dio.netty.allocator.numHeapArenas=1",
           "-Dio.netty.jfr.enabled=false",
           "-Dio.netty.leakDetection.level=disabled",
+          // Otherwise the JDK would not send the password of HTTPS_PROXY.
+          "-Djdk.http.auth.tunneling.disabledSchemes=",
           // The SIMD kernels use one segment that spans the address space, so these checks cannot
           // fail. They would double the cost of a distance (14 instead of 7 ns for 100 dimensions).
           "-Djdk.incubator.vector.VECTOR_ACCESS_OOB_CHECK=0");

@@ -10,6 +10,8 @@ import io.elanus.server.node.ListenAddress;
 import io.elanus.server.transport.PortConfig;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -64,8 +66,10 @@ final class ClusterLayout {
     if (spec.settings().get(DRAIN_DELAY) == null) {
       shared.put(DRAIN_DELAY, "1ms"); // There is no load balancer to wait for.
     }
-    if (spec.settings().get(MODEL_FOLDER) == null) {
-      shared.put(MODEL_FOLDER, spec.data().resolve("models").toString());
+    // Earlier builds installed models there instead of in the bucket.
+    Path models = spec.data().resolve("models");
+    if (spec.settings().get(MODEL_FOLDER) == null && Files.isDirectory(models)) {
+      shared.put(MODEL_FOLDER, models.toString());
     }
     if (spec.settings().get(MemoryBudget.SETTING) == null && !isHeapSizeChosen()) {
       shared.put(MemoryBudget.SETTING, Long.toString(budgetMb(spec)));

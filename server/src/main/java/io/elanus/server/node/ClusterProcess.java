@@ -191,7 +191,12 @@ public final class ClusterProcess implements AutoCloseable {
     if (roles.contains(Role.QUERY_NODE) || roles.contains(Role.STREAMING_NODE)) {
       createQueryAndStreamingNodes();
     }
-    InferenceRuntime models = register(host.newModels(settings));
+    BucketModels shared =
+        storage
+            .spillDirectory()
+            .map(spill -> new BucketModels(spill.resolveSibling("model-cache"), storage::objects))
+            .orElse(null);
+    InferenceRuntime models = register(host.newModels(settings, shared));
     if (roles.contains(Role.DATA_NODE)) {
       serve(DataNodeService.class, register(host.newDataNode(cachedObjects(), settings, models)));
     }

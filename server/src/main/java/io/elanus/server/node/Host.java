@@ -8,6 +8,7 @@ import io.elanus.base.trace.Tracer;
 import io.elanus.base.work.FairPool;
 import io.elanus.common.inference.Embedder;
 import io.elanus.common.inference.InferenceRuntime;
+import io.elanus.common.inference.SharedModels;
 import io.elanus.engine.segment.format.ChecksumVerifier;
 import io.elanus.engine.segment.growing.GrowingRowStore;
 import io.elanus.engine.storage.cache.BlockCache;
@@ -21,6 +22,7 @@ import io.elanus.server.identity.StoreGuard;
 import io.elanus.wire.service.ReplicationConnector;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /// The process-wide services that are injected into the roles. Also creates the parts that
 /// [StandaloneRoles] and [ClusterProcess] wire in the same way.
@@ -102,9 +104,9 @@ public record Host(
         FairPool.SPARES_PER_TENANT);
   }
 
-  InferenceRuntime newModels(NodeSettings settings) {
+  InferenceRuntime newModels(NodeSettings settings, @Nullable SharedModels shared) {
     return InferenceRuntime.create(
-        settings.frontend().proxy().models(), memory, threads, embedders);
+        settings.frontend().proxy().models(), shared, memory, threads, embedders);
   }
 
   /// Creates a DataNode that uses `models` to compute the embeddings of imported rows.

@@ -118,7 +118,7 @@ public final class StandaloneRoles implements AutoCloseable {
                 growingRows));
     delegatorRegistry.add(NODE, delegators);
 
-    models = host.newModels(settings);
+    models = host.newModels(settings, /* shared= */ null);
     dataNode = host.newDataNode(storage.objects(), settings, models);
     dataRegistry.add(NODE, dataNode);
 

@@ -3,7 +3,9 @@ package io.elanus.common.inference;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.engine.model.LocalModels;
+import java.util.concurrent.Executor;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /// The embedding and reranking services of a process, and the local models that they share.
 ///
@@ -13,15 +15,29 @@ public record InferenceRuntime(
     implements AutoCloseable {
   /// Creates the runtime, which the caller must close. Models and HTTP clients are initialized
   /// lazily.
+  ///
+  /// @param cluster holds the models unless `config` names a directory
   public static InferenceRuntime create(
-      ModelConfig config, MemoryBudget budget, Threads threads, UnaryOperator<Embedder> embedders) {
+      ModelConfig config,
+      @Nullable SharedModels cluster,
+      MemoryBudget budget,
+      Threads threads,
+      UnaryOperator<Embedder> embedders) {
+    SharedModels shared = config.localDirectory().isEmpty() ? cluster : null;
+    String directory = shared == null ? config.localDirectory() : shared.directory().toString();
+    Executor blocking = threads.blocking("models/fetch");
     LocalModels local =
-        new LocalModels(config.localDirectory(), config.localLimits(), budget, threads);
+        new LocalModels(
+            directory,
+            name -> ModelInstaller.fetch(shared, name, blocking),
+            config.localLimits(),
+            budget,
+            threads);
     return new InferenceRuntime(
         new TextEmbeddings(config, threads, local, embedders),
         new TextReranker(config, threads, local),
         local,
-        new ModelInstaller(config, local, threads));
+        new ModelInstaller(config, local, shared, threads));
   }
 
   @Override

@@ -51,13 +51,13 @@ public record ModelConfig(
             doc =
                 "Directory of the models of the onnx provider, with one subdirectory per"
                     + " model in Hugging Face layout. Proxies run them, as do DataNodes during"
-                    + " imports. If empty, a standalone server uses `models` in its data directory, and other servers have no local models.")
+                    + " imports. If empty, a standalone server uses `models` in its data directory, and a cluster keeps installed models in its object store.")
         String localDirectory,
     @Key(
             value = "elanus.model.hub",
             defaultValue = "https://huggingface.co",
             doc =
-                "Model hub from which an administrator can install models by name. If empty, installing is disabled.")
+                "Model hub from which an administrator can install models by name. `HF_ENDPOINT` replaces the default. If empty, installing is disabled.")
         String hub,
     @Key(
             value = "elanus.model.hubRedirectDomains",

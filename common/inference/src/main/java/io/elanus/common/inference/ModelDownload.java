@@ -13,20 +13,26 @@ import java.io.OutputStream;
 import java.net.ConnectException;
 import java.net.URI;
 import java.net.http.HttpClient;
+import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
 
 /// Downloads one model from the hub into a temporary directory, which is renamed once it is
 /// complete. It contacts only the hub and the allowed redirect targets.
@@ -34,7 +40,7 @@ import java.util.stream.Stream;
 /// Thread-safe: [#run] blocks one thread, while others read the progress or cancel it.
 final class ModelDownload {
   private static final String NO_CONNECTION =
-      "the server cannot connect to it; check its network and proxy, or copy the model into elanus.model.folder";
+      "the server cannot connect to it; set HTTPS_PROXY or HF_ENDPOINT in the server's environment, or copy the model into elanus.model.folder";
   private static final List<String> OPTIONAL_FILES =
       List.of(
           "modules.json",
@@ -51,16 +57,16 @@ final class ModelDownload {
 
   private final ModelConfig config;
   private final String name;
-  private final HttpClient client =
-      HttpClient.newBuilder()
-          .followRedirects(HttpClient.Redirect.NEVER)
-          .connectTimeout(TIMEOUT)
-          .build();
+  private final ModelHub hub;
+  private final HttpClient client;
   private final AtomicLong downloadedBytes = new AtomicLong();
   private final AtomicLong totalBytes = new AtomicLong();
   private long bytesAtLastCheck = -1;
 
-  ModelDownload(ModelConfig config, String name) {
+  ModelDownload(ModelConfig config, ModelHub hub, String name) {
+    this.hub = hub;
+    this.client =
+        hub.newClient().followRedirects(HttpClient.Redirect.NEVER).connectTimeout(TIMEOUT).build();
     this.config = config;
     this.name = name;
   }
@@ -72,19 +78,28 @@ final class ModelDownload {
 
   /// Installs the model as `target`. Throws PARAMETER_INVALID if the hub has no such model or it is
   /// unusable, and SERVICE_UNAVAILABLE if the transfer fails.
-  void run(Path target, LocalModels models, Threads threads) {
+  void run(Path target, LocalModels models, @Nullable SharedModels shared, Threads threads) {
     Path parent = Objects.requireNonNull(target.getParent());
-    // Also removes what a crash has left behind.
-    Path temporary = parent.resolve("." + target.getFileName() + ".download");
+
     Timers.Cancellable watchdog =
         threads.timers().every(TIMEOUT, Runnable::run, this::cancelIfStalled);
     try {
-      LocalDirectory.deleteTree(temporary);
+      Path temporary = newTemporary(parent, threads.clock().wallMs());
       try {
-        fetchAll(temporary);
         // An installed model is never downloaded again.
-        models.check(temporary, name);
-        Files.move(temporary, target, StandardCopyOption.ATOMIC_MOVE);
+        Runnable check = () -> models.check(temporary, name);
+        Optional<Path> cached = hub.cacheOf(name);
+        if (cached.isEmpty() || !ModelCache.restore(cached.get(), temporary, check)) {
+          fetchAll(temporary);
+          check.run();
+          cached.ifPresent(entry -> ModelCache.save(temporary, entry));
+        }
+        if (shared != null) {
+          shared.publish(name, temporary);
+          shared.fetch(name);
+        } else if (!Files.isDirectory(target)) {
+          Files.move(temporary, target, StandardCopyOption.ATOMIC_MOVE);
+        }
       } finally {
         LocalDirectory.deleteTree(temporary);
       }
@@ -94,9 +109,13 @@ final class ModelDownload {
               "cannot download model ["
                   + name
                   + "] from "
-                  + config.hub()
+                  + hub.address()
                   + ": "
-                  + (e instanceof ConnectException ? NO_CONNECTION : e))
+                  + switch (e) {
+                    case ConnectException _, HttpConnectTimeoutException _ -> NO_CONNECTION;
+                    case SSLException _ -> e + "; SSL_CERT_FILE names further CA certificates";
+                    default -> e;
+                  })
           .causedBy(e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -107,12 +126,25 @@ final class ModelDownload {
     }
   }
 
+  /// Proxies may share `parent`, so only old directories are taken for the remains of a crash.
+  private static Path newTemporary(Path parent, long nowMs) throws IOException {
+    try (DirectoryStream<Path> others =
+        Files.newDirectoryStream(Files.createDirectories(parent), ".*.download")) {
+      for (Path other : others) {
+        if (nowMs - other.toFile().lastModified() > Duration.ofDays(1).toMillis()) {
+          LocalDirectory.deleteTree(other);
+        }
+      }
+    }
+    return parent.resolve(".%x.download".formatted(new SecureRandom().nextLong()));
+  }
+
   private void fetchAll(Path directory) throws IOException, InterruptedException {
     if (!fetch("tokenizer.json", directory)
         || !(fetch("onnx/model.onnx", directory) || fetch("model.onnx", directory))) {
       throw DbException.invalid(
           "%s has no public model [%s] with tokenizer.json and onnx/model.onnx; expected a name such as Xenova/all-MiniLM-L6-v2"
-              .formatted(config.hub(), name));
+              .formatted(hub.address(), name));
     }
     for (String file : OPTIONAL_FILES) {
       fetch(file, directory);
@@ -132,8 +164,7 @@ final class ModelDownload {
 
   /// Returns false if the hub does not have the file.
   private boolean fetch(String file, Path directory) throws IOException, InterruptedException {
-    URI uri =
-        URI.create(config.hub().replaceFirst("/$", "") + "/" + name + "/resolve/main/" + file);
+    URI uri = URI.create(hub.address() + "/" + name + "/resolve/main/" + file);
     for (int redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
       HttpResponse<InputStream> response =
           client.send(
@@ -167,7 +198,7 @@ final class ModelDownload {
     boolean isListed =
         Stream.of(config.hubRedirectDomains().toLowerCase(Locale.ROOT).split(","))
             .anyMatch(domain -> !domain.isBlank() && host.endsWith("." + domain.strip()));
-    if (!OriginList.isSameOrigin(uri, URI.create(config.hub()))
+    if (!OriginList.isSameOrigin(uri, URI.create(hub.address()))
         && !(isListed && "https".equals(uri.getScheme()))) {
       throw DbException.invalid(
           "the model hub redirects to %s://%s, which elanus.model.hubRedirectDomains does not allow"

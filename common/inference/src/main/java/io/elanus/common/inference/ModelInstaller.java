@@ -7,17 +7,20 @@ import io.elanus.base.loop.Threads;
 import io.elanus.engine.model.LocalModels;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Installs models from the model hub into this process's model directory, one at a time.
+/// Installs models from the model hub into this process's model directory and the [SharedModels],
+/// one at a time.
 ///
 /// Thread-safe: guarded by `this`.
 public final class ModelInstaller implements AutoCloseable {
@@ -30,6 +33,7 @@ public final class ModelInstaller implements AutoCloseable {
 
   private final ModelConfig config;
   private final LocalModels models;
+  private final @Nullable SharedModels shared;
   private final Threads threads;
   private final Executor blocking;
 
@@ -37,18 +41,60 @@ public final class ModelInstaller implements AutoCloseable {
   @GuardedBy("this")
   private @Nullable Job job;
 
-  ModelInstaller(ModelConfig config, LocalModels models, Threads threads) {
+  ModelInstaller(
+      ModelConfig config, LocalModels models, @Nullable SharedModels shared, Threads threads) {
+    this.shared = shared;
     this.config = config;
     this.models = models;
     this.threads = threads;
     this.blocking = threads.blocking("proxy/model-install");
   }
 
+  /// Copies a model of the cluster, if there is one, to this process.
+  static CompletableFuture<Void> fetch(
+      @Nullable SharedModels shared, String name, Executor blocking) {
+    return shared == null || !NAME.matcher(name).matches()
+        ? CompletableFuture.completedFuture(null)
+        : CompletableFuture.runAsync(() -> fetch(shared, name), blocking);
+  }
+
+  private static void fetch(SharedModels shared, String name) {
+    try {
+      shared.fetch(name);
+    } catch (IOException e) {
+      throw DbException.withMessageSuffix(
+              ErrorCode.IO_FAILED, "cannot copy model [" + name + "] from the object store: " + e)
+          .causedBy(e);
+    }
+  }
+
+  /// Returns the sorted names of the installed models, without loading them.
+  public CompletableFuture<List<String>> list() {
+    Path root = models.directory();
+    return CompletableFuture.supplyAsync(
+        () -> (shared == null ? namesIn(root) : shared.names()), blocking);
+  }
+
+  private static List<String> namesIn(Path root) {
+    return children(root)
+        .flatMap(owner -> Stream.concat(Stream.of(owner), children(owner)))
+        .filter(directory -> Files.exists(directory.resolve("tokenizer.json")))
+        .map(directory -> root.relativize(directory).toString())
+        .filter(NAME.asMatchPredicate())
+        .sorted()
+        .toList();
+  }
+
+  private static Stream<Path> children(Path directory) {
+    return Stream.ofNullable(directory.toFile().list()).flatMap(Stream::of).map(directory::resolve);
+  }
+
   /// Returns the state of a model, and loads it if it is installed. Fails with the error of its
   /// last download, or with PARAMETER_INVALID if the name is invalid or the model is unusable.
   public CompletableFuture<ModelStatus> describe(String name, CallContext context) {
     Path directory = directoryOf(name);
-    return CompletableFuture.supplyAsync(() -> statusUnlessInstalled(name, directory), blocking)
+    return fetch(shared, name, blocking)
+        .thenApplyAsync(_ -> statusUnlessInstalled(name, directory), blocking)
         .thenCompose(status ->
             status != null
                 ? CompletableFuture.completedFuture(status)
@@ -78,7 +124,8 @@ public final class ModelInstaller implements AutoCloseable {
   /// like [#describe]. Fails with TOO_MANY_REQUESTS while another model is being installed.
   public CompletableFuture<ModelStatus> install(String name, CallContext context) {
     Path directory = directoryOf(name);
-    return CompletableFuture.runAsync(() -> start(name, directory), blocking)
+    return fetch(shared, name, blocking)
+        .thenRunAsync(() -> start(name, directory), blocking)
         .thenCompose(_ -> describe(name, context));
   }
 
@@ -95,16 +142,18 @@ public final class ModelInstaller implements AutoCloseable {
       throw DbException.invalid(
           "model [" + name + "] is not in the model directory, and elanus.model.hub is empty");
     }
+    ModelHub hub = new ModelHub(config.hub(), System.getenv());
     log.atInfo()
         .addKeyValue("model", name)
-        .addKeyValue("hub", config.hub())
+        .addKeyValue("hub", hub.address())
         .log("installing model");
-    ModelDownload download = new ModelDownload(config, name);
+    ModelDownload download = new ModelDownload(config, hub, name);
     job =
         new Job(
             name,
             download,
-            CompletableFuture.runAsync(() -> download.run(directory, models, threads), blocking));
+            CompletableFuture.runAsync(
+                () -> download.run(directory, models, shared, threads), blocking));
   }
 
   private Path directoryOf(String name) {
@@ -112,10 +161,7 @@ public final class ModelInstaller implements AutoCloseable {
       throw DbException.invalid(
           "the model name must be NAME or OWNER/NAME, such as Xenova/all-MiniLM-L6-v2");
     }
-    if (config.localDirectory().isEmpty()) {
-      throw DbException.invalid("local models are disabled: elanus.model.folder is not set");
-    }
-    return Path.of(config.localDirectory()).toAbsolutePath().resolve(name);
+    return models.directory().resolve(name);
   }
 
   /// Cancels a running download.

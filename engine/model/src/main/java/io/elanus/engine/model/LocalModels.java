@@ -53,6 +53,7 @@ public final class LocalModels implements AutoCloseable {
   public record Limits(int threads, long minMemoryBytes, Duration minTimeout) {}
 
   private final String rootDirectory;
+  private final Function<String, CompletableFuture<Void>> provider;
   private final FairPool pool;
   private final LoadedModels loaded;
   private final Set<FairBatchRunner<?>> inFlight = ConcurrentHashMap.newKeySet();
@@ -61,6 +62,17 @@ public final class LocalModels implements AutoCloseable {
   ///
   /// @param directory the model directory; if it is empty, every call throws PARAMETER_INVALID
   public LocalModels(String directory, Limits limits, MemoryBudget budget, Threads source) {
+    this(directory, _ -> CompletableFuture.completedFuture(null), limits, budget, source);
+  }
+
+  /// Also takes a `provider`, which puts a missing model into the directory before each use.
+  public LocalModels(
+      String directory,
+      Function<String, CompletableFuture<Void>> provider,
+      Limits limits,
+      MemoryBudget budget,
+      Threads source) {
+    this.provider = provider;
     this.rootDirectory = directory;
     int half = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
     int threads = limits.threads() > 0 ? limits.threads() : half;
@@ -101,13 +113,19 @@ public final class LocalModels implements AutoCloseable {
     return run(model, new Input(query, /* prompt= */ "", texts), call, score -> score[0]);
   }
 
+  /// Returns the model directory, or throws PARAMETER_INVALID if there is none.
+  public Path directory() {
+    if (rootDirectory.isEmpty()) {
+      throw DbException.invalid("local models are disabled: elanus.model.folder is not set");
+    }
+    return Path.of(rootDirectory).toAbsolutePath();
+  }
+
   private record Input(@Nullable String query, String prompt, List<String> texts) {}
 
   private <T> CompletableFuture<List<T>> run(
       String model, Input input, Call call, Function<float[], T> converter) {
-    if (rootDirectory.isEmpty()) {
-      throw DbException.invalid("local models are disabled: elanus.model.folder is not set");
-    }
+    directory();
     FairBatchRunner<T> runner =
         new FairBatchRunner<>(
             pool,
@@ -117,7 +135,10 @@ public final class LocalModels implements AutoCloseable {
             input.texts,
             batch -> call(model, input, batch, call.deadline).stream().map(converter).toList());
     inFlight.add(runner);
-    return runner.start().whenComplete((_, _) -> inFlight.remove(runner));
+    return provider
+        .apply(model)
+        .thenCompose(_ -> runner.start())
+        .whenComplete((_, _) -> inFlight.remove(runner));
   }
 
   /// Returns the last part of the normalized name, so that other spellings get no further threads.
@@ -130,7 +151,8 @@ public final class LocalModels implements AutoCloseable {
   }
 
   private List<float[]> call(String model, Input input, List<String> batch, Deadline deadline) {
-    Path directory = ModelDirectory.find(Path.of(rootDirectory), model);
+
+    Path directory = ModelDirectory.find(directory(), model);
     ModelDirectory cached = loaded.filesOf(directory);
     ModelDirectory files = cached == null ? ModelDirectory.read(directory, model) : cached;
     TextTruncator truncator = new TextTruncator(files.maxTokens(), files.truncatesLeft());

@@ -83,7 +83,7 @@ record ModelDirectory(
       throw DbException.invalid(
           "model ["
               + name
-              + "] was not found in the model directory; copy it there, or use the REST route models/install");
+              + "] was not found in the model directory; copy it there, or run 'elanus models install'");
     }
     return directory;
   }

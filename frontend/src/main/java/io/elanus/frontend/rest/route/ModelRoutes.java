@@ -32,7 +32,10 @@ final class ModelRoutes {
             .handler(call ->
                 proxy
                     .installModel(call.context(), call.requireString("modelName"))
-                    .thenApply(ModelRoutes::toJson)));
+                    .thenApply(ModelRoutes::toJson)),
+        RestRoute.post("/models/list", Operation.DESCRIBE_MODEL)
+            .summary("Lists the installed local models")
+            .handler(call -> proxy.listModels(call.context()).thenApply(RestJson::names)));
   }
 
   private static ObjectNode toJson(LocalModel model) {

@@ -58,7 +58,10 @@ public interface AdminApi {
   /// Returns the state of the local model `name` on this proxy.
   CompletableFuture<LocalModel> describeModel(CallContext context, String name);
 
-  /// Starts to download the model `name` to this proxy. Requires an administrator.
+  /// Returns the names of the installed local models.
+  CompletableFuture<List<String>> listModels(CallContext context);
+
+  /// Starts to download the model `name`. Requires an administrator.
   CompletableFuture<LocalModel> installModel(CallContext context, String name);
 
   /// A local model whose `state` is `NotInstalled`, `Downloading` or `Ready`. A download has

@@ -316,6 +316,12 @@ final class RequestDispatcher implements ProxyApi {
   }
 
   @Override
+  public CompletableFuture<List<String>> listModels(CallContext context) {
+    return pipeline.run(
+        Operation.DESCRIBE_MODEL, context, AccessRule.none(), deps.models().installer()::list);
+  }
+
+  @Override
   public CompletableFuture<LocalModel> installModel(CallContext context, String name) {
     return pipeline
         .run(

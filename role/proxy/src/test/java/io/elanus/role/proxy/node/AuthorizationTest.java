@@ -83,6 +83,7 @@ final class AuthorizationTest {
           "importStatus",
           "listCollections",
           "listDatabases",
+          "listModels",
           "restoreStatus",
           "storedSizes");
 

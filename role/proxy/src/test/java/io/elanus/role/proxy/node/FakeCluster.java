@@ -236,6 +236,7 @@ public final class FakeCluster {
             metrics,
             InferenceRuntime.create(
                 ProxyConfig.DEFAULT.models(),
+                /* cluster= */ null,
                 MemoryBudget.unlimited(),
                 threads,
                 UnaryOperator.identity()),
