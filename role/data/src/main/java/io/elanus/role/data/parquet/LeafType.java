@@ -110,6 +110,7 @@ public record LeafType(Physical physical, int widthBytes, Logical logical, int s
       case 11 -> withLogical(Logical.NULL, /* newScale= */ 0);
       case 14 -> withLogical(Logical.UUID, /* newScale= */ 0);
       case 15 -> withLogical(Logical.FLOAT16, /* newScale= */ 0);
+case 17, 18 -> this; // GEOMETRY and GEOGRAPHY, as WKB.
       default -> withLogical(Logical.UNSUPPORTED, /* newScale= */ 0);
     };
   }
@@ -217,7 +218,7 @@ public record LeafType(Physical physical, int widthBytes, Logical logical, int s
 
   /// Returns a placeholder that no field accepts, so that an interval is not mistaken for bytes.
   /// Throwing instead would reject structs in which such a member is unused.
-  private static JsonNode unsupported() {
+  static JsonNode unsupported() {
     return NODES.pojoNode("a value of an unsupported logical type");
   }
 

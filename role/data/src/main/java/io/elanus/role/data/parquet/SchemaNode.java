@@ -28,7 +28,12 @@ public final class SchemaNode {
   /// The id of LIST in both ConvertedType and LogicalType.
   private static final int LIST = 3;
 
-  private static final int MAX_DEPTH = 100;
+  // The ids of LogicalType, and that of MAP in ConvertedType.
+private static final int MAP = 2;
+private static final int VARIANT = 16;
+private static final int CONVERTED_MAP = 1;
+
+private static final int MAX_DEPTH = 100;
 
   /// The estimated heap size of a node without its name.
   private static final int NODE_BYTES = 256;
@@ -40,7 +45,13 @@ public final class SchemaNode {
   private final @Nullable LeafType type;
   private final List<SchemaNode> children;
 
-  /// An entry with a lower definition level has no value for this node.
+  /// Whether the only child is a list of keys and values.
+final boolean isMap;
+
+/// Whether the children are the binary encoding of another value.
+final boolean isVariant;
+
+/// An entry with a lower definition level has no value for this node.
   final int definitionLevel;
 
   /// An entry with this repetition level starts another element of this node, if it is repeated.
@@ -80,7 +91,8 @@ public final class SchemaNode {
     repetitionLevel = parent == null ? 0 : parent.repetitionLevel + (repeated ? 1 : 0);
     int count = element.has(NUM_CHILDREN) ? element.nonNegativeInt(NUM_CHILDREN) : 0;
     type = count == 0 && element.has(TYPE) ? LeafType.of(element) : null;
-    annotatedList = count == 1 && isAnnotatedList(element);
+    annotatedList = count == 1 && isAnnotated(element, LIST, LIST);
+isVariant = isAnnotated(element, VARIANT, /* converted= */ -1);
     this.firstLeaf = firstLeaf;
     List<SchemaNode> nodes = new ArrayList<>();
     int nextLeaf = type == null ? firstLeaf : firstLeaf + 1;
@@ -90,6 +102,7 @@ public final class SchemaNode {
     }
     endLeaf = nextLeaf;
     children = List.copyOf(nodes);
+isMap = count == 1 && isAnnotated(element, MAP, CONVERTED_MAP) && nodes.getFirst().repeated && nodes.getFirst().children.size() == 2;
     // A standard list has three levels, of which the repeated middle one only wraps the element. In
     // the legacy layouts excluded here, the repeated node is itself the element.
     boolean middleOfList =
@@ -102,11 +115,11 @@ public final class SchemaNode {
     wrapper = annotatedList || middleOfList;
   }
 
-  private static boolean isAnnotatedList(ThriftStruct element) {
+  private static boolean isAnnotated(ThriftStruct element, int logical, int converted) {
     return element.has(LeafType.LOGICAL_TYPE)
-        ? element.struct(LeafType.LOGICAL_TYPE).has(LIST)
+        ? element.struct(LeafType.LOGICAL_TYPE).unionId() == logical
         : element.has(LeafType.CONVERTED_TYPE)
-            && element.nonNegativeInt(LeafType.CONVERTED_TYPE) == LIST;
+            && element.nonNegativeInt(LeafType.CONVERTED_TYPE) == converted;
   }
 
   public String name() {
