@@ -26,11 +26,25 @@ def test_a_directory_has_one_server_at_a_time_and_keeps_its_data(tmp_path):
     directory = tmp_path / "my data"
     with elanus.Server(directory) as server:
         rest.call(server.uri, "collections/create", {"collectionName": "notes", "dimension": 2})
-        with pytest.raises(elanus.ServerError, match="my data"):
-            elanus.Server(directory)
+        other = subprocess.run([sys.executable, "-c", f"import elanus; elanus.Server('{directory}')"], capture_output=True, text=True)
+        assert "my data is in use" in other.stderr
+        (tmp_path / "link").symlink_to(directory)
+        with elanus.Server(tmp_path / "link") as again:
+            assert again is server
+        assert is_running(server.pid)
     assert not is_running(server.pid)
     with elanus.Server(directory) as server:
         assert rest.call(server.uri, "collections/list", {}) == ["notes"]
+
+
+def test_a_repeated_call_restarts_a_server_that_is_dead_or_has_other_settings(tmp_path):
+    first = elanus.Server(tmp_path)
+    second = elanus.Server(tmp_path, {"proxy.maxDimension": 8})
+    assert not is_running(first.pid) and elanus.Server(tmp_path, {"proxy.maxDimension": 8}) is second
+    os.kill(second.pid, signal.SIGKILL)
+    os.waitid(os.P_PID, second.pid, os.WEXITED | os.WNOWAIT)
+    with elanus.Server(tmp_path) as third:
+        assert rest.call(third.uri, "collections/list", {}) == []
 
 
 def test_only_the_owner_can_use_the_server(tmp_path):

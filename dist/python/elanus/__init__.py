@@ -29,6 +29,7 @@ _STOP_TIMEOUT_SECONDS = 15
 _JVM_VARIABLES = "JAVA_OPTS", "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS"
 
 _running: set[Server] = set()
+_starting: dict[Path, threading.Lock] = {}
 # Keeps a fork from inheriting the pipe of a server that is not in _running yet.
 _spawning = threading.RLock()
 
@@ -41,7 +42,10 @@ class Server:
     """A standalone server on a free loopback port. The constructor returns once it accepts requests.
 
     It requires a random password, which is new for every start.
-    It stops at `close`, at the end of a `with` block, or when this process ends, even by `kill -9`.
+    It stops at `close`, at the end of the `with` block that started it, or when this process ends, even by `kill -9`.
+
+    If this process already runs a server on the directory, as when a notebook's cell runs again, the constructor returns that one.
+    It restarts it if `settings` are given and differ.
 
     Args:
         directory: The data directory, created if necessary. By default, a temporary one that `close` deletes.
@@ -56,13 +60,31 @@ class Server:
         pid: The id of the server's process.
 
     Raises:
-        ServerError: A setting is invalid, another server has locked the directory, or startup fails otherwise.
+        ServerError: A setting is invalid, another process has locked the directory, or startup fails otherwise.
     """
 
-    def __init__(self, directory: str | os.PathLike | None = None, settings: Mapping[str, object] | None = None, timeout: float = 600):
+    def __new__(cls, directory: str | os.PathLike | None = None, settings: Mapping[str, object] | None = None, timeout: float = 600):
+        options = {key: _format(value) for key, value in {**_DEFAULTS, **(settings or {})}.items()}
+        path = None if directory is None else Path(directory).expanduser().resolve()
+        with _starting.setdefault(path, threading.Lock()) if path else contextlib.nullcontext():
+            for server in [each for each in list(_running) if each.directory.resolve() == path]:
+                if server._is_usable() and (settings is None or options == server._options):
+                    server._references += 1
+                    return server
+                server.close()
+            server = super().__new__(cls)
+            server._start(directory, options, timeout)
+            return server
+
+    def _is_usable(self):
+        """A notebook may have deleted the directory to start over."""
+        return self._child.poll() is None and any(self.directory.glob("meta/*"))
+
+    def _start(self, directory, options, timeout):
+        self._options, self._references = options, 1
         command = [_launcher(), "standalone", "--stop-on-eof"]
-        for key, value in {**_DEFAULTS, **(settings or {})}.items():
-            command += ["--set", f"{key}={_format(value)}"]
+        for key, value in options.items():
+            command += ["--set", f"{key}={value}"]
         environment = {name: value for name, value in _environment().items() if name not in _JVM_VARIABLES}
         # Unlike its command line, the environment of a process is hidden from other users.
         password = environment["ELANUS_SECURITY_PRIVATEPASSWORD"] = secrets.token_hex(16)
@@ -118,7 +140,9 @@ class Server:
         return self
 
     def __exit__(self, *exception: object) -> None:
-        self.close()
+        self._references -= 1
+        if self._references <= 0:
+            self.close()
 
 
 def _format(value: object) -> str:
@@ -151,6 +175,7 @@ def _disown_all():
     """A forked process must neither keep its parent's servers alive nor stop them."""
     while _running:
         _running.pop()._child.stdin.close()
+    _starting.clear()
     _spawning.release()
 
 
