@@ -31,6 +31,7 @@
     <module>engine/storage</module>
     <module>engine/log</module>
     <module>engine/model</module>
+    <module>engine/documents</module>
     <module>common/inference</module>
     <module>adapter/etcd</module>
     <module>adapter/kafka</module>
@@ -79,6 +80,8 @@
     <commons-csv.version>1.14.1</commons-csv.version>
     <hash4j.version>0.31.0</hash4j.version>
     <re2j.version>1.8</re2j.version>
+    <jgit.version>7.8.1.202611041320-r</jgit.version>
+    <tika.version>3.3.3</tika.version>
     <jts.version>1.20.0</jts.version>
     <lucene.version>10.4.0</lucene.version>
     <icu4j.version>77.1</icu4j.version>

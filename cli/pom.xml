@@ -28,5 +28,7 @@
     <dependency><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId></dependency>
     <!-- Only for its detection of encodings. -->
     <dependency><groupId>com.ibm.icu</groupId><artifactId>icu4j</artifactId></dependency>
+    <!-- Only for the rules of .gitignore. -->
+    <dependency><groupId>org.eclipse.jgit</groupId><artifactId>org.eclipse.jgit</artifactId><version>${jgit.version}</version></dependency>
   </dependencies>
 </project>

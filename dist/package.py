@@ -30,8 +30,11 @@ RECORDED = 1767225600
 MODULES = """java.base java.compiler java.instrument java.logging java.management java.naming java.net.http java.security.jgss
     java.security.sasl java.sql java.xml jdk.charsets jdk.incubator.vector jdk.jcmd jdk.jfr jdk.management jdk.naming.dns jdk.net
     jdk.security.auth jdk.unsupported jdk.zipfs""".split()
+# The parsers of documents need java.desktop, which would not fit into the core wheel, so that extra has a runtime of its own.
+DOCUMENT_MODULES = "java.desktop java.logging java.management java.naming java.sql java.xml.crypto jdk.charsets jdk.unsupported".split()
 # The jars of the optional extras, by their path in the build. The adapters stay in the core, because they declare settings.
 EXTRAS = {"cluster": "cluster/(?!elanus-)",
+          "documents": "documents/",
           "models": r"(onnxruntime|tokenizers|api)-\d",
           "languages": "icu4j|jieba-analysis|language-detector|lucene-analysis-(kuromoji|nori)"}
 # For each platform: the paths of its native code in the jars, and its name and architecture in a Maven profile.
@@ -43,7 +46,8 @@ NATIVE = re.compile(r"\.(so|dll|dylib|jnilib)$")
 UNUSED = re.compile(r"""^META-INF/\w+\.(SF|RSA|DSA)$ | \.dSYM/ | \.proto$
     | org/bouncycastle/(crypto/engines|jcajce/provider|jce/provider|pqc)/ | ^META-INF/services/java\.security\.Provider$
     | ^com/google/(api|apps|cloud|geo|logging|longrunning|shopping|type)/
-    | ^io/grpc/(binarylog|channelz)/""", re.VERBOSE)
+    | ^io/grpc/(binarylog|channelz)/ | ^org/eclipse/jgit/(api|diff|dircache|internal/storage|merge|revwalk|transport|treewalk)/""", re.VERBOSE)
+NO_SIGNATURE = re.compile(r"(?!META-INF/\w+\.(SF|RSA|DSA)$)")
 UNUSED_JARS = re.compile("prometheus-metrics-exposition-formats")
 
 
@@ -91,9 +95,16 @@ def copy_libraries(image, extra):
     for jar in built.rglob("*.jar"):
         path = jar.relative_to(built)
         if extra == next((name for name, jars in EXTRAS.items() if re.match(jars, str(path))), "") and not UNUSED_JARS.match(jar.name):
-            repack(jar, image / "lib" / extra / jar.name)
+            # Encrypted documents need the ciphers that the server omits.
+            repack(jar, image / "lib" / extra / jar.name, NO_SIGNATURE.match if extra == "documents" else is_needed)
         elif not extra and jar.name.startswith("icu4j"):  # `elanus import` needs its encoding detector.
             repack(jar, image / f"lib/{jar.stem}-charsets.jar", re.compile("com/ibm/icu/text/Charset|.*LICENSE").match)
+
+
+def link_runtime(runtime, modules):
+    # Debian's JDK has 600 MB of native debug symbols.
+    subprocess.run([Path(os.environ["JAVA_HOME"], "bin/jlink"), "--add-modules", ",".join(modules), "--strip-java-debug-attributes",
+                    "--exclude-files=**.debuginfo", "--no-header-files", "--no-man-pages", "--output", runtime], check=True)
 
 
 def build_image(image):
@@ -107,9 +118,7 @@ def build_image(image):
 
     say("Java runtime")
     runtime = image / "runtime"
-    # Debian's JDK has 600 MB of native debug symbols.
-    subprocess.run([Path(os.environ["JAVA_HOME"], "bin/jlink"), "--add-modules", ",".join(MODULES), "--strip-java-debug-attributes",
-                    "--exclude-files=**.debuginfo", "--no-header-files", "--no-man-pages", "--output", runtime], check=True)
+    link_runtime(runtime, MODULES)
     # The JDK's default class data archive, without which the launcher's own JVM takes several times as long.
     subprocess.run([runtime / "bin/java", "-Xshare:dump"], check=True, stdout=subprocess.DEVNULL)
 
@@ -121,6 +130,7 @@ def build_image(image):
     shutil.rmtree(image / "aot/native")
     for extra in EXTRAS:
         copy_libraries(image, extra)
+    link_runtime(image / "lib/documents/runtime", DOCUMENT_MODULES)
     write_inventory(image)
     subprocess.run(["chmod", "-R", "u+w,a+rX", image], check=True)
 
@@ -159,7 +169,7 @@ def wheel_tag(files):
 
 def build_wheel(image, extra):
     """Packs the files of an extra, or all others and the Python package. The wheels install into the same directory."""
-    files = [file for file in files_in(image) if extra == (file.parent.name if file.parent.name in EXTRAS else "")]
+    files = [file for file in files_in(image) if extra == next((name for name in EXTRAS if image / "lib" / name in file.parents), "")]
     name, tag = f"elanus_{extra}".rstrip("_"), wheel_tag(files)
     info = f"{name}-{WHEEL_VERSION}.dist-info"
     entries = {f"elanus/image/{file.relative_to(image)}": file for file in files}

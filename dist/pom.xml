@@ -21,6 +21,11 @@
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-adapter-etcd</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-adapter-kafka</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-adapter-s3</artifactId></dependency>
+    <!-- Built first, but not on the class path: it runs in a child process of `elanus import`. -->
+    <dependency>
+      <groupId>io.elanus</groupId><artifactId>elanus-engine-documents</artifactId><version>${project.version}</version><scope>provided</scope>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
     <!-- Optional for programs that embed a server. -->
     <dependency><groupId>com.microsoft.onnxruntime</groupId><artifactId>onnxruntime</artifactId><scope>runtime</scope></dependency>
     <dependency><groupId>ai.djl.huggingface</groupId><artifactId>tokenizers</artifactId><scope>runtime</scope></dependency>
@@ -122,6 +127,10 @@
               <target>
                 <delete dir="${project.build.directory}/elanus/aot"/>
                 <copy file="${project.build.directory}/${project.build.finalName}.jar" todir="${project.build.directory}/elanus/lib" overwrite="true" preservelastmodified="true"/>
+                <loadfile property="parsers" srcFile="${project.basedir}/../engine/documents/target/classpath.txt"/>
+                <copy todir="${project.build.directory}/elanus/lib/documents" flatten="true">
+                  <path path="${parsers}:${io.elanus:elanus-engine-documents:jar}"/>
+                </copy>
                 <!-- Records the AOT cache. A failure is not fatal: the server only starts and warms up more slowly. -->
                 <exec executable="${project.basedir}/../bin/elanus" failonerror="false" output="${project.build.directory}/training.log" timeout="180000">
                   <env key="ELANUS_BUILDING" value="1"/>

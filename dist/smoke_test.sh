@@ -9,7 +9,7 @@ trap 'rm -rf "$work"' EXIT
 
 cd "$work"
 python3 -m venv venv
-venv/bin/pip install -q --no-index --pre --find-links "$release" 'elanus[models,languages]'
+venv/bin/pip install -q --no-index --pre --find-links "$release" 'elanus[models,documents,languages]'
 mkdir archive texts
 tar -xzf "$release"/elanus-*.tar.gz -C archive --strip-components=1
 echo "The kite hovers over grassland and drops on mice." >texts/birds.txt

@@ -1,6 +1,7 @@
 """Runs `elanus cluster` with its real stores. Requires pytest, etcd, and MinIO or versitygw. $ELANUS names the launcher."""
 import os
 import re
+import shutil
 import signal
 import subprocess
 
@@ -84,7 +85,10 @@ def test_lifecycle(launcher):
     assert not (launcher.data / "processes.json").exists()
 
 
-def test_nodes_keep_their_rows_in_the_bucket_and_roles_split_off(tmp_path):
+def test_nodes_keep_their_rows_in_the_bucket_and_roles_split_off(tmp_path, monkeypatch):
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
+    cached = shutil.copytree(ROOT / "test/testkit/src/main/resources/io/elanus/testkit/models/embedder",
+                             tmp_path / "elanus/models/huggingface.co/a+tiny")
     with Launcher(tmp_path, "--nodes", "2") as nodes:
         assert len(nodes.pids()) == 4 and {"etcd", "node-1", "node-2"} < set(nodes.processes())
         assert nodes.call("collections/create", dimension=2)["code"] == 0
@@ -93,8 +97,13 @@ def test_nodes_keep_their_rows_in_the_bucket_and_roles_split_off(tmp_path):
         assert nodes.call("entities/insert", data=[{"id": 2, "vector": [0, 1]}])["code"] == 0
         nodes.management_uri = f"http://127.0.0.1:{nodes.processes()['node-1']['managementPort']}"
         assert nodes.metric("elanus_object_store_requests_total", 'kind="put"')[0] > 0
+        nodes.run("import", ROOT / "dist/NOTICE", "--collection", "terms", "--model", "a/tiny")
         nodes.kill()
+    for copy in cached, *nodes.data.rglob("model-cache"):
+        shutil.rmtree(copy)
 
     with Launcher(tmp_path, "--nodes", "1", "--streamingnodes", "1") as split:
         assert len(split.pids()) == 4 and "streamingnode-1" in split.processes()
         assert sorted(wait_for("the rows", split.ids, TIMEOUT_SECONDS)) == [1, 2]
+        assert split.json("search", "terms", "license", "--field", "text_dense")
+        assert split.json("models") == [{"name": "a/tiny", "state": "installed", "collections": ["terms"]}]

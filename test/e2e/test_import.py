@@ -76,11 +76,12 @@ def test_invalid_rows_are_skipped_on_request_and_a_collection_is_replaced(server
 def test_parquet_values_are_kept_or_rejected(server, tmp_path):
     day, price = datetime.date(2020, 1, 31), decimal.Decimal("12345678901234567890.12")
     columns = {"vector": [[1.0, 0.0]], "day": [day], "at": [datetime.time(7, 30)], "nested": [{"day": day}],
-               "price": [price], "distance": [42]}
+               "price": [price], "distance": [42], "map": pyarrow.array([{1: "a"}], pyarrow.map_(pyarrow.int8(), pyarrow.string()))}
     pyarrow.parquet.write_table(pyarrow.table(columns), tmp_path / "a.parquet")
     server.run("import", tmp_path / "a.parquet", "--collection", "typed")
     hit = json.loads(server.run("search", "typed", "[1, 0]", "--json").stdout, parse_float=decimal.Decimal)[0]
     del hit["fields"]["id"]
+    assert hit["fields"].pop("map") == {"1": "a"}
     assert hit == {"score": 1,
                    "fields": {"day": "2020-01-31", "at": "07:30:00", "nested": {"day": "2020-01-31"}, "price": price, "distance": 42}}
 
@@ -187,6 +188,24 @@ def test_a_detected_title_is_reported_and_can_be_kept(server, tmp_path):
     assert server.json(*command, "--skip-lines", "0", "--header", "no")["rows"] == 3
 
 
+def test_keywords_cover_all_text_and_no_command_is_a_dead_end(server, tmp_path):
+    countries = [{"name": "Namibia", "region": "Sub-Saharan Africa", "cities": ["Windhoek"], "shape": b"\xff\x01", "area": float("nan")},
+                 {"name": "Peru", "region": None, "cities": [], "shape": b"ok", "area": 1.3}]
+    pyarrow.parquet.write_table(pyarrow.Table.from_pylist(countries), tmp_path / "a.parquet")
+    server.run("import", tmp_path / "a.parquet", "--collection", "world", "--model", "none")
+    for query in "namibia", "windhoek":
+        [hit] = server.json("search", "world", query)
+        assert (hit["fields"]["shape"], hit["fields"]["area"]) == ("/wE=", None)
+    assert [row["region"] for row in server.json("query", "world", "area > 1")] == [None]
+
+    server.run("drop", "word", status=1)
+    server.run("drop", "world")
+    assert "'elanus load world'" in server.run("undrop", "world").stdout
+    assert "'elanus load world'" in server.run("query", "world", status=1).stderr
+    server.run("load", "world")
+    assert server.run("query", "world", "--count").stdout == "2\n"
+
+
 GOOD_ROWS = 25_000  # More than the sample and than a batch, so rows have been written before the bad one.
 
 
@@ -204,6 +223,7 @@ def test_bad_row_is_located_and_nothing_is_imported(server, tmp_path, name, last
     error = server.run("import", tmp_path / name, "--collection", "bad", status=1).stderr.splitlines()[-1]
     assert f"{name}, line {len(lines) + 1}: " in error and reason in error
     assert not [each for each in server.rest("collections/list") if each.startswith("bad")]
+    assert not [each for each in server.rest("collections/list_dropped") if each["collectionName"].startswith("bad")]
 
 
 def test_a_large_file_needs_a_small_heap_and_a_killed_import_leaves_no_collection(server, tmp_path):

@@ -1,5 +1,7 @@
 """Installs models from a hub that misbehaves. test_release.py installs a real one."""
+import base64
 import http.server
+import os
 import shutil
 import threading
 
@@ -7,6 +9,8 @@ import pytest
 
 from harness import ROOT
 from harness.server import standalone
+
+MODELS = ROOT / "test/testkit/src/main/resources/io/elanus/testkit/models"
 
 
 class Hub(http.server.BaseHTTPRequestHandler):
@@ -54,6 +58,37 @@ def test_a_failed_installation_leaves_nothing(server, tmp_path, model, message):
     assert all(host == "127.0.0.1" for host, _ in Hub.requests)
 
 
+class Proxy(http.server.BaseHTTPRequestHandler):
+    """Serves the test kit's model under any name, to a client that has the credentials."""
+
+    def do_GET(self):
+        file = MODELS / "embedder" / self.path.split("/resolve/main/")[1]
+        is_known = self.headers["Proxy-Authorization"] == "Basic " + base64.b64encode(b"ann:p@ss").decode()
+        content = file.read_bytes() if is_known and file.exists() and self.path.startswith("http://mirror.invalid/") else b""
+        self.send_response(200 if content else 404 if is_known else 407)
+        self.send_header("Proxy-Authenticate", 'Basic realm="proxy"')
+        self.send_header("Content-Length", len(content))
+        self.end_headers()
+        self.wfile.write(content)
+
+
+def test_a_model_comes_through_a_proxy_from_a_mirror_once_per_user(tmp_path):
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Proxy) as proxy:
+        threading.Thread(target=proxy.serve_forever, daemon=True).start()
+        environment = os.environ | {"HF_ENDPOINT": "http://mirror.invalid", "XDG_CACHE_HOME": str(tmp_path / "cache"),
+                                    "http_proxy": f"http://ann:p%40ss@127.0.0.1:{proxy.server_port}"}
+        with standalone(tmp_path / "first", environment=environment) as first:
+            assert first.json("models", "install", "a/tiny") == [{"name": "a/tiny", "state": "installed", "collections": []}]
+        proxy.shutdown()
+    with standalone(tmp_path / "second", environment=environment) as second:
+        second.run("import", ROOT / "LICENSE", "--collection", "terms", "--model", "a/tiny")
+        shutil.rmtree(second.data / "models")
+        assert second.json("models") == [{"name": "a/tiny", "state": "missing", "collections": ["terms"]}]
+        second.run("models", "install")
+        assert second.json("search", "terms", "patent")
+        assert "HTTPS_PROXY" in second.run("models", "install", "a/other", status=1).stderr
+
+
 def test_a_dry_run_installs_nothing(server, tmp_path):
     (tmp_path / "a.txt").write_text("text")
     assert "would install" in server.run("import", tmp_path, "--collection", "notes", "--model", "a/dry", "--dry-run").stderr
@@ -61,8 +96,7 @@ def test_a_dry_run_installs_nothing(server, tmp_path):
 
 
 def test_an_exported_schema_installs_its_model_only_with_consent(tmp_path, server):
-    models = ROOT / "test/testkit/src/main/resources/io/elanus/testkit/models"
-    shutil.copytree(models / "embedder", tmp_path / "models/a/tiny")
+    shutil.copytree(MODELS / "embedder", tmp_path / "models/a/tiny")
     (tmp_path / "a.txt").write_text("text")
     with standalone(tmp_path / "source", f"elanus.model.folder={tmp_path}/models") as source:
         source.run("import", tmp_path / "a.txt", "--collection", "tiny", "--model", "a/tiny")

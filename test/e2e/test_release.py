@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from harness import ROOT, rest
+from harness.documents import pdf, write_docx
 from harness.server import standalone
 
 # Everything that the launcher runs, apart from Java.
@@ -53,7 +54,7 @@ def test_every_library_has_a_notice_and_is_in_the_sbom(release, home):
     notice = (home / "NOTICE").read_text()
     # A jar is named ARTIFACT-VERSION[-CLASSIFIER].jar, and a notice ends with (GROUP:ARTIFACT:VERSION - URL).
     listed = tuple("-".join(line.rsplit(" - ", 1)[0].split(":")[-2:]) for line in notice.splitlines() if line.startswith("("))
-    assert [jar.name for jar in home.glob("lib/**/*.jar") if not jar.name.startswith(("elanus-", *listed))] == []
+    assert [jar.name for jar in home.glob("lib/**/*.jar") if not jar.name.startswith(("elanus-", "jrt-fs", *listed))] == []
     assert "Unknown license" not in notice
     components = json.loads(next(release.glob("*.cdx.json")).read_text())["components"]
     assert set(listed) < {f"{each['name']}-{each['version']}" for each in components}
@@ -87,6 +88,8 @@ def test_the_core_wheel_runs_the_commands_and_names_missing_extras(installed, tm
         assert "épicée" in server.json("search", "menu", "soupe")[0]["fields"]["text"]
         server.run("export", "menu", "--output", tmp_path / "menu.parquet")
         server.run("backup", "--to", tmp_path / "backup")
+        (tmp_path / "a.pdf").write_bytes(pdf("Soup"))
+        assert "documents extra" in server.run("import", tmp_path / "a.pdf", "--collection", "pdf", status=1).stderr
         assert "cluster extra" in server.run("backup", "--to", "s3://bucket/nightly", status=1).stderr
         assert "kafka.brokerList" in run("elanus", "settings", env=installed)
         assert server.metric("jvm_memory_used_bytes")
@@ -139,9 +142,13 @@ def test_import_and_search_without_a_jdk(home, tmp_path):
         texts = tmp_path / "texts"
         texts.mkdir()
         (texts / "birds.markdown").write_text("# Kites\n\nThe black-winged kite hovers over open grassland and drops on mice and voles.\n")
-        (texts / "bread.txt").write_text("Let the dough rise overnight, and bake it in a very hot oven.\n")
+        (texts / "bread.pdf").write_bytes(pdf("Let the dough rise overnight."))
+        write_docx(texts / "oven.docx", "Bake it in a very hot oven.")
+        (texts / ".git").mkdir()
+        (texts / ".gitignore").write_text("*.log")
+        (texts / "a.log").write_text("ignored")
         shutil.copy(ROOT / "LICENSE", texts / "license.txt")
-        server.run("import", texts, "--collection", "notes", "--embed", "text")
+        assert set(server.json("import", texts, "--collection", "notes")["skippedFiles"]) == {"hidden", "ignored by Git"}
         # The first query has no word in common with its passage, so only the model can find it.
         for query, passage in ("raptor hunting rodents", "black-winged kite"), ("patent litigation", "institute patent litigation"):
             assert passage in " ".join(server.json("search", "notes", query)[0]["fields"]["text"].split())

@@ -20,23 +20,19 @@ import org.apache.commons.cli.ParseException;
 /// Runs the commands that are clients of a server.
 public final class ClientCommands {
   private static final Map<String, Command> COMMANDS =
-      Map.of(
-          "import",
-          new ImportCommand(),
-          "search",
-          new SearchCommand(),
-          "collections",
-          new CollectionsCommand(),
-          "export",
-          new ExportCommand(),
-          "migrate",
-          new MigrateCommand(),
-          "replication",
-          new ReplicationCommand(),
-          "undrop",
-          new UndropCommand(),
-          "upgrade",
-          new UpgradeCommand());
+      Map.ofEntries(
+          Map.entry("import", new ImportCommand()),
+          Map.entry("search", new SearchCommand()),
+          Map.entry("query", new QueryCommand()),
+          Map.entry("collections", new CollectionsCommand()),
+          Map.entry("load", new LoadCommand()),
+          Map.entry("drop", new DropCommand()),
+          Map.entry("models", new ModelsCommand()),
+          Map.entry("export", new ExportCommand()),
+          Map.entry("migrate", new MigrateCommand()),
+          Map.entry("replication", new ReplicationCommand()),
+          Map.entry("undrop", new UndropCommand()),
+          Map.entry("upgrade", new UpgradeCommand()));
 
   private static final List<String> COMMON_OPTIONS =
       List.of("uri=", "token=", "ca=", "cert=", "key=", "help");

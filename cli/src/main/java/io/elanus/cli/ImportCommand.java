@@ -9,14 +9,17 @@ import io.elanus.cli.source.DerivedFields;
 import io.elanus.cli.source.Input;
 import io.elanus.cli.source.ReadOptions;
 import io.elanus.cli.source.RowConverter;
+import io.elanus.cli.source.Selection;
 import io.elanus.cli.terminal.Terminal;
 import java.nio.charset.Charset;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
@@ -38,7 +41,8 @@ final class ImportCommand implements Command {
     Usage: elanus import PATH --collection NAME [--sync] [OPTIONS]
 
     Creates a collection from a CSV, JSON Lines, JSON or Parquet file, or from a directory of such files.
-    The schema is inferred from the first rows. Text and Markdown files are split into passages and embedded.
+    The schema is inferred from the first rows. Other files are documents, which are split into passages: any
+    text, source code, notebooks, PDF, HTML and Office files. Hidden files and those that Git ignores are skipped.
     Files ending in .gz or .zst are decompressed. The collection appears only if every row is valid.
 
     Options:
@@ -48,8 +52,17 @@ final class ImportCommand implements Command {
                              Repeat the command to resume it.
       --yes                  Lets --sync remove more than half of its rows, and an export use the models and
                              providers that it names.
+      --include PATTERN      Reads only the files that match, such as '*.py' or docs/. Can be repeated.
+      --exclude PATTERN      Skips the files that match. Both take the patterns of .gitignore.
+      --no-ignore            Also reads the files that Git ignores.
+      --as documents|tables  How the files are read (default: by their types).
+      --rows KEY             The array or object with the rows of a JSON file, such as items or /data/items;
+                             'none' makes one row of the file (default: detected).
+      --null TEXT            A value that stands for null, such as '?'. Can be repeated. NA, NULL and the
+                             like are always null in a CSV column without other strings.
+      --omit COLUMN          Leaves out a column. Can be repeated.
       --embed COLUMN         Makes this text column searchable by meaning and by keywords (BM25). Can be
-                             repeated (default: the column with the most text, unless there are vectors).
+                             repeated (default: all text columns together, unless there are vectors).
       --split                Splits the long texts of the first such column into passages, one per row.
       --model NAME           The embedding model: a Hugging Face repository with an ONNX file, which the
                              server downloads, or a model in the server's model directory. With 'none', only
@@ -85,6 +98,13 @@ final class ImportCommand implements Command {
         "db=",
         "json",
         "collection=",
+        "include=",
+        "exclude=",
+        "no-ignore",
+        "as=",
+        "rows=",
+        "null=",
+        "omit=",
         "embed=",
         "model=",
         "primary-key=",
@@ -109,16 +129,50 @@ final class ImportCommand implements Command {
   @Override
   public boolean run(Invocation invocation) {
     RemoteCollection target = invocation.collection(invocation.required("collection"));
-    Terminal terminal = invocation.terminal();
-    Input input =
-        Input.of(Path.of(invocation.argument(0)), readOptions(invocation), terminal::note);
-    if (input.skippedFiles() > 0) {
-      terminal.note(
-          "reading %s and skipping %s of other types"
-              .formatted(
-                  Terminal.count(input.fileCount(), "file"),
-                  Terminal.number(input.skippedFiles())));
+    Path path = Path.of(invocation.argument(0));
+    try (Input input =
+        Input.of(
+            path,
+            readOptions(invocation),
+            selection(invocation, path, target),
+            invocation.terminal()::note)) {
+      run(invocation, target, input);
     }
+    return true;
+  }
+
+  private static Selection selection(Invocation invocation, Path path, RemoteCollection target) {
+    Boolean asDocuments =
+        switch (invocation.option("as", "")) {
+          case "documents" -> true;
+          case "tables" -> false;
+          case "" -> null;
+          default -> throw new UsageException("--as needs documents or tables");
+        };
+    if (asDocuments == null
+        && Stream.of("rows", "null", "omit", "delimiter", "primary-key")
+            .anyMatch(invocation::has)) {
+      asDocuments = false;
+    } else if (asDocuments == null
+        && invocation.has("sync")
+        && !invocation.has("replace")
+        && Files.isDirectory(path)
+        && target.exists()) {
+      // New files must not change how the others are read.
+      asDocuments = DerivedFields.holdsDocuments(target.describe().schema()::hasFieldOrStruct);
+    }
+    return new Selection(
+        invocation.options("include"),
+        invocation.options("exclude"),
+        !invocation.has("no-ignore"),
+        asDocuments,
+        invocation.option("rows"),
+        invocation.options("null"),
+        invocation.options("omit"));
+  }
+
+  private static void run(Invocation invocation, RemoteCollection target, Input input) {
+    Terminal terminal = invocation.terminal();
     SchemaOptions options = new SchemaOptions(invocation, input);
     checkTarget(invocation, target, input);
     boolean syncs = invocation.has("sync") && !invocation.has("replace");
@@ -168,12 +222,13 @@ final class ImportCommand implements Command {
       summary = "Imported " + Terminal.count(rows, "row") + " into " + target + ".";
     }
     json.put("rows", rows).put("skipped", writer.skippedRows()).put("imported", !isDryRun);
+    input.skippedFiles().lines().forEach(terminal::note);
     terminal.result(
-        json.set("fields", SchemaReport.json(schema)),
+        json.set("skippedFiles", input.skippedFiles().json())
+            .set("fields", SchemaReport.json(schema)),
         writer.skippedRows() == 0
             ? summary
             : summary + " Skipped " + Terminal.count(writer.skippedRows(), "invalid row") + ".");
-    return true;
   }
 
   /// Returns the definition that the rows are converted to.
@@ -196,6 +251,11 @@ final class ImportCommand implements Command {
     }
     if (invocation.has("sync")) {
       options.checkMatches(given);
+      if (input.passageColumn() != null && given.schema().field("page") == null) {
+        invocation
+            .terminal()
+            .note("the collection has no field for page numbers; --replace adds it");
+      }
       return withChecksums(invocation, target, given, input);
     }
     if (!options.isEmpty(/* allowsModel= */ !exists)) {
@@ -337,7 +397,7 @@ final class ImportCommand implements Command {
     for (String name : CollectionsCommand.names(target.client(), target.database())) {
       if (name.matches(Pattern.quote(prefix) + "\\p{XDigit}{8}")) {
         terminal.note("dropping " + name + ", which an unfinished import has left");
-        target.sibling(name).drop();
+        target.sibling(name).erase();
       }
     }
     RemoteCollection staging =
@@ -373,7 +433,7 @@ final class ImportCommand implements Command {
 
   private static void discard(RemoteCollection staging, Terminal terminal) {
     try {
-      staging.drop();
+      staging.erase();
       terminal.note("nothing was imported");
     } catch (CommandException e) {
       terminal.note(

@@ -44,6 +44,21 @@ public final class Invocation implements AutoCloseable {
     return line.getArgList().get(index);
   }
 
+  /// Returns an optional argument.
+  String argument(int index, String fallback) {
+    return index < line.getArgList().size() ? argument(index) : fallback;
+  }
+
+  /// Returns the value of an option that takes a number from 1 to `max`.
+  int number(String name, int fallback, int max) {
+    String text = option(name, Integer.toString(fallback));
+    int value = text.matches("\\d{1,9}") ? Integer.parseInt(text) : 0;
+    if (value < 1 || value > max) {
+      throw new UsageException("--" + name + " needs a number from 1 to " + max);
+    }
+    return value;
+  }
+
   boolean hasArguments() {
     return !line.getArgList().isEmpty();
   }

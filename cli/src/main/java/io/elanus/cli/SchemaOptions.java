@@ -118,7 +118,8 @@ final class SchemaOptions {
     SchemaInference inference = new SchemaInference(input, choices, invocation.terminal()::note);
     boolean hasText = !inference.embeddedColumns().isEmpty();
     if (!hasText && Stream.of("model", "analyzer", "split").anyMatch(invocation::has)) {
-      throw new UsageException("--model, --analyzer and --split need --embed");
+      throw new UsageException(
+          "--model, --analyzer and --split need --embed, because a list of numbers is taken for the vector");
     }
     if (inference.needsMultilingualModel() && !invocation.has("model")) {
       invocation
@@ -126,7 +127,12 @@ final class SchemaOptions {
           .note(
               "the default model understands only English; choose a multilingual one with --model, or search by keywords alone with --model none");
     }
-    Model model = !hasText || modelName.equals(NO_MODEL) ? null : models.install(modelName);
+    Model model;
+    try {
+      model = !hasText || modelName.equals(NO_MODEL) ? null : models.install(modelName);
+    } catch (CommandException e) {
+      throw new CommandException(e.getMessage() + "; --model none searches by keywords alone", e);
+    }
     CollectionSchema schema = inference.schema(name, model);
     if (invocation.has("metric")
         && modelName.equals(NO_MODEL)

@@ -86,7 +86,15 @@ public record ServerModels(ApiClient client, Terminal terminal, boolean isDryRun
     modelsOf(schema).filter(REPOSITORY.asMatchPredicate()).forEach(this::install);
   }
 
-  private static Stream<String> modelsOf(CollectionSchema schema) {
+  List<String> installed() {
+    return client
+        .rest("models/list", JsonNodeFactory.instance.objectNode())
+        .valueStream()
+        .map(JsonNode::stringValue)
+        .toList();
+  }
+
+  static Stream<String> modelsOf(CollectionSchema schema) {
     return schema.functions().stream()
         .map(FunctionSchema::params)
         .filter(params -> "onnx".equalsIgnoreCase(params.get("provider")))
@@ -100,7 +108,7 @@ public record ServerModels(ApiClient client, Terminal terminal, boolean isDryRun
       for (String name : schemas.flatMap(ServerModels::modelsOf).distinct().toList()) {
         if (!isReady(name)) {
           terminal.note(
-              "warning: the server %s lacks the local model %s, so requests that embed text with it fail; install it with the REST route models/install, or copy it to elanus.model.folder"
+              "warning: the server %s lacks the local model %s, so requests that embed text with it fail; run 'elanus models install %2$s', or copy it to elanus.model.folder"
                   .formatted(client.uri(), name));
         }
       }
@@ -138,13 +146,12 @@ public record ServerModels(ApiClient client, Terminal terminal, boolean isDryRun
             status.path("totalBytes").asLong() >> 20);
         ApiClient.pause(POLL_INTERVAL);
         status = describe(name);
+        // A load balancer may have chosen a proxy that does not know of the download.
+        status = isMissing(status) ? client.rest("models/install", request(name)) : status;
       }
     }
-    if (!status.path("state").asString().equals("Ready")) {
-      throw new CommandException(
-          "the model "
-              + name
-              + " is not installed; in a cluster, all proxies must share elanus.model.folder");
+    if (isMissing(status)) {
+      throw new CommandException("the model " + name + " is not installed; see the server's log");
     }
     return new Model(name, status.path("dimension").asInt());
   }

@@ -2,6 +2,7 @@ package io.elanus.cli;
 
 import io.elanus.cli.client.ApiClient;
 import io.elanus.cli.client.CommandException;
+import io.elanus.cli.client.RemoteCollection;
 import io.elanus.cli.terminal.Terminal;
 import java.util.List;
 import tools.jackson.databind.JsonNode;
@@ -79,7 +80,12 @@ final class UndropCommand implements Command {
         .terminal()
         .result(
             request,
-            "Restored " + target + ". Load it to search it, and grant its privileges again.");
+            "Restored %s. Run '%s' to search it, and grant its privileges again."
+                .formatted(
+                    target,
+                    LoadCommand.lineFor(
+                        new RemoteCollection(
+                            client, target.substring(0, dot), target.substring(dot + 1)))));
     return true;
   }
 

@@ -164,7 +164,9 @@ record BackupCommand(boolean isBackup) implements Command {
     invocation
         .terminal()
         .out()
-        .println("Restored %s from the backup %s. Load it to search it.".formatted(target, backup));
+        .println(
+            "Restored %s from the backup %s. 'elanus load' makes it searchable."
+                .formatted(target, backup));
   }
 
   /// Splits `[DATABASE.]NAME`.

@@ -55,13 +55,17 @@ class ConnectionOptionsTest {
             List.of("import", rows.toString(), "--collection", "films"),
             List.of("search", "films", "[1, 2]"),
             List.of("collections"),
+            List.of("query", "films"),
+            List.of("load", "films"),
+            List.of("models"),
             List.of("export", "films", "--output", directory.resolve("films.parquet").toString()),
             List.of("migrate", "--from", uri, "--from-token", ROOT, "--db", "default"),
             List.of("backup", "--to", backup),
             List.of("restore", "--from", backup, "--collection", "films", "--as", "copy"),
             List.of("verify"),
             List.of("repair"),
-            List.of("undrop"),
+            List.of("drop", "films"),
+            List.of("undrop", "films"),
             List.of("upgrade"),
             List.of("replication", "status"));
   }
@@ -179,7 +183,7 @@ class ConnectionOptionsTest {
   void everyCommandSucceedsWithTheEnvironmentAlone() {
     Map<String, String> environment = Map.of("ELANUS_URI", uri, "ELANUS_TOKEN", ROOT);
     // The source of this migration is its target, so it runs while there is nothing to copy.
-    List<String> migrate = commands.get(4);
+    List<String> migrate = commands.get(7);
     assertThat(run(environment, migrate).code()).isZero();
 
     for (List<String> command : commands) {

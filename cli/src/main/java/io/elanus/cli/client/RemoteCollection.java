@@ -226,13 +226,19 @@ public record RemoteCollection(ApiClient client, String database, String name) {
         == LoadState.LoadStateLoaded;
   }
 
-  /// Loads the collection and waits for that.
+  /// Loads all of the collection, with as many replicas as it has, and waits for that.
   public void load(Terminal terminal) {
+    load(terminal, /* replicas= */ 0);
+  }
+
+  /// Loads `replicas` replicas, in the default resource group unless that is 0, and waits.
+  public void load(Terminal terminal, int replicas) {
     client.call(
         database,
         stub ->
             stub.loadCollection(
                 LoadCollectionRequest.newBuilder()
+                    .setReplicaNumber(replicas)
                     .setDbName(database)
                     .setCollectionName(name)
                     .build()));
@@ -316,6 +322,21 @@ public record RemoteCollection(ApiClient client, String database, String name) {
 
   public void drop() {
     client.rest("collections/drop", request());
+  }
+
+  /// Drops the collection if it exists, and ends its retention if the user is an administrator.
+  public void erase() {
+    if (!exists()) {
+      return;
+    }
+    JsonNode id = client.rest("collections/describe", request()).path("collectionID");
+    drop();
+    try {
+      client.rest(
+          "collections/purge", JsonNodeFactory.instance.objectNode().set("collectionID", id));
+    } catch (CommandException _) {
+      // It is not retained, or expires by itself.
+    }
   }
 
   @Override

@@ -5,6 +5,7 @@ import io.elanus.common.ingest.ExactJson;
 import java.lang.Character.UnicodeScript;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.HashSet;
@@ -40,10 +41,20 @@ final class ColumnProfile {
   private static final Pattern INTEGER = Pattern.compile("-?(0|[1-9][0-9]*)");
 
   private static final Pattern REAL =
-      Pattern.compile("-?(0|[1-9][0-9]*)?(\\.[0-9]+)?(?<=[0-9])([eE]([0-9]{1,2}|[-+][0-9]{1,3}))?");
+      Pattern.compile(
+          "-?(0|[1-9][0-9]*)?(\\.[0-9]+)?(?<=[0-9])\\.?([eE]([0-9]{1,2}|[-+][0-9]{1,3}))?");
   private static final Pattern NONZERO = Pattern.compile("[-0.]*[1-9]");
   private static final Set<Kind> NUMBER_LISTS =
       EnumSet.of(Kind.INTEGER_LIST, Kind.REAL_LIST, Kind.EMPTY_LIST);
+
+  /// The spellings of a missing value that pandas, R and databases write.
+  private static final Set<String> NULL_MARKERS =
+      Set.of(
+          "", "NA", "N/A", "n/a", "#N/A", "#NA", "<NA>", "NaN", "nan", "-NaN", "-nan", "NULL",
+          "null", "None", "\\N");
+
+  /// The average length from which a text says enough for a model.
+  private static final int MIN_PROSE_CHARS = 40;
 
   private static final int TOKEN_CHARS = 8;
   private static final int SCRIPT_PROBE_CHARS = 200;
@@ -55,6 +66,9 @@ final class ColumnProfile {
   private boolean isText;
   private @Nullable String firstInexact;
   private boolean hasLargeElements;
+  private boolean hasBytes;
+  private boolean hasNestedText;
+  private int markers;
   private int values;
   private long characters;
   private int maxBytes;
@@ -63,6 +77,13 @@ final class ColumnProfile {
   void add(JsonNode raw, Row row, boolean mayBeKey) {
     isText |= row.isText();
     if (raw.isNull()) {
+      return;
+    }
+    if (mayBeKey) {
+      distinctKeys.add(raw.toString());
+    }
+    if (row.isText() && isNullMarker(raw.stringValue())) {
+      markers++;
       return;
     }
     values++;
@@ -82,12 +103,44 @@ final class ColumnProfile {
                   .valueStream()
                   .anyMatch(element -> (long) (float) element.longValue() != element.longValue());
     }
+    hasNestedText |= kind == Kind.STRING_LIST || kind == Kind.DOCUMENT;
     if (raw.isString()) {
       addText(raw.stringValue(), kind == Kind.STRING);
+    } else if (raw.isBinary()) {
+      String text = RowConverter.decode(raw.binaryValue());
+      hasBytes |= text == null;
+      addText(text == null ? raw.asString() : text, /* isWords= */ text != null);
+    } else if (raw.isContainer() && (hasNestedText || raw.size() > SchemaInference.MAX_CAPACITY)) {
+      addText(raw.toString(), /* isWords= */ false);
     }
-    if (mayBeKey) {
-      distinctKeys.add(raw.toString());
-    }
+  }
+
+  /// Returns whether a CSV cell stands for null unless its column has strings, in which `NA` may be
+  /// Namibia.
+  static boolean isNullMarker(String cell) {
+    return NULL_MARKERS.contains(cell.strip());
+  }
+
+  boolean hasNullMarkers() {
+    return markers > 0;
+  }
+
+  /// Returns whether a value has bytes that are not UTF-8.
+  boolean hasBytes() {
+    return hasBytes;
+  }
+
+  /// Returns whether the values or their members may have keywords.
+  boolean hasWords() {
+    return values == 0 || hasNestedText || (!scripts.isEmpty() && !hasBytes);
+  }
+
+  boolean isComplete(int rows) {
+    return values + markers == rows;
+  }
+
+  boolean isProse() {
+    return characters >= (long) MIN_PROSE_CHARS * values;
   }
 
   private void addText(String text, boolean isWords) {
@@ -105,7 +158,9 @@ final class ColumnProfile {
 
   /// Returns a measure of how much prose the column has.
   long proseLength() {
-    return type().isString() ? (scripts.isEmpty() ? Math.min(characters, 1) : characters) : 0;
+    return type().isString() && !hasBytes
+        ? (scripts.isEmpty() ? Math.min(characters, 1) : characters)
+        : 0;
   }
 
   /// Returns the type of a field that holds the values as strings.
@@ -129,7 +184,8 @@ final class ColumnProfile {
   }
 
   /// Returns the value that a CSV cell stands for, which is a string unless it looks like another.
-  static JsonNode parse(String text) {
+  static JsonNode parse(String cell) {
+    String text = cell.strip();
     JsonNodeFactory nodes = JsonNodeFactory.instance;
     try {
       if (text.startsWith("[") || text.startsWith("{")) {
@@ -141,9 +197,9 @@ final class ColumnProfile {
       }
       double real = REAL.matcher(text).matches() ? Double.parseDouble(text) : Double.NaN;
       boolean underflows = real == 0 && NONZERO.matcher(text).lookingAt();
-      return Double.isFinite(real) && !underflows ? nodes.numberNode(real) : nodes.stringNode(text);
+      return Double.isFinite(real) && !underflows ? nodes.numberNode(real) : nodes.stringNode(cell);
     } catch (JacksonException | NumberFormatException e) {
-      return nodes.stringNode(text);
+      return nodes.stringNode(cell);
     }
   }
 
@@ -190,7 +246,8 @@ final class ColumnProfile {
 
   /// Returns whether each of `rows` rows has another integer or string.
   boolean isUnique(int rows) {
-    return distinctKeys.size() == rows && (type() == DataType.INT64 || type() == DataType.VARCHAR);
+    return distinctKeys.size() == rows
+        && ((type() == DataType.INT64 && markers == 0) || type() == DataType.VARCHAR);
   }
 
   /// Returns whether most values are lists of numbers. The others are then invalid rows.
@@ -224,12 +281,14 @@ final class ColumnProfile {
       return isText && listLengths.isEmpty() ? DataType.VARCHAR : DataType.JSON;
     } else if (hasOnly(Kind.INTEGER, Kind.REAL)) {
       return counts.containsKey(Kind.REAL) ? DataType.DOUBLE : DataType.INT64;
-    } else if (elementType() != null) {
+    } else if (elementType() != null
+        && Collections.max(listLengths.keySet()) <= SchemaInference.MAX_CAPACITY) {
       return DataType.ARRAY;
     }
     boolean isString =
         isText ? values == 0 || counts.containsKey(Kind.STRING) : hasOnly(Kind.STRING);
-    return isString ? stringType() : DataType.JSON;
+    // A JSON field has the same limit as a VarChar.
+    return isString || stringType() == DataType.TEXT ? stringType() : DataType.JSON;
   }
 
   /// Returns the type of the elements if all values are lists of one, and otherwise null.

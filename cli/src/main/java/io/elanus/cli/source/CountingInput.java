@@ -1,6 +1,7 @@
 package io.elanus.cli.source;
 
 import java.io.BufferedInputStream;
+import java.io.ByteArrayInputStream;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -12,6 +13,7 @@ import java.nio.charset.Charset;
 import java.nio.charset.CodingErrorAction;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /// A file's decompressed content. It counts the bytes that are read, and fails if too many of them
 /// belong to one row.
@@ -24,7 +26,7 @@ final class CountingInput extends FilterInputStream {
 
   private static final char BYTE_ORDER_MARK = '\uFEFF';
 
-  private final SeekableByteChannel channel;
+  private final @Nullable SeekableByteChannel channel;
   private final long sizeBytes;
   private long rowBytes;
 
@@ -38,6 +40,12 @@ final class CountingInput extends FilterInputStream {
       channel.close();
       throw e;
     }
+  }
+
+  CountingInput(byte[] content) {
+    super(new ByteArrayInputStream(content));
+    sizeBytes = content.length;
+    channel = null;
   }
 
   /// Returns the text without a byte order mark.
@@ -65,7 +73,7 @@ final class CountingInput extends FilterInputStream {
 
   double fraction() {
     try {
-      return (double) channel.position() / Math.max(1, sizeBytes);
+      return channel == null ? 0 : (double) channel.position() / Math.max(1, sizeBytes);
     } catch (IOException e) {
       return 1; // A parser closes its input at the end.
     }

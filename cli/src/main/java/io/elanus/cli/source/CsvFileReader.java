@@ -15,6 +15,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.commons.csv.CSVException;
 import org.apache.commons.csv.CSVFormat;
@@ -36,6 +37,11 @@ final class CsvFileReader implements FileReader {
 
   /// The server's limit on dynamic keys is far lower. This one keeps the search for names short.
   private static final int MAX_COLUMNS = 10_000;
+
+  /// What a failed download or a wrong extension leaves in a file.
+  private static final Pattern OTHER_FORMAT =
+      Pattern.compile(
+          "(?i)\\s*+(<!doctype|<html|<\\?xml|\\[?\\s*+\\{\\s*+\"[^\"]*+\"\\s*+:|version https://git-lfs|%PDF-|.{0,16}[\\x00\\x03\\x15])");
 
   private record Line(long number, List<String> values) {
     long size() {
@@ -72,6 +78,12 @@ final class CsvFileReader implements FileReader {
     this.notes = note -> notes.accept(file + ": " + note);
     this.input = new CountingInput(file);
     BufferedReader text = new BufferedReader(input.reader(encoding));
+    if (options.delimiter() == null && OTHER_FORMAT.matcher(peek(text)).lookingAt()) {
+      String start = Terminal.cell(firstLine(peek(text)));
+      text.close();
+      throw new IOException(
+          "expected CSV, but it starts with '" + start + "'; --delimiter reads it anyway");
+    }
     this.skippedLines =
         options.skippedLines() == null ? preambleLines(peek(text)) : options.skippedLines();
     for (int i = 0; i < skippedLines && text.readLine() != null; i++) {
@@ -170,7 +182,8 @@ final class CsvFileReader implements FileReader {
       }
       row.put(columns.get(i), value.isEmpty() ? null : value);
     }
-    return new Row(row, file, line.number, line.size(), defectOf(values, columns.size()));
+    return new Row(
+        row, file, line.number, line.size(), defectOf(values, columns.size()), /* isText= */ true);
   }
 
   private @Nullable String defectOf(List<String> values, int columns) {

@@ -14,7 +14,6 @@ final class CsvHeader {
   private static final Pattern DATE = Pattern.compile("\\d{1,4}[-/]\\d{1,2}[-/]\\d{1,4}([ T].*)?");
   private static final Predicate<String> YEAR =
       Pattern.compile("(1[5-9]|20)\\d\\d").asMatchPredicate();
-  private static final Set<String> MISSING = Set.of("", "NA", "N/A", "NaN", "null", "NULL", "?");
 
   private CsvHeader() {}
 
@@ -28,7 +27,7 @@ final class CsvHeader {
     for (int i = 0; i < first.size(); i++) {
       String cell = first.get(i);
       List<String> column = column(rows, i, first);
-      if (MISSING.contains(cell) || column.isEmpty()) {
+      if (isMissing(cell) || column.isEmpty()) {
         continue;
       }
       if (column.stream().allMatch(CsvHeader::isTyped)) {
@@ -61,21 +60,24 @@ final class CsvHeader {
   /// Returns whether `first` has a word above a column of numbers or dates.
   static boolean hasWordAboveValues(List<String> first, List<List<String>> rows) {
     return IntStream.range(0, first.size())
-        .filter(i -> !MISSING.contains(first.get(i)) && !isTyped(first.get(i)))
+        .filter(i -> !isMissing(first.get(i)) && !isTyped(first.get(i)))
         .mapToObj(i -> column(rows, i, first))
         .anyMatch(column -> !column.isEmpty() && column.stream().allMatch(CsvHeader::isTyped));
   }
 
   private static List<String> column(List<List<String>> rows, int index, List<String> first) {
     return rows.stream()
-        .filter(
-            row -> index < row.size() && !MISSING.contains(row.get(index)) && !row.equals(first))
+        .filter(row -> index < row.size() && !isMissing(row.get(index)) && !row.equals(first))
         .map(row -> row.get(index))
         .toList();
   }
 
+  private static boolean isMissing(String cell) {
+    return ColumnProfile.isNullMarker(cell) || cell.equals("?");
+  }
+
   private static boolean isTyped(String cell) {
-    return !ColumnProfile.parse(cell.strip()).isString() || DATE.matcher(cell).matches();
+    return !ColumnProfile.parse(cell).isString() || DATE.matcher(cell).matches();
   }
 
   /// Returns whether the cells are the distinct years or dates that head a wide table.

@@ -9,12 +9,15 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.cli.source.Passages.Passage;
 import java.math.BigDecimal;
 import java.util.ArrayDeque;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 import java.util.StringJoiner;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
@@ -35,6 +38,9 @@ public final class DerivedFields implements AutoCloseable {
   /// The description of a field that holds the [#textOf] the row.
   static final String ROW_TEXT = "the row's columns as text, from elanus import";
 
+  /// The description of a field that holds the [#wordsOf] the row.
+  static final String ALL_TEXT = "the text of all columns, from elanus import";
+
   /// The preferred name of the [#checksumField].
   public static final String CHECKSUM_NAME = "_checksum";
 
@@ -50,6 +56,7 @@ public final class DerivedFields implements AutoCloseable {
   private final FieldSchema primaryKey;
   private final RowConverter converter;
   private final boolean hasDocuments;
+  private final boolean lacksPages;
   private final boolean derivesKeys;
   private final @Nullable FieldSchema rowText;
   private final @Nullable FieldSchema passage;
@@ -68,11 +75,13 @@ public final class DerivedFields implements AutoCloseable {
     this.cursor = input.open();
     this.converter = converter;
     this.hasDocuments = input.passageColumn() != null;
+    this.lacksPages = hasDocuments && schema.field(PassageReader.PAGE) == null;
     // The rows of an export have these fields already.
     boolean derives = !converter.isExport();
     this.primaryKey = schema.primaryKey();
     this.derivesKeys = derives && primaryKey.description().equals(KEY);
-    this.rowText = derives ? find(schema, ROW_TEXT::equals) : null;
+    this.rowText =
+        derives ? find(schema, each -> each.equals(ROW_TEXT) || each.equals(ALL_TEXT)) : null;
     this.passage = derives ? passageOf(schema) : null;
     this.checksum = marksRows ? checksumOf(schema) : null;
   }
@@ -114,11 +123,17 @@ public final class DerivedFields implements AutoCloseable {
   /// Returns the next row, or null after the last one.
   public @Nullable Row next() {
     Row read = ready.isEmpty() ? cursor.next() : null;
+    if (read != null && lacksPages) {
+      read.values().remove(PassageReader.PAGE);
+    }
     if (read != null && rowText != null) {
-      JsonNode text = textOf(read);
+      JsonNode text =
+          rowText.description().equals(ALL_TEXT)
+              ? wordsOf(read, converter::isStringColumn)
+              : textOf(read);
       read.values().putIfAbsent(rowText.name(), text);
       long sizeBytes = read.sizeBytes() + text.stringValue().length();
-      read = new Row(read.values(), read.file(), read.position(), sizeBytes, read.defect());
+      read = read.with(read.values(), sizeBytes);
     }
     if (read != null && passage != null) {
       split(read, passage);
@@ -149,6 +164,48 @@ public final class DerivedFields implements AutoCloseable {
       }
     }
     return JsonNodeFactory.instance.stringNode(text.toString());
+  }
+
+  /// Returns the distinct strings of a row, also nested ones, on a line each. Short ones come
+  /// first, because a model reads only the beginning.
+  static JsonNode wordsOf(Row row, Predicate<String> isStringColumn) {
+    Set<String> words =
+        new TreeSet<>(
+            Comparator.comparingInt(String::length).thenComparing(Comparator.naturalOrder()));
+    row.values()
+        .forEachEntry((column, value) ->
+            addWords(
+                row.isText() && value.isString() && !isStringColumn.test(column)
+                    ? ColumnProfile.parse(value.stringValue())
+                    : value,
+                words));
+    return JsonNodeFactory.instance.stringNode(String.join("\n", words).strip());
+  }
+
+  private static void addWords(JsonNode value, Set<String> words) {
+    String text =
+        value.isBinary()
+            ? RowConverter.decode(value.binaryValue())
+            : value.stringValue(/* defaultValue= */ null);
+    if (text != null) {
+      words.add(text);
+    }
+    value.forEach(member -> addWords(member, words));
+  }
+
+  /// Returns whether the field with this description only repeats or summarizes others.
+  public static boolean isRedundant(String description) {
+    return Set.of(CHECKSUM, ROW_TEXT, ALL_TEXT).contains(description);
+  }
+
+  /// Returns whether the field with this description is a derived primary key.
+  public static boolean isKey(String description) {
+    return description.equals(KEY);
+  }
+
+  /// Returns whether a collection has the fields of imported documents.
+  public static boolean holdsDocuments(Predicate<String> hasField) {
+    return Stream.of(PassageReader.PATH, "line", "heading", PassageReader.TEXT).allMatch(hasField);
   }
 
   /// Returns whether a stored row has a checksum that belongs to its key. A client that copies a
@@ -191,9 +248,7 @@ public final class DerivedFields implements AutoCloseable {
     for (Passage next = passages.poll(); next != null; next = passages.poll()) {
       ObjectNode values = JsonNodeFactory.instance.objectNode().setAll(row.values());
       values.put(column, next.text()).put(number.name(), ready.size() + 1);
-      ready.add(
-          new Row(
-              values, row.file(), row.position(), otherBytes + next.text().length(), row.defect()));
+      ready.add(row.with(values, otherBytes + next.text().length()));
     }
     if (ready.isEmpty()) {
       row.values().put(number.name(), 1);

@@ -36,9 +36,17 @@ final class Encodings {
 
   /// Text around non-ASCII characters. It ends at a byte that is no part of a multibyte character.
   private static final Pattern EXCERPT =
-      Pattern.compile("[ -~]{0,24}[^\\x00-\\x7f][^\\x00-\\x2f]*+[ -~]{0,24}");
+      Pattern.compile("[ -~]{0,24}+[^\\x00-\\x7f][^\\x00-\\x2f]*+[ -~]{0,24}");
+
+  private static final Pattern HIGH_RUN =
+      Pattern.compile("(?:([\\x80-\\xff])(?!\\1)){4,}+|(?:[\\x81-\\x83][@-~\\x80-\\xfc]){2,}+");
 
   private Encodings() {}
+
+  /// Returns whether the first bytes of a file, one per character, look like UTF-16.
+  static boolean isUtf16(String start) {
+    return start.matches("(?s)(\u00ff\u00fe|\u00fe\u00ff|\\x00?([\\s -~]\\x00){8}).*");
+  }
 
   /// Returns UTF-8 unless the beginning of `file` contradicts it. Any other result is a guess,
   /// which is passed to `notes`.
@@ -66,11 +74,32 @@ final class Encodings {
                 .map(MatchResult::group)
                 .collect(Collectors.joining("\n"));
     byte[] bytes = sample.getBytes(ISO_8859_1);
+    // Accented letters stand between ASCII ones, while other scripts have long runs of high bytes.
+    long highBytes = sample.chars().filter(each -> each > 0x7f).count();
+    boolean isLatin =
+        isWide
+            || 2L * HIGH_RUN.matcher(sample).results().mapToInt(run -> run.group().length()).sum()
+                < highBytes;
+    // Most lead bytes of Shift JIS are control characters in other encodings.
+    boolean isShiftJis =
+        !isLatin
+            && 2 * sample.chars().filter(each -> each > 0x80 && each < 0xa0).count() >= highBytes;
     Charset guess =
-        Stream.concat(candidates(bytes), Stream.of(WINDOWS_1252))
+        Stream.of(
+                isShiftJis ? Stream.of(Charset.forName("windows-31j")) : Stream.<Charset>empty(),
+                candidates(bytes),
+                Stream.of(WINDOWS_1252, ISO_8859_1))
+            .flatMap(each -> each)
+            .filter(each ->
+                isLatin
+                    || !(each.equals(WINDOWS_1252)
+                        || each.equals(ISO_8859_1)
+                        || OTHER_LATIN.contains(each.name())))
             .filter(each -> isWide || new String(bytes, each).indexOf(REPLACEMENT) < 0)
             .findFirst()
-            .orElse(ISO_8859_1);
+            .orElseThrow(() ->
+                new IOException(
+                    "its encoding is unknown; name it with --encoding, such as windows-1252, Shift_JIS or GB18030"));
     notes.accept(
         "%s is read as %s, for example '%s'; --encoding overrides that"
             .formatted(

@@ -8,23 +8,18 @@ import java.util.Locale;
 import java.util.zip.GZIPInputStream;
 import org.jspecify.annotations.Nullable;
 
-/// The formats of input files, which are recognized by their extension.
+/// The formats of tables, which are recognized by their extension.
 enum Format {
   CSV,
   JSON,
-  PARQUET,
-  /// Plain text or Markdown, which is split into passages.
-  TEXT;
-
-  static final String EXTENSIONS =
-      ".csv, .tsv, .jsonl, .ndjson, .json, .txt, .md or .markdown, optionally followed by .gz or .zst, or in .parquet";
+  PARQUET;
 
   static @Nullable Format of(Path file) {
     return switch (extension(file)) {
-      case "csv", "tsv" -> CSV;
-      case "json", "jsonl", "ndjson" -> JSON;
-      case "parquet" -> name(file).endsWith(".parquet") ? PARQUET : null;
-      case "txt", "md", "markdown" -> TEXT;
+      case "csv", "tsv", "psv", "tab" -> CSV;
+      case "json", "jsonl", "ndjson", "jsonlines", "geojson" -> JSON;
+      case "parquet", "pq" -> name(file).endsWith(extension(file)) ? PARQUET : null;
+
       default -> null;
     };
   }

@@ -2,116 +2,171 @@ package io.elanus.cli.source;
 
 import io.elanus.cli.client.CollectionDefinition;
 import io.elanus.cli.client.CommandException;
+import io.elanus.cli.terminal.Terminal;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.Charset;
-import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
-/// The rows of a file, or of the files in a directory. A directory is read either as documents or
-/// as tables, whichever it has more bytes of, so that a stray README or CSV file does not matter.
+/// The rows of a file, or of the files in a directory. All of them are read either as tables or as
+/// documents. A document in a directory that cannot be parsed is skipped.
 ///
 /// Not thread-safe. Methods throw [CommandException].
-public final class Input {
+public final class Input implements AutoCloseable {
   private static final int MAX_NOTES = 50;
 
-  private record Entry(Path file, Format format, long sizeBytes) {}
+  private static final String METADATA = "(dataset[-_](infos?|metadata)|datapackage)\\.json";
+
+  /// The documents that accompany a data set.
+  private static final Pattern COMPANION =
+      Pattern.compile("(?i)(readme|licen[cs]e|copying|notice|citation|_).*|" + METADATA);
+
+  /// A table, or a document if it has no `format`.
+  private record Entry(Path file, @Nullable Format format, long sizeBytes) {}
 
   private final Path root;
-  private final List<Entry> entries;
-  private final int skippedFiles;
   private final ReadOptions options;
+  private final Selection selection;
   private final Consumer<String> notes;
   private final Set<String> noted = new HashSet<>();
+  private final SkippedFiles skipped = new SkippedFiles();
+  private final Documents documents = new Documents();
+  private final Set<Path> unreadable = new HashSet<>();
+  private final Set<String> omitted = new HashSet<>();
+  private final List<Entry> entries = new ArrayList<>();
 
-  private Input(
-      Path root,
-      List<Entry> entries,
-      int skippedFiles,
-      ReadOptions options,
-      Consumer<String> notes) {
-    this.options = options;
-    this.notes = notes;
+  private Input(Path root, ReadOptions options, Selection selection, Consumer<String> notes) {
     this.root = root;
-    this.entries = entries;
-    this.skippedFiles = skippedFiles;
+    this.options = options;
+    this.selection = selection;
+    this.notes = notes;
   }
 
-  /// Finds the files at `path`. In a directory, hidden files and symbolic links are ignored.
+  /// Finds the files at `path`.
   ///
   /// @param notes receives each guess about the files once, however often they are read
-  public static Input of(Path path, ReadOptions options, Consumer<String> notes) {
+  public static Input of(
+      Path path, ReadOptions options, Selection selection, Consumer<String> notes) {
+    Input input = new Input(path, options, selection, notes);
     try {
-      List<Path> files =
-          Files.readAttributes(path, BasicFileAttributes.class).isDirectory()
-              ? list(path)
-              : List.of(path);
-      List<Entry> known = new ArrayList<>();
-      for (Path file : files) {
-        Format format = Format.of(file);
-        if (format != null && Files.isRegularFile(file)) {
-          known.add(new Entry(file, format, Files.size(file)));
-        }
+      BasicFileAttributes attributes = Files.readAttributes(path, BasicFileAttributes.class);
+      if (attributes.isOther()) {
+        throw new IOException("expected a regular file or a directory");
+      } else if (!attributes.isDirectory()
+          && !(selection.includes().isEmpty() && selection.excludes().isEmpty())) {
+        throw new IOException("--include and --exclude apply only to a directory");
       }
-      if (known.isEmpty()) {
-        throw new CommandException(
-            path + ": expected a file, or a directory with files, ending in " + Format.EXTENSIONS);
-      }
-      List<Entry> documents = known.stream().filter(entry -> entry.format == Format.TEXT).toList();
-      List<Entry> tables = known.stream().filter(entry -> entry.format != Format.TEXT).toList();
-      List<Entry> chosen =
-          tables.isEmpty() || totalBytes(documents) > totalBytes(tables) ? documents : tables;
-      boolean hasCsv = chosen.stream().anyMatch(entry -> entry.format == Format.CSV);
-      if (options.needsCsv() && !hasCsv) {
-        throw new CommandException(
-            "--delimiter, --quotes, --header and --skip-lines apply only to CSV files");
-      }
-      if (options.encoding() != null && !hasCsv && chosen.getFirst().format != Format.TEXT) {
-        throw new CommandException("--encoding applies only to CSV and text files");
-      }
-      return new Input(path, chosen, files.size() - chosen.size(), options, notes);
+      input.choose(
+          attributes.isDirectory()
+              ? FileWalker.list(path, selection, input.skipped)
+              : List.of(path));
     } catch (IOException e) {
       throw CommandException.of(path, e);
     }
+    input.checkOptions();
+    return input;
   }
 
-  private static List<Path> list(Path directory) throws IOException {
-    Path real = directory.toRealPath();
-    List<Path> files = new ArrayList<>();
-    Files.walkFileTree(
-        real,
-        new SimpleFileVisitor<>() {
-          @Override
-          public FileVisitResult preVisitDirectory(Path path, BasicFileAttributes attributes) {
-            return path.equals(real) || !isHidden(path)
-                ? FileVisitResult.CONTINUE
-                : FileVisitResult.SKIP_SUBTREE;
-          }
-
-          @Override
-          public FileVisitResult visitFile(Path path, BasicFileAttributes attributes) {
-            if (attributes.isRegularFile() && !isHidden(path)) {
-              files.add(directory.resolve(real.relativize(path)));
-            }
-            return FileVisitResult.CONTINUE;
-          }
-        });
-    Collections.sort(files);
-    return files;
+  private void choose(List<Path> files) throws IOException {
+    List<Entry> all = new ArrayList<>();
+    for (Path file : files) {
+      all.add(new Entry(file, Format.of(file), Files.size(file)));
+    }
+    List<Entry> tables = all.stream().filter(this::isTable).toList();
+    List<Entry> texts = all.stream().filter(entry -> !isTable(entry) && isDocument(entry)).toList();
+    if (Objects.requireNonNullElseGet(selection.asDocuments(), () -> !isDataSet(tables, texts))) {
+      Stream.concat(texts.stream(), tables.stream().filter(this::isDocument))
+          .forEach(text -> entries.add(new Entry(text.file, /* format= */ null, text.sizeBytes)));
+      note(
+          "reading "
+              + Terminal.count(entries.size(), "file")
+              + " as text"
+              + (tables.isEmpty()
+                  ? ""
+                  : "; --as tables reads only the CSV, JSON and Parquet files, by columns"));
+    } else {
+      entries.addAll(tables);
+      texts.forEach(text -> skipped.add("not a table; see --as documents", text.file));
+    }
+    if (entries.isEmpty()) {
+      skipped.lines().forEach(notes);
+      throw new IOException(
+          "found no documents and no tables ending in .csv, .tsv, .json, .jsonl or .parquet");
+    }
   }
 
-  private static boolean isHidden(Path path) {
-    return String.valueOf(path.getFileName()).startsWith(".");
+  private boolean isTable(Entry entry) {
+    return entry.format != null
+        && (entry.file.equals(root) || !String.valueOf(entry.file.getFileName()).matches(METADATA));
+  }
+
+  /// A repository has many `.json` files, and notes may have a large CSV file among them.
+  private static boolean isDataSet(List<Entry> tables, List<Entry> texts) {
+    List<Entry> others =
+        texts.stream()
+            .filter(text -> !COMPANION.matcher(String.valueOf(text.file.getFileName())).matches())
+            .toList();
+    long dataFiles =
+        tables.stream().filter(table -> !Format.extension(table.file).equals("json")).count();
+    return !tables.isEmpty()
+        && (dataFiles > 0
+            ? dataFiles >= others.size() && totalBytes(tables) >= totalBytes(others)
+            : others.isEmpty() && totalBytes(tables) >= totalBytes(texts));
+  }
+
+  private boolean isDocument(Entry entry) {
+    try {
+      String obstacle = documents.obstacle(entry.file, entry.file.equals(root));
+      if (obstacle != null) {
+        skipped.add(obstacle, entry.file);
+      }
+      return obstacle == null;
+    } catch (IOException e) {
+      skip(entry, e);
+      return false;
+    }
+  }
+
+  private void skip(Entry entry, IOException cause) {
+    CommandException error = CommandException.of(entry.file, cause);
+    if (entry.file.equals(root)) {
+      throw error;
+    }
+    unreadable.add(entry.file);
+    skipped.add("unreadable", entry.file);
+    notes.accept("skipping " + Terminal.cell(String.valueOf(error.getMessage()), 500));
+  }
+
+  private void checkOptions() {
+    if (options.needsCsv() && !has(Format.CSV)) {
+      throw new CommandException(
+          "--delimiter, --quotes, --header and --skip-lines apply only to CSV files");
+    } else if (options.encoding() != null && !has(Format.CSV) && passageColumn() == null) {
+      throw new CommandException("--encoding applies only to CSV and text files");
+    } else if (selection.rows() != null && !has(Format.JSON)) {
+      throw new CommandException("--rows applies only to JSON files");
+    } else if (!(selection.nulls().isEmpty() && selection.omitted().isEmpty())
+        && (passageColumn() != null || exportedCollection() != null)) {
+      throw new CommandException("--null and --omit apply neither to documents nor to an export");
+    }
+  }
+
+  private boolean has(Format format) {
+    return entries.stream().anyMatch(entry -> entry.format == format);
   }
 
   private static long totalBytes(List<Entry> entries) {
@@ -121,21 +176,21 @@ public final class Input {
   /// Returns whether every row has the same columns as the first.
   public boolean hasFixedColumns() {
     Format format = entries.getFirst().format;
-    return format == Format.TEXT || (entries.size() == 1 && format != Format.JSON);
+    return format == null || (entries.size() == 1 && format != Format.JSON);
   }
 
   public int fileCount() {
     return entries.size();
   }
 
-  /// Returns the number of files in the directory that are not read.
-  public int skippedFiles() {
-    return skippedFiles;
+  /// Returns the files that are not read, which are all known after one pass.
+  public SkippedFiles skippedFiles() {
+    return skipped;
   }
 
   /// Returns the column with the text of a passage if the files are documents, and otherwise null.
   public @Nullable String passageColumn() {
-    return entries.getFirst().format == Format.TEXT ? PassageReader.TEXT : null;
+    return entries.getFirst().format == null ? PassageReader.TEXT : null;
   }
 
   /// Returns the collection that the first file was exported from, or null if it is no export.
@@ -144,7 +199,7 @@ public final class Input {
     if (first.format != Format.PARQUET) {
       return null;
     }
-    try (ParquetFileReader reader = new ParquetFileReader(first.file)) {
+    try (ParquetFileReader reader = new ParquetFileReader(first.file, _ -> true)) {
       String definition = reader.metadata(CollectionDefinition.METADATA_KEY);
       return definition == null ? null : CollectionDefinition.decode(definition);
     } catch (IOException e) {
@@ -160,6 +215,43 @@ public final class Input {
 
   private Charset encodingOf(Path file) throws IOException {
     return options.encoding() == null ? Encodings.detect(file, this::note) : options.encoding();
+  }
+
+  private boolean omits(String column) {
+    boolean omits = selection.omitted().contains(column);
+    if (omits) {
+      omitted.add(column);
+    }
+    return omits;
+  }
+
+  /// Applies the [Selection] to a row. NaN is how pandas writes a missing number.
+  private Row select(Row row) {
+    ObjectNode values = row.values();
+    if (!selection.omitted().isEmpty()) {
+      values.remove(values.propertyNames().stream().filter(this::omits).toList());
+    }
+    for (Map.Entry<String, JsonNode> cell : values.properties()) {
+      JsonNode value = cell.getValue();
+      if ((value.isDouble() || value.isFloat()) && Double.isNaN(value.doubleValue())) {
+        note("NaN in the column " + cell.getKey() + " is read as null");
+        cell.setValue(values.nullNode());
+      } else if (!selection.nulls().isEmpty()
+          && value.isValueNode()
+          && selection.nulls().contains(value.asString("").strip())) {
+        cell.setValue(values.nullNode());
+      }
+    }
+    return row;
+  }
+
+  @Override
+  public void close() {
+    try {
+      documents.close();
+    } catch (IOException e) {
+      throw CommandException.of(root, e);
+    }
   }
 
   /// Starts reading at the first row.
@@ -182,9 +274,9 @@ public final class Input {
         Entry entry = entries.get(index);
         try {
           reader = reader == null ? open(entry) : reader;
-          Row row = reader.next();
+          Row row = reader == null ? null : reader.next();
           if (row != null) {
-            return row;
+            return select(row);
           }
         } catch (IOException e) {
           throw CommandException.of(entry.file, e);
@@ -192,21 +284,38 @@ public final class Input {
         close();
         finishedBytes += entry.sizeBytes;
       }
+      List<String> unknown =
+          selection.omitted().stream().filter(name -> !omitted.contains(name)).toList();
+      if (!unknown.isEmpty()) {
+        throw new CommandException("the input has none of the columns " + unknown + " of --omit");
+      }
       return null;
     }
 
-    private FileReader open(Entry entry) throws IOException {
+    private @Nullable FileReader openDocument(Entry entry) {
       Path name = entry.file.equals(root) ? root.getFileName() : root.relativize(entry.file);
+      try {
+        return unreadable.contains(entry.file)
+            ? null
+            : documents.open(
+                entry.file,
+                String.valueOf(name).replace(File.separatorChar, '/'),
+                options.encoding(),
+                Input.this::note);
+      } catch (IOException e) {
+        skip(entry, e);
+        return null;
+      }
+    }
+
+    private @Nullable FileReader open(Entry entry) throws IOException {
       return switch (entry.format) {
         case CSV ->
             new CsvFileReader(entry.file, options, encodingOf(entry.file), Input.this::note);
-        case JSON -> new JsonFileReader(entry.file);
-        case PARQUET -> new ParquetFileReader(entry.file);
-        case TEXT ->
-            new PassageReader(
-                entry.file,
-                String.valueOf(name).replace(File.separatorChar, '/'),
-                encodingOf(entry.file));
+        case JSON ->
+            new JsonFileReader(entry.file, selection.rows(), entries.size() == 1, Input.this::note);
+        case PARQUET -> new ParquetFileReader(entry.file, Input.this::omits);
+        case null -> openDocument(entry);
       };
     }
 

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -28,13 +29,15 @@ final class ParquetFileReader implements FileReader {
   /// The heap size of the current row, which the reader announces value by value.
   private long rowBytes;
 
-  ParquetFileReader(Path file) throws IOException {
+  ParquetFileReader(Path file, Predicate<String> isOmitted) throws IOException {
     this.file = file;
     Files.size(file); // Fails with a more specific exception than the next line.
     this.input = new RandomAccessFile(file.toFile(), "r");
     try {
       reader = new ParquetReader(this::read, input.length(), workspace, this::reserve);
-      reader.columns().forEach(reader::select);
+      reader.columns().stream()
+          .filter(column -> !isOmitted.test(column.name()))
+          .forEach(reader::select);
       totalRows = reader.declaredRows();
     } catch (ParquetException e) {
       workspace.close();

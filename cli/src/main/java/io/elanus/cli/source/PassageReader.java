@@ -4,35 +4,50 @@ import io.elanus.cli.source.Passages.Passage;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
-/// Reads the [Passages] of a text or Markdown file, as rows with the columns `path`, `line`,
-/// `heading` and `text`.
+/// Reads the [Passages] of a document, as rows with the columns `path`, `page`, `line`, `heading`
+/// and `text`. The lines of each page are numbered from 1.
 ///
 /// Not thread-safe.
 final class PassageReader implements FileReader {
   static final String PATH = "path";
+  static final String PAGE = "page";
   static final String TEXT = "text";
 
   private final Path file;
   private final String name;
-  private final Charset encoding;
+  private final @Nullable Charset encoding;
   private final CountingInput input;
   private final BufferedReader lines;
   private final Passages passages;
+  private final Consumer<String> notes;
   private boolean hasEnded;
 
   /// Creates a reader whose rows have the `path` `name`.
-  PassageReader(Path file, String name, Charset encoding) throws IOException {
+  ///
+  /// @param encoding null for extracted text, in which a line with a form feed starts a page
+  PassageReader(
+      Path file,
+      String name,
+      CountingInput input,
+      @Nullable Charset encoding,
+      boolean isMarkdown,
+      Consumer<String> notes)
+      throws IOException {
     this.file = file;
     this.name = name;
     this.encoding = encoding;
-    this.passages = new Passages(/* isMarkdown= */ !Format.extension(file).equals("txt"));
-    this.input = new CountingInput(file);
-    this.lines = new BufferedReader(input.reader(encoding));
+    this.notes = notes;
+    this.passages = new Passages(isMarkdown);
+    this.input = input;
+    this.lines =
+        new BufferedReader(input.reader(encoding == null ? StandardCharsets.UTF_8 : encoding));
   }
 
   @Override
@@ -44,8 +59,13 @@ final class PassageReader implements FileReader {
       if (line == null) {
         hasEnded = true;
         passages.endPassage();
+      } else if (encoding == null && line.equals("\f")) {
+        passages.startPage();
       } else {
-        passages.add(line);
+        if (encoding != null && line.indexOf(CountingInput.MALFORMED) >= 0) {
+          notes.accept(file + ": replacing some bytes, because " + Row.malformed(encoding));
+        }
+        passages.add(line.replace(CountingInput.MALFORMED, '\uFFFD'));
       }
     }
     if (next == null) {
@@ -55,12 +75,11 @@ final class PassageReader implements FileReader {
         JsonNodeFactory.instance
             .objectNode()
             .put(PATH, name)
+            .put(PAGE, next.page() == 0 ? null : Integer.valueOf(next.page()))
             .put("line", next.line())
             .put("heading", next.heading())
             .put(TEXT, next.text());
-    boolean isMalformed = next.text().indexOf(CountingInput.MALFORMED) >= 0;
-    return new Row(
-        row, file, next.line(), next.text().length(), isMalformed ? Row.malformed(encoding) : null);
+    return new Row(row, file, next.line(), next.text().length());
   }
 
   @Override

@@ -17,15 +17,20 @@ public final class Passages {
   /// A passage of this length ends with its paragraph.
   private static final int MIN_CHARS = 300;
 
+  /// Beyond this line, short sections are merged, so that one file cannot make millions of rows.
+  private static final int MAX_FINE_LINES = 100_000;
+
   private static final Pattern HEADING = Pattern.compile("#{1,6} +(.*)");
 
-  /// A passage with the 1-based number of its first `line`, and the last `heading` before it.
-  record Passage(long line, String heading, String text) {}
+  /// A passage with the 1-based number of its first `line`, and the last `heading` before it. The
+  /// `page` is 0 in a text without pages.
+  record Passage(int page, long line, String heading, String text) {}
 
   private final boolean isMarkdown;
   private final StringBuilder passage = new StringBuilder();
   private final Queue<Passage> ready = new ArrayDeque<>();
   private int maxChars = MAX_CHARS;
+  private int page;
   private long lineNumber;
   private long firstLine;
   private String heading = "";
@@ -51,6 +56,12 @@ public final class Passages {
     return ready.poll();
   }
 
+  void startPage() {
+    endPassage();
+    page++;
+    lineNumber = 0;
+  }
+
   void add(String rawLine) {
     lineNumber++;
     String line = rawLine.stripTrailing();
@@ -60,7 +71,7 @@ public final class Passages {
     boolean isHeading = isMarkdown && !inCodeBlock && title.matches() && line.length() <= MAX_CHARS;
     // A heading stays with the text that follows it.
     if (hasBody
-        && (isHeading
+        && ((isHeading && (lineNumber < MAX_FINE_LINES || passage.length() >= MIN_CHARS))
             || (line.isEmpty() && passage.length() >= MIN_CHARS)
             || passage.length() + line.length() > maxChars)) {
       endPassage();
@@ -95,7 +106,7 @@ public final class Passages {
   void endPassage() {
     String text = passage.toString().strip();
     if (!text.isEmpty()) {
-      ready.add(new Passage(firstLine, heading, text));
+      ready.add(new Passage(page, firstLine, heading, text));
     }
     passage.setLength(0);
     hasBody = false;

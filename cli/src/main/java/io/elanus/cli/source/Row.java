@@ -14,20 +14,25 @@ import tools.jackson.databind.node.ObjectNode;
 /// @param position the 1-based number of its first line, or of the row in a Parquet file
 /// @param sizeBytes its approximate size in the input
 /// @param defect why the row is invalid in any collection, or null
+/// @param isText whether the values are untyped text
 public record Row(
-    ObjectNode values, Path file, long position, long sizeBytes, @Nullable String defect) {
+    ObjectNode values,
+    Path file,
+    long position,
+    long sizeBytes,
+    @Nullable String defect,
+    boolean isText) {
   Row(ObjectNode values, Path file, long position, long sizeBytes) {
-    this(values, file, position, sizeBytes, /* defect= */ null);
+    this(values, file, position, sizeBytes, /* defect= */ null, /* isText= */ false);
+  }
+
+  Row with(ObjectNode newValues, long newSizeBytes) {
+    return new Row(newValues, file, position, newSizeBytes, defect, isText);
   }
 
   /// Returns the defect of a row with bytes that are invalid in `encoding`.
   static String malformed(Charset encoding) {
     return "the text is not valid " + encoding + "; --encoding names another encoding";
-  }
-
-  /// Returns whether the values are untyped text.
-  public boolean isText() {
-    return Format.of(file) == Format.CSV;
   }
 
   /// Returns the file and the line, for messages.

@@ -46,6 +46,9 @@ public final class RowConverter {
   /// Leaves room for the suffixes of function outputs within the server's limit of 255.
   private static final int MAX_NAME_LENGTH = 240;
 
+  /// The description of a field that holds a binary column.
+  static final String BASE64 = "binary data in Base64";
+
   /// Ends the message of a row that lacks a value.
   public static final String SKIP_HINT = "; --skip-invalid omits such rows";
 
@@ -237,7 +240,9 @@ public final class RowConverter {
 
     for (FunctionSchema function : schema.functions()) {
       FieldSchema input = Objects.requireNonNull(schema.field(function.inputs().getFirst()));
-      if (values.has(input.name())) {
+      if (isJoined(input)
+          ? !values.path(input.name()).asString("").isEmpty()
+          : values.has(input.name())) {
         suppliedInputs.add(input.name());
       }
       // A row without this text can still be found by its other columns.
@@ -262,6 +267,10 @@ public final class RowConverter {
     return values;
   }
 
+  private boolean isJoined(FieldSchema input) {
+    return !isExport && input.description().equals(DerivedFields.ALL_TEXT);
+  }
+
   private static boolean isRequired(FieldSchema input) {
     return !input.isNullable() && !input.isPrimaryKey() && input.defaultValue() == null;
   }
@@ -270,11 +279,16 @@ public final class RowConverter {
   public void checkInputsSupplied() {
     for (FunctionSchema function : schema.functions()) {
       FieldSchema input = Objects.requireNonNull(schema.field(function.inputs().getFirst()));
-      if (isRequired(input) && !suppliedInputs.contains(input.name())) {
+      if ((isRequired(input) || isJoined(input)) && !suppliedInputs.contains(input.name())) {
         throw new CommandException(
             "the input has no column for the searchable field " + input.name());
       }
     }
+  }
+
+  boolean isStringColumn(String column) {
+    FieldSchema field = schema.field(fieldOf(column));
+    return field != null && field.type().isString();
   }
 
   /// A column without a field keeps its name as a dynamic key.
@@ -303,10 +317,25 @@ public final class RowConverter {
   private JsonNode convert(
       Row row, String column, @Nullable FieldSchema field, JsonNode value, boolean isText) {
     if (value.isPojo()) {
-      throw row.invalid("the Parquet type of the column " + column + " is not supported");
+      throw row.invalid(
+          "the Parquet type of the column " + column + " is not supported; --omit leaves it out");
     }
     if (value.isBinary() && field != null && !field.type().isVector()) {
-      return JsonNodeFactory.instance.stringNode(decode(row, field, value.binaryValue()));
+      String text =
+          field.description().equals(BASE64) ? value.asString() : decode(value.binaryValue());
+      if (text == null) {
+        throw row.invalid("field " + field.name() + " has binary data; --omit leaves it out");
+      }
+      return JsonNodeFactory.instance.stringNode(text);
+    }
+    if (field != null && field.type() == DataType.TEXT && value.isContainer()) {
+      return JsonNodeFactory.instance.stringNode(value.toString());
+    }
+    if (isText
+        && field != null
+        && !field.type().isString()
+        && ColumnProfile.isNullMarker(value.asString(""))) {
+      return JsonNodeFactory.instance.nullNode();
     }
     if (field != null
         && field.type().isString()
@@ -333,11 +362,12 @@ public final class RowConverter {
         : parsed;
   }
 
-  private static String decode(Row row, FieldSchema field, byte[] bytes) {
+  /// Returns null unless `bytes` are UTF-8.
+  static @Nullable String decode(byte[] bytes) {
     try {
       return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
-    } catch (CharacterCodingException e) {
-      throw row.invalid("field " + field.name() + " has binary data, which no field type holds");
+    } catch (CharacterCodingException _) {
+      return null;
     }
   }
 }

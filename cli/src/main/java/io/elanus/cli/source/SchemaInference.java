@@ -21,6 +21,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -41,14 +42,17 @@ public final class SchemaInference {
   private static final int MAX_PROFILED_COLUMNS = 1000;
 
   static final int MAX_LENGTH = 65_535;
-  private static final String MAX_CAPACITY = "4096";
+  static final int MAX_CAPACITY = 4096;
   private static final String DEFAULT_KEY = "id";
 
   /// The abbreviations count only at the end of a word, so that `members` is no vector.
   private static final Pattern VECTOR_NAME =
       Pattern.compile(".*((?i:vector|embed)|([Vv]ec|[Ee]mb)s?(?![a-z])|(VEC|EMB)S?(?![A-Z])).*");
 
-  /// Shorter lists under another name, such as coordinates, are vectors only if nothing else is.
+  private static final Pattern COORDINATES =
+      Pattern.compile("(?i).*(lat|lng|lon|coord|box|bound|geo|loc|cent).*");
+
+  /// Shorter lists under another name are vectors only if nothing else is.
   private static final int MIN_UNNAMED_DIMENSION = 16;
 
   private static final String SEGMENTER =
@@ -60,7 +64,7 @@ public final class SchemaInference {
   /// @param key the column of the primary key; null for `id` if it is unique, and empty to generate
   ///   keys
   /// @param embed the columns to search by meaning and by keywords; if there are none and no
-  ///   vectors either, the one with the most text, or else a text made of all columns
+  ///   vectors either, a text made of all columns, unless only one has text
   /// @param analyzer the JSON parameters of the analyzer of those columns, or null to choose it by
   ///   their script
   /// @param types overrides the types of columns
@@ -84,8 +88,11 @@ public final class SchemaInference {
   private final boolean hasDocuments;
   private final int rows;
 
-  /// Whether the embedded column is no part of the input, but made of all others.
-  private boolean joinsColumns;
+  /// The description of the embedded column if it is made of all others, and otherwise empty.
+  private String joinedDescription = "";
+
+  /// The column that the model reads in place of the joined one, if any.
+  private @Nullable String prose;
 
   /// Whether rows may have columns that get no field. Without a dynamic field, a misspelled name in
   /// a later request is an error.
@@ -102,7 +109,9 @@ public final class SchemaInference {
     rows = sample(input, this::addToProfiles);
     if (rows == 0) {
       throw new CommandException(
-          "the input has no rows; if the only line of a CSV file is data, add --header=no");
+          hasDocuments
+              ? "the files have no text"
+              : "the input has no rows; if the only line of a CSV file is data, add --header=no");
     }
     Stream.of(
             Stream.ofNullable(choices.key()),
@@ -168,6 +177,7 @@ public final class SchemaInference {
       if (columns.size() > limit
           && !isChosen(name)
           && !embedded.contains(name)
+          && !name.equals(prose)
           && !vectors.contains(name)
           && !name.equalsIgnoreCase(DEFAULT_KEY)) {
         columns.remove(name);
@@ -197,7 +207,28 @@ public final class SchemaInference {
             .max(Comparator.comparingLong(name -> profile(name).proseLength()))
             .orElse(null);
     if (column == null) {
-      return List.of(addRowText(input));
+      // A collection needs a vector field.
+      String name = addJoined(input, "row_text", DerivedFields.ROW_TEXT, DerivedFields::textOf);
+      notes.accept(
+          "the input has neither text nor vectors, so the field %s joins its columns and is searchable; --embed COLUMN or --type COLUMN=FloatVector overrides that"
+              .formatted(name));
+      return List.of(name);
+    }
+    // The input of a model cannot be null.
+    boolean isComplete = profile(column).isComplete(rows);
+    if (!choices.splits()
+        && (!isComplete || columns.values().stream().filter(ColumnProfile::hasWords).count() > 1)) {
+      prose = isComplete && profile(column).isProse() ? column : null;
+      String name =
+          addJoined(
+              input,
+              "all_text",
+              DerivedFields.ALL_TEXT,
+              row -> DerivedFields.wordsOf(row, _ -> true));
+      notes.accept(
+          "the column '%s' is searchable with all other text, which the field %s joins; --embed chooses columns"
+              .formatted(column, name));
+      return List.of(name);
     }
     notes.accept(
         "the column '%s' is searchable, because it has the most text; --embed chooses others"
@@ -205,17 +236,14 @@ public final class SchemaInference {
     return List.of(column);
   }
 
-  /// Adds a column to search, because a collection needs a vector field, and returns its name.
-  private String addRowText(Input input) {
-    String name =
-        unusedName("row_text", columns.keySet().stream().map(RowConverter::fieldName).toList());
+  /// Adds a column that `join` computes from each row, and returns its name.
+  private String addJoined(
+      Input input, String stem, String description, Function<Row, JsonNode> join) {
+    String name = unusedName(stem, columns.keySet().stream().map(RowConverter::fieldName).toList());
     ColumnProfile profile = new ColumnProfile();
-    sample(input, row -> profile.add(DerivedFields.textOf(row), row, /* mayBeKey= */ false));
+    sample(input, row -> profile.add(join.apply(row), row, /* mayBeKey= */ false));
     columns.put(name, profile);
-    joinsColumns = true;
-    notes.accept(
-        "the input has neither text nor vectors, so the field %s joins its columns and is searchable; --embed COLUMN or --type COLUMN=FloatVector overrides that"
-            .formatted(name));
+    joinedDescription = description;
     return name;
   }
 
@@ -257,6 +285,13 @@ public final class SchemaInference {
     Map<String, FieldSchema> fields = new LinkedHashMap<>();
     columns.forEach((column, profile) -> {
       FieldSchema field = field(column, profile, column.equals(key), vectors.contains(column));
+      if (joinedDescription.equals(DerivedFields.ALL_TEXT)
+          && !column.equals(key)
+          && !field.type().isVector()) {
+        boolean feedsModel =
+            model != null && column.equals(prose == null ? embedded.getFirst() : prose);
+        field = field.withFlags(field.flags().nullable(!feedsModel));
+      }
       if (fields.put(field.name(), field) != null) {
         throw new CommandException(
             "two columns would both become the field " + field.name() + "; rename one");
@@ -282,15 +317,16 @@ public final class SchemaInference {
       String text = RowConverter.fieldName(column);
       FieldSchema.Flags output = FieldSchema.Flags.NONE.withFunctionOutput(true);
       if (model != null) {
+        String read = prose == null ? text : RowConverter.fieldName(prose);
         // An empty text has no vector.
         all.add(
-            FieldSchema.of(0, unusedName(text + "_dense", taken), DataType.FLOAT_VECTOR)
+            FieldSchema.of(0, unusedName(read + "_dense", taken), DataType.FLOAT_VECTOR)
                 .withTypeParams(Map.of(TypeParamKeys.DIM, Integer.toString(model.dimension())))
                 .withFlags(output.nullable(true)));
         functions.add(
             function(
                 FunctionType.TEXT_EMBEDDING,
-                text,
+                read,
                 all.getLast(),
                 Map.of("provider", "onnx", "model_name", model.name())));
       }
@@ -352,7 +388,7 @@ public final class SchemaInference {
         && choices.embed().isEmpty()
         && !choices.types().containsValue(DataType.FLOAT_VECTOR)) {
       columns.keySet().stream()
-          .filter(name -> profile(name).looksLikeVectors())
+          .filter(name -> profile(name).looksLikeVectors() && !COORDINATES.matcher(name).matches())
           .findFirst()
           .ifPresent(found::add);
     }
@@ -361,7 +397,8 @@ public final class SchemaInference {
 
   private FieldSchema field(String column, ColumnProfile profile, boolean isKey, boolean isVector) {
     boolean isEmbedded = embedded.contains(column);
-    DataType inferred = isVector ? DataType.FLOAT_VECTOR : profile.type();
+    boolean isPage = hasDocuments && column.equals(PassageReader.PAGE);
+    DataType inferred = isVector ? DataType.FLOAT_VECTOR : isPage ? DataType.INT64 : profile.type();
     DataType text = isSplit(column) ? DataType.VARCHAR : profile.stringType();
     DataType type = choices.types().getOrDefault(column, isEmbedded ? text : inferred);
     if (isKey
@@ -377,7 +414,7 @@ public final class SchemaInference {
     }
     if (!isEmbedded && !choices.types().containsKey(column) && profile.strayString() != null) {
       notes.accept(
-          "the column %s is kept as text, because the value at %s is not a number or starts with 0 or +; --type overrides that"
+          "the column %s is kept as text, because the value at %s is not a number or starts with 0 or +; --type or --null overrides that"
               .formatted(column, profile.strayString()));
     }
     if (!isEmbedded
@@ -388,13 +425,21 @@ public final class SchemaInference {
           "the column %s is not Double, which would round the number at %s; --type overrides that"
               .formatted(column, profile.roundedNumber()));
     }
+    if (profile.hasNullMarkers()) {
+      notes.accept(
+          "values such as NA in the column "
+              + column
+              + (type.isString()
+                  ? " stay strings; --null overrides that"
+                  : " are null; --type overrides that"));
+    }
     DataType element = type == DataType.ARRAY ? profile.elementType() : null;
     Map<String, String> params = new TreeMap<>();
     if (type == DataType.VARCHAR || element == DataType.VARCHAR) {
       params.put(TypeParamKeys.MAX_LENGTH, Integer.toString(MAX_LENGTH));
     }
     if (type == DataType.ARRAY) {
-      params.put(TypeParamKeys.MAX_CAPACITY, MAX_CAPACITY);
+      params.put(TypeParamKeys.MAX_CAPACITY, Integer.toString(MAX_CAPACITY));
     }
     if (type.isVector() && type != DataType.SPARSE_FLOAT_VECTOR) {
       params.put(TypeParamKeys.DIM, Integer.toString(profile.dimension()));
@@ -407,7 +452,8 @@ public final class SchemaInference {
         isKey
             ? FieldSchema.Flags.PRIMARY_KEY
             : FieldSchema.Flags.NONE.nullable(!isEmbedded && !type.isVector());
-    String description = isEmbedded && joinsColumns ? DerivedFields.ROW_TEXT : "";
+    String description =
+        isEmbedded ? joinedDescription : profile.hasBytes() ? RowConverter.BASE64 : "";
     return new FieldSchema(
         new FieldId(0), name, description, type, element, flags, params, /* defaultValue= */ null);
   }

@@ -28,6 +28,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,6 +45,20 @@ class ImportedValuesTest {
   @TempDir Path directory;
 
   private final List<String> notes = new ArrayList<>();
+
+  private Selection selection = selecting(/* rows= */ null, List.of(), List.of());
+
+  private static Selection selecting(
+      @Nullable String rows, List<String> nulls, List<String> omitted) {
+    return new Selection(
+        List.of(),
+        List.of(),
+        /* honorsGitignore= */ true,
+        /* asDocuments= */ null,
+        rows,
+        nulls,
+        omitted);
+  }
 
   private record Imported(CollectionSchema schema, List<NamedColumn> columns) {
     DataType type(String name) {
@@ -70,7 +85,7 @@ class ImportedValuesTest {
   }
 
   private Imported read(Path file, ReadOptions options, Map<String, DataType> types) {
-    Input input = Input.of(file, options, notes::add);
+    Input input = Input.of(file, options, selection, notes::add);
     CollectionSchema schema =
         new SchemaInference(
                 input,
@@ -384,7 +399,7 @@ class ImportedValuesTest {
       })
   void skipsNoLineThatMayBeAHeaderOrARow(String lines) throws IOException {
     Path file = Files.writeString(directory.resolve("a.csv"), lines.replace('/', '\n'));
-    try (Input.Cursor cursor = Input.of(file, DETECTED, notes::add).open()) {
+    try (Input.Cursor cursor = Input.of(file, DETECTED, selection, notes::add).open()) {
       assertThat(cursor.next()).isNotNull();
     }
 
@@ -419,8 +434,7 @@ class ImportedValuesTest {
     "วิธีทำไข่เจียว, icu",
     "Как приготовить яичницу, standard"
   })
-  void embedsTheLongestTextWithAnAnalyzerForItsScript(String text, String analyzer)
-      throws IOException {
+  void searchesAllTextWithAnAnalyzerForItsScript(String text, String analyzer) throws IOException {
     CollectionSchema schema =
         read(
                 "a.csv",
@@ -430,8 +444,91 @@ class ImportedValuesTest {
                     + text)
             .schema();
 
-    assertThat(schema.functions()).flatMap(FunctionSchema::inputs).containsExactly("text");
-    assertThat(Objects.requireNonNull(schema.field("text")).typeParams().get("analyzer_params"))
+    assertThat(schema.functions()).flatMap(FunctionSchema::inputs).containsExactly("all_text");
+    assertThat(Objects.requireNonNull(schema.field("all_text")).typeParams().get("analyzer_params"))
         .contains(analyzer);
+  }
+
+  private String rowsOf(String name, String json) throws IOException {
+    Path file = Files.writeString(directory.resolve(name), json.replace('`', '"'));
+    try (Input.Cursor cursor = Input.of(file, DETECTED, selection, notes::add).open()) {
+      return Stream.generate(cursor::next)
+          .takeWhile(Objects::nonNull)
+          .map(row -> row.values().toString().replace("\"", ""))
+          .collect(Collectors.joining());
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          {`about`:`x`,`cities`:[{`n`:1},{`n`:2}]}        |      | {n:1}{n:2}
+          {`data`:{`total`:1,`items`:[{`n`:1}]}}          |      | {n:1}
+          {`fruits`:[`fig`,`plum`]}                       |      | {fruits:fig}{fruits:plum}
+          {`a`:{`n`:1},`b`:{`n`:2}}                       |      | {key:a,n:1}{key:b,n:2}
+          {`n`:[1,2],`s`:[`a`,`b`]}                       |      | {n:1,s:a}{n:2,s:b}
+          {`n`:{`0`:1,`1`:2},`s`:{`0`:`a`,`1`:`b`}}       |      | {key:0,n:1,s:a}{key:1,n:2,s:b}
+          {`columns`:[`n`,`s`],`data`:[[1,`a`],[2,`b`]]}  |      | {n:1,s:a}{n:2,s:b}
+          {`a`:[{`n`:1}],`b`:[{`n`:2}]}                   |      | {key:a,n:1}{key:b,n:2}
+          {`n`:{`x`:1,`y`:2},`s`:{`x`:`a`,`y`:`b`}}       |      | {key:x,n:1,s:a}{key:y,n:2,s:b}
+          {`data`:{`n`:1,`list`:[{`m`:2}]},`meta`:{`n`:1}} |      | {m:2}
+          {`a`:[{`n`:1,`m`:0}],`b`:[{`n`:2}]}             |      | {key:a,n:1,m:0}{key:b,n:2}
+          {`total`:0,`items`:[]}                          |      | ''
+          [[1,`a`]]                                       |      | {column1:1,column2:a}
+          {`id`:1,`tags`:[`a`],`vector`:[1,2],`x`:NaN}    |      | {id:1,tags:[a],vector:[1,2],x:null}
+          {`a`:[{`n`:1}]} {`a`:[]}                        |      | {a:[{n:1}]}{a:[]}
+          {`a`:[{`n`:1}]} {`b`:[7],`a`:[{`n`:2}],`c`:[8]} | a    | {n:1}{n:2}
+          [{`page`:1},[{`n`:1}]]                          | /1   | {n:1}
+          {`a`:1,`b`:2}                                   | /    | {key:a,value:1}{key:b,value:2}
+          {`a`:[{`n`:1}]}                                 | none | {a:[{n:1}]}
+          """)
+  void findsTheRowsOfAJsonDocument(String json, @Nullable String chosen, String rows)
+      throws IOException {
+    selection = selecting(chosen, List.of(), List.of());
+
+    assertThat(rowsOf("a.json", json)).isEqualTo(rows);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          a.json  | {`nodes`:[{`n`:1},{`n`:2}],`links`:[{`m`:1},{`m`:2}]} | /nodes, /links
+          a.json  | {`id`:7,`items`:[{`n`:1}]}                            | --rows none
+          a.json  | [{`page`:1},[{`n`:1}]]                                | --rows
+          a.json  | [1,2] [3,4]                                           | expected a value like
+          a.csv   | <!DOCTYPE html>                                       | expected CSV
+          a.csv   | {`a`: 1, `b`: 2}                                      | expected CSV
+          """)
+  void rejectsAFileThatItMightMisread(String name, String content, String advice) {
+    assertThatThrownBy(() -> rowsOf(name, content)).hasMessageContaining(advice);
+  }
+
+  @Test
+  void nullMarkersApplyOnlyToColumnsWithoutOtherStrings() throws IOException {
+    Imported imported = read("a.csv", "code,mass\nNA,NA\nPE, 3\n");
+
+    assertThat(imported.column("code").stringAt(0)).isEqualTo("NA");
+    assertThat(imported.column("mass").isNull(0)).isTrue();
+    assertThat(imported.column("mass").longAt(1)).isEqualTo(3);
+  }
+
+  @Test
+  void followsTheChosenNullsAndOmissions() throws IOException {
+    selection = selecting(/* rows= */ null, List.of("?"), List.of("b"));
+
+    assertThat(rowsOf("a.csv", "a,b\n?,1\n2,3\n")).isEqualTo("{a:null}{a:2}");
+    assertThatThrownBy(() -> rowsOf("a.csv", "a,c\n1,2\n")).hasMessageContaining("[b] of --omit");
+  }
+
+  @Test
+  void recognizesShortTextInShiftJis() throws IOException {
+    Imported imported =
+        read("a.csv", "n,text\n1,元日\n2,成人の日\n".getBytes(Charset.forName("Shift_JIS")));
+
+    assertThat(imported.column("text").stringAt(1)).isEqualTo("成人の日");
   }
 }

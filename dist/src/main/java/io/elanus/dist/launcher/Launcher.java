@@ -101,6 +101,9 @@ public final class Launcher {
       // Most runs end before the work of C2 pays off. See docs/benchmarks/import.md.
       options.add("-XX:TieredStopAtLevel=1");
     }
+    if (command.equals("import")) {
+      options.add("-Delanus.documents=" + installation.directory().resolve("lib/documents"));
+    }
     boolean withCluster = ROLES.contains(command) || CLUSTER_TOOLS.contains(command);
     return new Plan(variables, options, installation.classPath(withCluster));
   }

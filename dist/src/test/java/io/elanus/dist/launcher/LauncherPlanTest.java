@@ -105,11 +105,13 @@ class LauncherPlanTest {
   @ParameterizedTest
   @ValueSource(strings = {"import", "search", "backup", "restore", "replication"})
   void clientsUseSerialCollectorUnlessUserChoosesOne(String command) throws IOException {
-    assertThat(plan(command).options()).isEqualTo(Installation.COMMON_OPTIONS);
+    assertThat(plan(command).options())
+        .filteredOn(option -> !option.startsWith("-Delanus.documents="))
+        .isEqualTo(Installation.COMMON_OPTIONS);
 
     setUserOptions("-XX:+UseMaximumCompactionOnSystemGC");
 
-    assertThat(plan(command).options()).endsWith("-XX:+UseSerialGC");
+    assertThat(plan(command).options()).contains("-XX:+UseSerialGC");
   }
 
   @Test

@@ -131,6 +131,9 @@ export function Value({value, type = '', isWhole}) {
     </details>`;
 }
 
+/** Returns whether `elanus import` fills the field with the text of all others. */
+export const isJoined = ({description}) => description?.startsWith('the text of all columns');
+
 /**
  * Returns the columns of `rows`, the most telling first: a title, the texts that are searched, the other fields, up to 20
  * dynamic keys, generated numbers, and vectors.
@@ -139,7 +142,10 @@ export function rowColumns(collection, rows) {
   const fields = [...collection.fields, ...collection.structFields];
   const known = new Set(fields.map(field => field.name));
   const dynamic = [...new Set(rows.flatMap(Object.keys))].filter(name => !known.has(name)).slice(0, 20).map(name => ({name, type: ''}));
-  const searched = collection.functions.flatMap(each => each.inputFieldNames);
+  const isLong = ({name, type}) => ['VarChar', 'Text'].includes(type) && rows.some(row => row[name]?.length > 40);
+  const searched = fields.some(isJoined)
+    ? fields.filter(field => !isJoined(field) && isLong(field)).map(field => field.name)
+    : collection.functions.flatMap(each => each.inputFieldNames);
   const kindOf = ({name, type, autoId, description}) => {
     if (type.endsWith('Vector')) return 'vectors';
     if (/^(title|name|heading)$/i.test(name)) return 'title';

@@ -1,11 +1,12 @@
 // The hits of a search, with the terms of the query marked in their texts.
 
 import * as api from '../api.js';
-import {Empty, html, link, rowColumns, useState} from '../ui.js';
+import {Empty, html, isJoined, link, rowColumns, useState} from '../ui.js';
 
 const BM25 = 1;
+const SOURCE = Symbol('the stored text');
 const SUMMARY_FIELDS = 6;
-const EXCERPT_CHARS = 280, LEAD_CHARS = 80;
+const EXCERPT_CHARS = 280, LEAD_CHARS = 80, MAX_PASSAGE_CHARS = 1000;
 
 // Keeps a request below the management port's limit of 1 MB, even if every character is escaped.
 const MAX_ANALYZED_CHARS = 150_000;
@@ -28,14 +29,18 @@ function rangesOf(text, tokens) {
  * Returns a Map from each text field that BM25 has searched to the ranges that match `query` in each hit. The server's
  * highlighter supports neither hybrid searches nor REST, so this compares the tokens of the field's own analyzer.
  */
-export async function findMatches(dbName, {collectionName, functions}, annsFields, query, hits) {
+export async function findMatches(dbName, collection, annsFields, query, hits) {
+  const {collectionName, functions, fields} = collection;
   const searched = functions.filter(each => each.type === BM25 && annsFields.includes(each.outputFieldNames[0]));
-  return new Map(await Promise.all(searched.map(async ({inputFieldNames: [fieldName]}) => {
-    const texts = hits.map(hit => String(hit[fieldName] ?? '').slice(0, MAX_ANALYZED_CHARS / hits.length).toWellFormed());
+  const shown = rowColumns(collection, hits).filter(([, , kind]) => ['title', 'text'].includes(kind)).map(([name]) => name);
+  const pairs = searched.flatMap(({inputFieldNames: [input]}) =>
+    (isJoined(fields.find(field => field.name === input)) ? shown : [input]).map(name => [input, name]));
+  return new Map(await Promise.all(pairs.map(async ([fieldName, name]) => {
+    const texts = hits.map(hit => String(hit[name] ?? '').slice(0, MAX_ANALYZED_CHARS / hits.length).toWellFormed());
     const {results: [ofQuery, ...ofHits]} =
       await api.rest('common/run_analyzer', {dbName, collectionName, fieldName, text: [query, ...texts], withDetail: true});
     const terms = new Set(ofQuery.tokens.map(each => each.token));
-    return [fieldName, ofHits.map(({tokens}, i) => rangesOf(texts[i], tokens.filter(each => terms.has(each.token))))];
+    return [name, ofHits.map(({tokens}, i) => rangesOf(texts[i], tokens.filter(each => terms.has(each.token))))];
   })));
 }
 
@@ -55,17 +60,36 @@ function Marked({text, ranges = [], isWhole}) {
   ];
 }
 
-function Hit({db, collection, hit: {distance, ...row}, rangesIn}) {
+/**
+ * Returns `hit` with a passage of a Markdown file as plain text: without its heading, link targets, emphasis and table rules.
+ * A passage is a fragment, which a Markdown renderer would misread.
+ */
+export function withoutMarkup(hit) {
+  if (!/\.(mdx?|markdown)$/i.test(hit.path) || typeof hit.text !== 'string' || hit.text.length > MAX_PASSAGE_CHARS) return hit;
+  const plain = prose => prose
+    .replace(/^#+ (.*)\n/gm, (line, heading) => heading === hit.heading ? '' : `${heading}\n`)
+    .replace(/^\|[-:| ]+$|<!--.*?-->/gm, '')
+    .replace(/!?\[([^[\]]*)]\([^()\s]*\)/g, '$1')
+    .replace(/(\*\*|`)(\S.*?)\1/g, '$2')
+    .replace(/^\|(.*)\|$/gm, (line, cells) => cells.replaceAll(' | ', ' · '));
+  const text = hit.text.split(/^```.*$/m).map((part, i) => i % 2 ? part : plain(part)).join('');
+  return {...hit, [SOURCE]: hit.text, text: text.replace(/\n+/g, '\n').trim()};
+}
+
+function Hit({db, collection, hit, rangesIn}) {
+  const {distance, ...row} = hit;
   const [isOpen, setOpen] = useState(false);
+  const showsSource = isOpen && SOURCE in row;
+  if (showsSource) row.text = row[SOURCE];
   const columns = rowColumns(collection, [row]);
   const texts = columns.filter(([name, , kind]) => ['title', 'text'].includes(kind) && typeof row[name] === 'string');
   const others = columns.filter(column => !texts.includes(column));
-  const isTelling = ([name, , kind]) => (row[name] ?? '') !== '' && (kind !== 'generated' || texts.length === 0);
+  const isTelling = ([name, , kind]) => (row[name] ?? '') !== '' && (kind !== 'generated' || (texts.length === 0 && typeof row[name] !== 'string'));
   const summary = others.filter(isTelling).slice(0, SUMMARY_FIELDS);
   return html`
     <li class=${isOpen ? 'open' : ''}>
       ${texts.map(([name, , kind]) =>
-        html`<p class=${kind} title=${name}><${Marked} text=${row[name]} ranges=${rangesIn(name)} isWhole=${isOpen} /></p>`)}
+        html`<p class=${kind} title=${name}><${Marked} text=${row[name]} ranges=${showsSource ? [] : rangesIn(name)} isWhole=${isOpen} /></p>`)}
       <dl class="fields">${(isOpen ? others : summary).map(([name, value]) => html`<div><dt>${name}</dt><dd>${value(row, isOpen)}</dd></div>`)}</dl>
       <footer>
         <span class="muted">score <data value=${distance}>${Number(distance).toPrecision(4)}</data></span>

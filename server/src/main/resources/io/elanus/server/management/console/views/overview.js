@@ -69,7 +69,8 @@ function Resources({series}) {
   const ofType = (name, type, status) => number(sum(series, name, labels => labels.task_type === type && labels.status === status));
   return html`
     <div class="grid">
-      <${Card} title="Memory budget" hint="Each pool has a limit, and together they may use ${bytes(sum(series, 'elanus_memory_budget_bytes'))}.">
+      <${Card} title="Memory budget" hint="Each pool has a limit, and together they may use ${bytes(sum(series, 'elanus_memory_budget_bytes'))}.
+        Models may exceed theirs up to elanus.model.minMemoryMb.">
         <${Table} rows=${pools} columns=${[
           ['Pool', pool => pool],
           ['Reserved', pool => usage(ofPool('reserved_bytes', pool), ofPool('limit_bytes', pool))],

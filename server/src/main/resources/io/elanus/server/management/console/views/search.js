@@ -4,7 +4,7 @@ import {NotLoaded} from '../actions.js';
 import * as api from '../api.js';
 import {Card, Empty, Field, Loaded, Select, Span, bytes, duration, html, link, number, physicalMs, useLoad, useState} from '../ui.js';
 import {DatabaseSelect, useCollectionNames} from './collections.js';
-import {Hits, findMatches} from './hits.js';
+import {Hits, findMatches, withoutMarkup} from './hits.js';
 
 // Not a valid name of a field.
 const HYBRID = 'all (hybrid)';
@@ -81,7 +81,7 @@ function runSearch(dbName, collection, annsFields, {mode, query, filter, limit, 
   const request = {dbName, collectionName: collection.collectionName, outputFields: scalars.filter(Boolean), limit, consistencyLevel, explain: true};
   const searches = annsFields.map(annsField => ({annsField, filter, ...queryMembers(mode, query)}));
   return searches.length === 1 ? api.call('entities/search', {...request, ...searches[0]}) : api.call('entities/hybrid_search', {
-    ...request, search: searches.map(each => ({...each, limit: Math.max(limit, MIN_CANDIDATES)})), rerank: {strategy: 'rrf'},
+    ...request, search: searches.map(each => ({...each, limit: Math.max(limit, MIN_CANDIDATES)})), rerank: {strategy: 'rrf', params: {k: 1}},
   });
 }
 
@@ -91,6 +91,7 @@ function Results({db, collection, search}) {
   const annsFields = search.annsField === HYBRID ? fieldsForText(collection) : [search.annsField];
   const state = useLoad(async () => {
     const response = await runSearch(db, collection, annsFields, search);
+    response.data = response.data.map(withoutMarkup);
     return search.mode !== 'text' ? response : findMatches(db, collection, annsFields, search.query, response.data)
       .then(matches => ({...response, matches}), error => ({...response, hint: `Matches are not highlighted: ${error.message}`}));
   }, [search.attempt]);

@@ -1,0 +1,113 @@
+package io.elanus.engine.documents;
+
+import java.io.BufferedOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.apache.tika.exception.TikaException;
+import org.apache.tika.extractor.DocumentSelector;
+import org.apache.tika.io.TikaInputStream;
+import org.apache.tika.metadata.Metadata;
+import org.apache.tika.metadata.TikaCoreProperties;
+import org.apache.tika.parser.AutoDetectParser;
+import org.apache.tika.parser.EmptyParser;
+import org.apache.tika.parser.ParseContext;
+import org.apache.tika.parser.Parser;
+import org.apache.tika.parser.epub.EpubParser;
+import org.apache.tika.parser.microsoft.OfficeParser;
+import org.apache.tika.parser.microsoft.ooxml.OOXMLParser;
+import org.apache.tika.parser.microsoft.rtf.RTFParser;
+import org.apache.tika.parser.odf.OpenDocumentParser;
+import org.apache.tika.parser.pdf.PDFParser;
+import org.apache.tika.sax.BodyContentHandler;
+import org.xml.sax.SAXException;
+
+/// Extracts the text of one file after another with Apache Tika. It runs in a process of its own,
+/// because a parser can be neither interrupted nor limited in its memory.
+///
+/// A request is a path and the encoding of HTML, as `DataOutput.writeUTF` writes them. The response
+/// is a boolean for success, and the length and the UTF-8 bytes of the [ExtractedText] or the
+/// error.
+public final class DocumentWorker {
+  /// The status of `timeout(1)`.
+  private static final int TIMED_OUT = 124;
+
+  private DocumentWorker() {}
+
+  /// Serves standard input until it ends. The only argument is the time limit per file in seconds.
+  public static void main(String[] args) throws IOException {
+    DataInputStream in = new DataInputStream(System.in);
+    DataOutputStream out = new DataOutputStream(new BufferedOutputStream(System.out));
+    System.setOut(System.err); // Some parsers print warnings.
+    // Tika's default parsers include some that run other programs.
+    Parser parser =
+        new AutoDetectParser(
+            new PDFParser(),
+            new OOXMLParser(),
+            new OfficeParser(),
+            new RTFParser(),
+            new OpenDocumentParser(),
+            new EpubParser());
+    while (true) {
+      String file = in.readUTF();
+      String encoding = in.readUTF();
+      CompletableFuture<Void> done = new CompletableFuture<>();
+      done.orTimeout(Long.parseLong(args[0]), TimeUnit.SECONDS)
+          .whenComplete((_, timeout) -> {
+            if (timeout != null) {
+              Runtime.getRuntime().halt(TIMED_OUT);
+            }
+          });
+      String response;
+      try {
+        response = extract(parser, Path.of(file), encoding);
+        out.writeBoolean(true);
+      } catch (IOException
+          | SAXException
+          | TikaException
+          | RuntimeException
+          | StackOverflowError
+          | AssertionError
+          | LinkageError e) {
+        response = reasonOf(e);
+        out.writeBoolean(false);
+      }
+      done.complete(null);
+      byte[] bytes = response.getBytes(StandardCharsets.UTF_8);
+      out.writeInt(bytes.length);
+      out.write(bytes);
+      out.flush();
+    }
+  }
+
+  private static String reasonOf(Throwable failure) {
+    return failure.getCause() != null
+        ? reasonOf(failure.getCause())
+        : Objects.requireNonNullElse(failure.getMessage(), failure.toString());
+  }
+
+  private static String extract(Parser parser, Path file, String htmlEncoding)
+      throws IOException, SAXException, TikaException {
+    ExtractedText text = new ExtractedText();
+    if (file.toString().matches("(?is).*\\.x?html?")) {
+      text.readHtml(file, htmlEncoding);
+      return text.toString();
+    }
+    Metadata metadata = new Metadata();
+    metadata.set(TikaCoreProperties.RESOURCE_NAME_KEY, String.valueOf(file.getFileName()));
+    ParseContext context = new ParseContext();
+    // Skips images and attachments.
+    context.set(Parser.class, EmptyParser.INSTANCE);
+    context.set(DocumentSelector.class, _ -> false);
+    try (InputStream content = TikaInputStream.get(file)) {
+      parser.parse(content, new BodyContentHandler(text), metadata, context);
+    }
+    return text.toString();
+  }
+}

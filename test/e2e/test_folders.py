@@ -1,0 +1,69 @@
+"""Tests which files of a directory `elanus import` reads, and how."""
+import gzip
+import json
+import os
+import subprocess
+
+from harness.documents import pdf, write_docx
+
+
+def write(directory, files):
+    for name, content in files.items():
+        (directory / name).parent.mkdir(parents=True, exist_ok=True)
+        (directory / name).write_bytes(content if isinstance(content, bytes) else content.encode())
+
+
+def sync(server, directory, name, *options):
+    return server.json("import", directory, "--collection", name, "--sync", "--yes", "--model", "none", *options)
+
+
+def paths(server, name):
+    return {row["path"] for row in server.rows(name)}
+
+
+def test_hits_name_the_page_or_line(server, tmp_path):
+    cells = [{"source": "Swift"}, {"outputs": [{"source": "noise"}], "source": ["\n", "wren()"]}]
+    write(tmp_path, {"a.pdf": pdf("Kite", "", "Owl"), "b.ipynb": json.dumps({"cells": cells}), "Makefile": "\n# heron",
+                     "c.html": "<script>\nnoise\n</script>\n<p>Cr<b>ow</b></p><p>&amp; rook</p>", "d.txt": "Stork".encode("utf-16"),
+                     "e.png": b"\x89PNG\0\0", "f.json": '{"jay": 1}'})
+    write_docx(tmp_path / "g.docx", "Robin")
+    assert sync(server, tmp_path, "birds")["skippedFiles"] == {"binary": {".png": 1}}
+    rows = {row["text"]: row for row in server.rows("birds")}
+    assert {text: row["page"] for text, row in rows.items() if row["page"]} == {"Kite": 1, "Owl": 3, "Swift": 1, "wren()": 2}
+    assert {text: row["line"] for text, row in rows.items() if not row["page"]} == {
+        "# heron": 2, "Crow & rook": 4, "Stork": 1, '{"jay": 1}': 1, "Robin": 1}
+    output = server.run("search", "birds", "owl wren rook").stdout
+    assert all(location in output for location in ("a.pdf, page 3", "b.ipynb, cell 2", "c.html:4"))
+
+
+def test_the_files_are_those_that_git_does_not_ignore(server, tmp_path):
+    subprocess.run(["git", "init", "-q", tmp_path], check=True)
+    subprocess.run(["git", "config", "core.excludesFile", tmp_path / "mine"], cwd=tmp_path, check=True)
+    names = "a.py a.log keep.log top sub/top sub/b.log sub/b.py out/keep.log sub/out x/y/secret local.txt private.txt".split()
+    write(tmp_path, {f"docs/{name}": "text" for name in names} | {
+        ".gitignore": "\ufeff*.log\r\n!keep.log\n/docs/top\nout/\ndocs/**/secret \n", "docs/sub/.gitignore": "!b.log",
+        ".git/info/exclude": "local.*", "mine": "private.txt"})
+    docs = tmp_path / "docs"
+    listed = subprocess.check_output(["git", "ls-files", "-o", "--exclude-standard"], cwd=docs, text=True).split()
+    sync(server, docs, "tree")
+    assert paths(server, "tree") == set(listed) - {"sub/.gitignore"} and len(listed) == 7
+    sync(server, docs, "tree", "--include", "*.log", "--include", "x/", "--exclude", "sub", "--no-ignore")
+    assert paths(server, "tree") == {"a.log", "keep.log", "out/keep.log", "x/y/secret"}
+
+    write(docs, {f"{i}.csv": "category,n\n" + "a,1\n" * 50 for i in range(9)})
+    sync(server, docs, "tree")
+    assert {"a.py", "0.csv"} <= paths(server, "tree")
+
+
+def test_a_hostile_document_costs_only_itself(server, tmp_path):
+    write(tmp_path, {".secret": "password", "a.html": "<p a b c d>" * 3_000_000, "b.pdf": pdf("Kite")[:60], "c.ipynb": "[" * 100_000,
+                     "d.txt.gz": gzip.compress(b"a\n" * 20_000_000), "e.txt.gz": gzip.compress(b"cut")[:-4],
+                     "id_rsa": "-----BEGIN OPENSSH PRIVATE KEY-----", "y.txt": "café crème ".encode() + b"\xff", "z.pdf": pdf("Owl")})
+    write_docx(tmp_path / "f.docx", "a" * 30_000_000)
+    write_docx(tmp_path / "g.docx", "&x;", prolog=f'<!DOCTYPE document [<!ENTITY x SYSTEM "file://{tmp_path}/.secret">]>')
+    (tmp_path / "link.txt").symlink_to(".secret")
+    os.mkfifo(tmp_path / "pipe.txt")
+    result = server.run("import", tmp_path, "--collection", "hostile", "--model", "none")
+    assert "a.html: parsing it takes more than" in result.stderr
+    assert paths(server, "hostile") == {"y.txt", "z.pdf"}
+    server.run("import", tmp_path / "b.pdf", "--collection", "broken", "--model", "none", status=1)
