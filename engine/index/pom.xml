@@ -33,13 +33,6 @@
           </compilerArgs>
         </configuration>
       </plugin>
-      <plugin>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <!-- The full tier runs it with the scalar kernels. -->
-          <excludes><exclude>**/*$*</exclude><exclude>**/IvfPagingTest.java</exclude></excludes>
-        </configuration>
-      </plugin>
     </plugins>
   </build>
   <profiles>
