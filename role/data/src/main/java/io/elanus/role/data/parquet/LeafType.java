@@ -110,7 +110,7 @@ public record LeafType(Physical physical, int widthBytes, Logical logical, int s
       case 11 -> withLogical(Logical.NULL, /* newScale= */ 0);
       case 14 -> withLogical(Logical.UUID, /* newScale= */ 0);
       case 15 -> withLogical(Logical.FLOAT16, /* newScale= */ 0);
-case 17, 18 -> this; // GEOMETRY and GEOGRAPHY, as WKB.
+      case 17, 18 -> this; // GEOMETRY and GEOGRAPHY, as WKB.
       default -> withLogical(Logical.UNSUPPORTED, /* newScale= */ 0);
     };
   }

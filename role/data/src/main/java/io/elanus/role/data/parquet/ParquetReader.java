@@ -15,9 +15,9 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
-/// Assembles the rows of a Parquet file as JSON objects. Lists become arrays, structs and maps objects,
-/// timestamps ISO 8601 strings, and byte arrays without an annotation binary nodes. Lists of
-/// numbers are decoded in bulk, as a `NumberArray`.
+/// Assembles the rows of a Parquet file as JSON objects. Lists become arrays, structs and maps
+/// objects, timestamps ISO 8601 strings, and byte arrays without an annotation binary nodes. Lists
+/// of numbers are decoded in bulk, as a `NumberArray`.
 ///
 /// Methods throw [ParquetException] for a file that cannot be read, and pass on the errors of the
 /// source and the workspace.
@@ -261,17 +261,21 @@ public final class ParquetReader implements AutoCloseable {
     }
     reserve.accept(GROUP_BYTES);
     ObjectNode struct = NODES.objectNode();
-if (node.isMap) {
-SchemaNode entry = node.children().getFirst();
-for (JsonNode pair : read(entry)) {
-JsonNode key = pair.path(entry.children().getFirst().name());
-struct.set(key.isString() || key.isBinary() ? key.asString() : key.toString(), pair.get(entry.children().getLast().name()));
-}
-return struct;
-}
+    if (node.isMap) {
+      SchemaNode entry = node.children().getFirst();
+      for (JsonNode pair : read(entry)) {
+        JsonNode key = pair.path(entry.children().getFirst().name());
+        struct.set(
+            key.isString() || key.isBinary() ? key.asString() : key.toString(),
+            pair.get(entry.children().getLast().name()));
+      }
+      return struct;
+    }
     for (SchemaNode member : node.children()) {
       reserve.accept(member.name().length()); // Error messages print the name with every value.
-      struct.set(member.name(), read(member)); } return node.isVariant ? LeafType.unsupported() : struct;
+      struct.set(member.name(), read(member));
+    }
+    return node.isVariant ? LeafType.unsupported() : struct;
   }
 
   /// Frees the pages.

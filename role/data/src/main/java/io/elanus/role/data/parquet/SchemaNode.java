@@ -29,11 +29,11 @@ public final class SchemaNode {
   private static final int LIST = 3;
 
   // The ids of LogicalType, and that of MAP in ConvertedType.
-private static final int MAP = 2;
-private static final int VARIANT = 16;
-private static final int CONVERTED_MAP = 1;
+  private static final int MAP = 2;
+  private static final int VARIANT = 16;
+  private static final int CONVERTED_MAP = 1;
 
-private static final int MAX_DEPTH = 100;
+  private static final int MAX_DEPTH = 100;
 
   /// The estimated heap size of a node without its name.
   private static final int NODE_BYTES = 256;
@@ -46,12 +46,12 @@ private static final int MAX_DEPTH = 100;
   private final List<SchemaNode> children;
 
   /// Whether the only child is a list of keys and values.
-final boolean isMap;
+  final boolean isMap;
 
-/// Whether the children are the binary encoding of another value.
-final boolean isVariant;
+  /// Whether the children are the binary encoding of another value.
+  final boolean isVariant;
 
-/// An entry with a lower definition level has no value for this node.
+  /// An entry with a lower definition level has no value for this node.
   final int definitionLevel;
 
   /// An entry with this repetition level starts another element of this node, if it is repeated.
@@ -92,7 +92,7 @@ final boolean isVariant;
     int count = element.has(NUM_CHILDREN) ? element.nonNegativeInt(NUM_CHILDREN) : 0;
     type = count == 0 && element.has(TYPE) ? LeafType.of(element) : null;
     annotatedList = count == 1 && isAnnotated(element, LIST, LIST);
-isVariant = isAnnotated(element, VARIANT, /* converted= */ -1);
+    isVariant = isAnnotated(element, VARIANT, /* converted= */ -1);
     this.firstLeaf = firstLeaf;
     List<SchemaNode> nodes = new ArrayList<>();
     int nextLeaf = type == null ? firstLeaf : firstLeaf + 1;
@@ -102,7 +102,11 @@ isVariant = isAnnotated(element, VARIANT, /* converted= */ -1);
     }
     endLeaf = nextLeaf;
     children = List.copyOf(nodes);
-isMap = count == 1 && isAnnotated(element, MAP, CONVERTED_MAP) && nodes.getFirst().repeated && nodes.getFirst().children.size() == 2;
+    isMap =
+        count == 1
+            && isAnnotated(element, MAP, CONVERTED_MAP)
+            && nodes.getFirst().repeated
+            && nodes.getFirst().children.size() == 2;
     // A standard list has three levels, of which the repeated middle one only wraps the element. In
     // the legacy layouts excluded here, the repeated node is itself the element.
     boolean middleOfList =
