@@ -38,7 +38,7 @@ final class CsvFileReader implements FileReader {
   /// The server's limit on dynamic keys is far lower. This one keeps the search for names short.
   private static final int MAX_COLUMNS = 10_000;
 
-  /// What a failed download or a wrong extension leaves in a file.
+  /// Matches the start of HTML, XML, JSON, a Git LFS pointer or binary content.
   private static final Pattern OTHER_FORMAT =
       Pattern.compile(
           "(?i)\\s*+(<!doctype|<html|<\\?xml|\\[?\\s*+\\{\\s*+\"[^\"]*+\"\\s*+:|version https://git-lfs|%PDF-|.{0,16}[\\x00\\x03\\x15])");
