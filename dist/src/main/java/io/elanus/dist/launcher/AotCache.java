@@ -53,7 +53,7 @@ public final class AotCache {
 
   /// Returns the options that give a server the Vector API, and the cache if it is usable.
   List<String> serverOptions(UserOptions user) {
-    if (user.controlsClassDataSharing() || !isCurrent()) {
+    if (!isUsable(user)) {
       // The JVM prints a warning about the incubator module.
       return List.of("--add-modules", VECTOR_MODULE);
     }
@@ -63,6 +63,10 @@ public final class AotCache {
     options.add(KERNEL_SCALING + "0.05");
     options.addAll(List.of("-XX:AOTCache=" + cache, "-Xlog:aot*=off,cds*=off"));
     return options;
+  }
+
+  boolean isUsable(UserOptions user) {
+    return !user.controlsClassDataSharing() && isCurrent();
   }
 
   /// Returns the options of both the training run and the servers.

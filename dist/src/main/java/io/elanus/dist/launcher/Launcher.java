@@ -20,6 +20,20 @@ public final class Launcher {
   private static final Set<String> CLUSTER_TOOLS =
       Set.of("cluster", "check", "settings", "backup", "restore");
 
+  /// These end before the work of C2 pays off.
+  private static final Set<String> SHORT_COMMANDS =
+      Set.of(
+          "search",
+          "query",
+          "collections",
+          "load",
+          "drop",
+          "models",
+          "undrop",
+          "upgrade",
+          "replication",
+          "check");
+
   /// Freed off-heap memory must go back to the system. By default, glibc keeps it in up to eight
   /// arenas per core.
   private static final List<String> SERVER_VARIABLES =
@@ -81,10 +95,11 @@ public final class Launcher {
         && !user.anyStartsWith("-Djava.io.tmpdir=")) {
       options.add("-Djava.io.tmpdir=" + temporary);
     }
+    AotCache cache = new AotCache(installation);
     if (command.equals("standalone") || ROLES.contains(command)) {
       long budgetMb = ServerHeap.budgetMb(arguments, environment);
       options.addAll(ServerHeap.options(installation, user, budgetMb));
-      options.addAll(new AotCache(installation).serverOptions(user));
+      options.addAll(cache.serverOptions(user));
       for (String variable : SERVER_VARIABLES) {
         String name = variable.substring(0, variable.indexOf('='));
         if (environment.getOrDefault(name, "").isEmpty()) {
@@ -92,13 +107,15 @@ public final class Launcher {
         }
       }
     } else if (!user.choosesCollector()) {
+      // Clients share most of their libraries with the server.
+      options.addAll(cache.isUsable(user) ? cache.serverOptions(user) : List.of());
       options.add("-XX:+UseSerialGC");
     }
     if (command.equals("cluster")) {
       // This JVM only supervises the processes that it starts with the script.
       options.addAll(List.of("-Delanus.launcher=" + script, "-XX:TieredStopAtLevel=1"));
-    } else if (command.equals("import") && arguments.contains("--sync")) {
-      // Most runs end before the work of C2 pays off. See docs/benchmarks/import.md.
+    } else if (SHORT_COMMANDS.contains(command)
+        || (command.equals("import") && arguments.contains("--sync"))) {
       options.add("-XX:TieredStopAtLevel=1");
     }
     if (command.equals("import")) {

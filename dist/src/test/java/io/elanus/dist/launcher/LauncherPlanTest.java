@@ -106,7 +106,7 @@ class LauncherPlanTest {
   @ValueSource(strings = {"import", "search", "backup", "restore", "replication"})
   void clientsUseSerialCollectorUnlessUserChoosesOne(String command) throws IOException {
     assertThat(plan(command).options())
-        .filteredOn(option -> !option.startsWith("-Delanus.documents="))
+        .filteredOn(option -> !option.matches("-Delanus.documents=.*|-XX:TieredStopAtLevel=1"))
         .isEqualTo(Installation.COMMON_OPTIONS);
 
     setUserOptions("-XX:+UseMaximumCompactionOnSystemGC");
