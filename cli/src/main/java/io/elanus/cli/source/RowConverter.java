@@ -229,9 +229,13 @@ public final class RowConverter {
       JsonNode value = convert(row, cell.getKey(), field, cell.getValue(), isText);
       if (field != null && inferredFields.contains(name) && !fitsExactly(field, value)) {
         throw row.invalid(
-            "field %s has the inferred type %s, which cannot hold %s exactly; choose a type with --type '%s=TYPE'"
+            "field %s has the inferred type %s, which cannot hold %s exactly; choose a type with --type '%s=%s'"
                 .formatted(
-                    name, field.type().wireName(), Terminal.cell(value.toString()), cell.getKey()));
+                    name,
+                    field.type().wireName(),
+                    Terminal.cell(value.toString()),
+                    cell.getKey(),
+                    field.type().isString() ? "Text" : "TYPE"));
       }
       if (values.replace(name, value) != null) {
         throw row.invalid("two columns belong to the field " + name);
@@ -309,6 +313,10 @@ public final class RowConverter {
     return switch (field.type()) {
       case INT64 -> value.isNumber() ? value.canConvertToExactIntegral() : !value.isString();
       case DOUBLE -> !value.isString() && ColumnProfile.fitsDouble(value);
+      case VARCHAR ->
+          value.asString("").length() <= SchemaInference.MAX_LENGTH / 3
+              || value.asString("").getBytes(StandardCharsets.UTF_8).length
+                  <= SchemaInference.MAX_LENGTH;
       case ARRAY -> field.elementType() != DataType.DOUBLE || ColumnProfile.fitsDouble(value);
       default -> true;
     };

@@ -94,6 +94,8 @@ public final class SchemaInference {
   /// The column that the model reads in place of the joined one, if any.
   private @Nullable String prose;
 
+  private boolean isSamplePartial;
+
   /// Whether rows may have columns that get no field. Without a dynamic field, a misspelled name in
   /// a later request is an error.
   private boolean needsDynamicField;
@@ -113,23 +115,24 @@ public final class SchemaInference {
               ? "the files have no text"
               : "the input has no rows; if the only line of a CSV file is data, add --header=no");
     }
-    Stream.of(
-            Stream.ofNullable(choices.key()),
-            choices.embed().stream(),
-            choices.types().keySet().stream())
-        .flatMap(names -> names)
+    requireColumns(Stream.concat(Stream.ofNullable(choices.key()), choices.embed().stream()));
+    embedded = chooseEmbedded(input);
+    requireColumns(choices.types().keySet().stream()); // These can name a joined column.
+    dropSurplusColumns();
+  }
+
+  private void requireColumns(Stream<String> names) {
+    names
         .filter(name -> !name.isEmpty() && !columns.containsKey(name))
         .findFirst()
         .ifPresent(name -> {
           throw new CommandException(
               "the input has no column '" + name + "'; its columns are " + columns.keySet());
         });
-    embedded = chooseEmbedded(input);
-    dropSurplusColumns();
   }
 
   /// Passes the first rows to `action`, and returns their number.
-  private static int sample(Input input, Consumer<Row> action) {
+  private int sample(Input input, Consumer<Row> action) {
     int count = 0;
     long bytes = 0;
     try (Input.Cursor cursor = input.open()) {
@@ -137,6 +140,7 @@ public final class SchemaInference {
         action.accept(row);
         bytes += row.sizeBytes();
         if (++count == MAX_SAMPLE_ROWS || bytes > MAX_SAMPLE_BYTES) {
+          isSamplePartial = true;
           break;
         }
       }
@@ -215,7 +219,8 @@ public final class SchemaInference {
       return List.of(name);
     }
     // The input of a model cannot be null.
-    boolean isComplete = profile(column).isComplete(rows);
+    boolean isComplete =
+        profile(column).isComplete(rows) && !(isSamplePartial && hasNulls(input, column));
     if (!choices.splits()
         && (!isComplete || columns.values().stream().filter(ColumnProfile::hasWords).count() > 1)) {
       prose = isComplete && profile(column).isProse() ? column : null;
@@ -234,6 +239,15 @@ public final class SchemaInference {
         "the column '%s' is searchable, because it has the most text; --embed chooses others"
             .formatted(column));
     return List.of(column);
+  }
+
+  private boolean hasNulls(Input input, String column) {
+    notes.accept("checking all rows for nulls in the column '%s'".formatted(column));
+    try (Input.Cursor cursor = input.open()) {
+      return Stream.generate(cursor::next)
+          .takeWhile(Objects::nonNull)
+          .anyMatch(row -> !row.values().hasNonNull(column));
+    }
   }
 
   /// Adds a column that `join` computes from each row, and returns its name.

@@ -175,6 +175,24 @@ class ImportedValuesTest {
   }
 
   @Test
+  void keepsANullInTheSearchableColumnAfterTheSample() throws IOException {
+    Imported imported = read("a.csv", "n,text\n" + "1,A kite\n".repeat(20_000) + "2,\n");
+
+    assertThat(imported.column("text").isNull(20_000)).isTrue();
+  }
+
+  @Test
+  void namesTheOptionThatKeepsALongTextAfterTheSample() throws IOException {
+    String content = "a,b\n" + "kite,owl\n".repeat(20_000) + "é".repeat(40_000) + ",owl";
+
+    assertThatThrownBy(() -> read("a.csv", content)).hasMessageContaining("--type 'a=Text'");
+    assertThat(
+            read("a.csv", content, DETECTED, Map.of("a", DataType.TEXT, "all_text", DataType.TEXT))
+                .type("all_text"))
+        .isEqualTo(DataType.TEXT);
+  }
+
+  @Test
   void convertsToADeclaredType() throws IOException {
     Imported imported = read("a.csv", csv(Stream.of("007")), DETECTED, Map.of("x", DataType.INT64));
 
