@@ -9,6 +9,7 @@ import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.storage.object.ObjectWriter;
 import io.elanus.engine.storage.object.TempFiles;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -122,6 +123,9 @@ public final class S3ObjectStore implements ObjectStore {
             .forcePathStyle(!config.useVirtualHost())
             .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
             .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
+            // Chunked signing copies each chunk, and waiting for "100 Continue" adds a round trip.
+            .serviceConfiguration(
+                s3 -> s3.chunkedEncodingEnabled(false).expectContinueEnabled(false))
             .httpClient(http)
             .overrideConfiguration(calls ->
                 calls.retryStrategy(
@@ -235,8 +239,21 @@ public final class S3ObjectStore implements ObjectStore {
         "storing",
         () ->
             client.putObject(
-                request -> request.bucket(config.bucket()).key(s3Key),
-                RequestBody.fromRemainingByteBuffer(content.duplicate())));
+                request -> request.bucket(config.bucket()).key(s3Key), bodyOf(content)));
+  }
+
+  /// The factories of the SDK copy the content.
+  private static RequestBody bodyOf(ByteBuffer content) {
+    return content.hasArray()
+        ? RequestBody.fromContentProvider(
+            () ->
+                new ByteArrayInputStream(
+                    content.array(),
+                    content.arrayOffset() + content.position(),
+                    content.remaining()),
+            content.remaining(),
+            "application/octet-stream")
+        : RequestBody.fromRemainingByteBuffer(content.duplicate());
   }
 
   @Override
