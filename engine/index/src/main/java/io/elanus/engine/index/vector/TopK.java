@@ -26,6 +26,7 @@ public final class TopK {
   private boolean largerIsBetter;
   private int[] tied = NO_ROWS;
   private int tiedCount;
+  private float competitiveScore = Float.NaN;
 
   public TopK() {
     keys = new long[16];
@@ -37,6 +38,20 @@ public final class TopK {
     size = 0;
     tiedCount = 0;
     largerIsBetter = metric.isLargerBetter();
+  }
+
+  /// Allows searches to skip the rows that are worse than `score`, also after a [#reset], because
+  /// the caller has enough such hits from elsewhere. NaN allows nothing.
+  public void setCompetitiveScore(float score) {
+    competitiveScore = score;
+  }
+
+  /// Returns the [competitive score][#setCompetitiveScore], negated if it is a distance, or
+  /// negative infinity.
+  public float competitiveSimilarity() {
+    return Float.isNaN(competitiveScore)
+        ? Float.NEGATIVE_INFINITY
+        : largerIsBetter ? competitiveScore : -competitiveScore;
   }
 
   /// Offers a hit. `score` is the metric's own value, so distances are not negated.

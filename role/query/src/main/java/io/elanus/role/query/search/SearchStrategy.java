@@ -144,6 +144,11 @@ public final class SearchStrategy {
     return boosting == null && (groups == null || groups.findsGroups());
   }
 
+  /// Returns whether a hit is useless once any segment has `k` with better scores.
+  boolean isPlainTopK() {
+    return boosting == null && groups == null;
+  }
+
   void searchJointly(
       List<JointSearch.Member> members, SearchSpec spec, int fromQuery, int toQuery) {
     JointSearch.search(members, spec, groups, fromQuery, toQuery);

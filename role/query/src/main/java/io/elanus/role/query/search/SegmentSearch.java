@@ -75,6 +75,10 @@ public final class SegmentSearch implements SegmentWork {
   private final int queriesPerJointUnit;
   private final int jointUnits;
 
+  /// By query, the worst score of a segment that has `k` hits, or NaN; empty if segments cannot use
+  /// them. Units race for the elements, which is harmless because each of their values is valid.
+  private final float[] competitiveScores;
+
   /// The selection and the hits of one segment, which its units share.
   private final class SegmentState {
     final SegmentTarget target;
@@ -127,6 +131,9 @@ public final class SegmentSearch implements SegmentWork {
     void createHits(int from, int to) {
       for (int q = from; q < to; q++) {
         topKs[q] = new TopK();
+        if (q < competitiveScores.length) {
+          topKs[q].setCompetitiveScore(competitiveScores[q]);
+        }
       }
     }
 
@@ -134,6 +141,7 @@ public final class SegmentSearch implements SegmentWork {
     void retainHits(int from, int to) {
       long retained = 0;
       for (int q = from; q < to; q++) {
+        shareWorstScore(q, topKs[q]);
         topKs[q].trim();
         retained += topKs[q].sizeBytes();
       }
@@ -189,6 +197,19 @@ public final class SegmentSearch implements SegmentWork {
     this.unitsPerSegment = (nq + queriesPerUnit - 1) / queriesPerUnit;
     this.queriesPerJointUnit = Math.min(queriesPerUnit, MAX_QUERIES_IN_JOINT_UNIT);
     this.jointUnits = joint.isEmpty() ? 0 : Math.ceilDiv(nq, queriesPerJointUnit);
+    this.competitiveScores =
+        new float[states.length > 1 && strategy.isPlainTopK() && !spec.isExhaustive() ? nq : 0];
+    Arrays.fill(competitiveScores, Float.NaN);
+  }
+
+  private void shareWorstScore(int query, TopK hits) {
+    if (query < competitiveScores.length && hits.size() > 0 && hits.size() >= spec.k()) {
+      float worst = hits.scoreAt(hits.size() - 1);
+      float known = competitiveScores[query];
+      if (Float.isNaN(known) || (spec.metric().isLargerBetter() ? worst > known : worst < known)) {
+        competitiveScores[query] = worst;
+      }
+    }
   }
 
   /// Throws the retriable COLLECTION_NOT_FULLY_LOADED if a search of `field` would miss rows that

@@ -18,6 +18,8 @@ import io.elanus.engine.expr.eval.GroupKey;
 import io.elanus.engine.index.VectorIndexBuilder;
 import io.elanus.engine.index.vector.BuildContext;
 import io.elanus.engine.index.vector.BuildParams;
+import io.elanus.engine.index.vector.dense.VectorRows;
+import io.elanus.engine.index.vector.rabitq.ScanIndex;
 import io.elanus.engine.segment.ReadPoint;
 import io.elanus.engine.segment.SearchSpec;
 import io.elanus.engine.segment.SegmentFilter;
@@ -29,6 +31,7 @@ import io.elanus.engine.segment.search.HitWindowCache;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.role.query.reduce.MergedHits;
 import io.elanus.wire.service.OutputLimit;
+import java.lang.foreign.Arena;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -67,6 +70,7 @@ class SegmentSearchTest {
   private final List<SegmentTarget> targets = new ArrayList<>();
 
   private @Nullable GroupSearch groups;
+  private boolean hasScanCodes;
 
   @AfterEach
   void release() {
@@ -96,7 +100,7 @@ class SegmentSearchTest {
         keys.addInteger(keyOf.applyAsLong(row));
         // One group has half of the rows.
         values.addInteger(row % 2 == 0 ? 0 : row % 101);
-        if (row % 7 == 0) {
+        if (row % 7 == 0 && !hasScanCodes) {
           vectors.addNull();
         } else {
           vectors.addFloatVector(vector(seedOf.applyAsLong(row)), 0);
@@ -119,8 +123,12 @@ class SegmentSearchTest {
                 segment.openIndex(
                     VECTOR,
                     column ->
-                        VectorIndexBuilder.build(
-                            BuildParams.auto(), MetricType.L2, column, context)),
+                        hasScanCodes
+                            ? ScanIndex.encode(
+                                VectorRows.of(column.vectors(), MetricType.L2, null),
+                                Arena.ofAuto())
+                            : VectorIndexBuilder.build(
+                                BuildParams.auto(), MetricType.L2, column, context)),
                 _ -> {}));
       }
       targets.add(new SegmentTarget(new SegmentId(id + 1), segment, ReadPoint.at(new HybridTs(3))));
@@ -137,7 +145,7 @@ class SegmentSearchTest {
         exhaustive.merge(exhaustive.hits(), RowPartitions.NONE, /* stringKeys= */ false);
     MergedHits actual = joint.merge(joint.hits(), RowPartitions.NONE, /* stringKeys= */ false);
 
-    assertThat(joint.unitCount()).isLessThan(exhaustive.unitCount());
+    assertThat(joint.unitCount() < exhaustive.unitCount()).isEqualTo(!hasScanCodes);
     assertThat(joint.searchedRows()).isEqualTo(exhaustive.searchedRows());
     assertThat(actual).usingRecursiveComparison().isEqualTo(expected);
   }
@@ -169,6 +177,17 @@ class SegmentSearchTest {
     assertMatchesExhaustive(10, filter, Map.of());
     assertMatchesExhaustive(2000, filter, Map.of());
     assertMatchesExhaustive(50, filter, Map.of("radius", "35000", "range_filter", "25000"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {4 * ROWS, 150, 7})
+  void scansSkipOnlyRowsThatEarlierSegmentsHaveBeaten(int distinctKeys) {
+    hasScanCodes = true;
+    addSegments(row -> row % distinctKeys, row -> row % 900);
+
+    assertMatchesExhaustive(1, "", Map.of());
+    assertMatchesExhaustive(10, "", Map.of());
+    assertMatchesExhaustive(10, "pk % 2 == 0", Map.of("radius", "45000", "range_filter", "25000"));
   }
 
   /// The last filter leaves so many rows in one group that the nearest ones lack other groups.

@@ -245,7 +245,8 @@ public final class ScanCodes {
       ExactScan.offerGathered(
           rows, target.firstRow, target.params, ids, similarities, pending, out);
       pending = 0;
-      floor = query.toEstimate(ExactScan.minCompetitiveSimilarity(rows, target.params, out));
+      float own = ExactScan.minCompetitiveSimilarity(rows, target.params, out);
+      floor = query.toEstimate(Math.max(own, out.competitiveSimilarity()));
     }
   }
 }
