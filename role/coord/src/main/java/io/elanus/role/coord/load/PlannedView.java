@@ -22,7 +22,7 @@ import java.util.function.ToLongFunction;
 /// [#toQueryView] converts it to the form that is sent.
 ///
 /// @param segments the nodes that hold each sealed segment
-/// @param replaced compacted or dropped segments whose growing copies must be discarded
+/// @param replaced compacted, dropped or unserved segments whose growing copies must be discarded
 /// @param partitions the partitions that are served completely
 /// @param wholeCollection whether partitions created later are served too
 /// @param deltaTick the tick up to which all segments have every delete

@@ -136,9 +136,13 @@ final class QueryViewPlanner {
       ChannelCheckpoint checkpoint) {
     TreeMap<SegmentId, SortedSet<NodeId>> segments = new TreeMap<>();
     target.segments().forEach(record -> segments.put(record.id(), availability.readyNodes(record)));
+    SortedSet<SegmentId> replaced = nonLiveSegments();
+    if (!wholeCollection) {
+      replaced.addAll(replacedIn(segments.keySet(), target.partitions()::contains));
+    }
     return new PlannedView(
         segments,
-        nonLiveSegments(),
+        replaced,
         target.partitions(),
         wholeCollection,
         indexes,
@@ -241,10 +245,10 @@ final class QueryViewPlanner {
   /// were all deleted, or belong to a partition that is not served.
   private SortedSet<SegmentId> replacedIn(Set<SegmentId> next, Predicate<PartitionId> isServed) {
     SortedSet<SegmentId> replaced = new TreeSet<>();
-    for (SegmentId id : nonLiveSegments()) {
-      SegmentRecord record = stored.record(id);
+    for (SegmentRecord record : stored.recordsOf(vchannel)) {
+      SegmentId id = record.id();
       boolean isRedundant =
-          stored.isCovered(id, next) || (record != null && !isServed.test(partitionOf(record)));
+          !isServed.test(partitionOf(record)) || (!record.isLive() && stored.isCovered(id, next));
       if (isRedundant && !next.contains(id)) {
         replaced.add(id);
       }

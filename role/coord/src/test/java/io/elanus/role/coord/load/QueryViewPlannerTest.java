@@ -93,6 +93,21 @@ class QueryViewPlannerTest {
     assertThat(nextView().segments()).containsOnlyKeys(INPUT);
   }
 
+  @Test
+  void discardsTheGrowingCopiesOfAPartitionThatIsNotLoaded() {
+    stored.put(segment(FIRST_OUTPUT));
+    QueryViewPlanner.Target none =
+        planner().target(new TreeSet<>(), /* underMemoryPressure= */ false);
+    PlannedView released =
+        planner().nextView(none, /* wholeCollection= */ false, List.of(), Set.of(), HybridTs.ZERO);
+    assertThat(released.replaced()).contains(FIRST_OUTPUT);
+
+    views = views.afterSending(released);
+    assertThat(nextView().serves(PARTITION_1)).isFalse();
+    loaded.add(FIRST_OUTPUT);
+    assertThat(nextView().segments()).containsOnlyKeys(INPUT, FIRST_OUTPUT);
+  }
+
   private void compact() {
     stored.put(segment(INPUT).replaced(List.of(FIRST_OUTPUT, SECOND_OUTPUT)));
     stored.put(segment(FIRST_OUTPUT));
