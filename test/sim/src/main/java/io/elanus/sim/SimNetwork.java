@@ -69,6 +69,7 @@ final class SimNetwork {
   private boolean storesAreReliable;
   private boolean unreliable;
   private boolean losesWriteResponses;
+  private Predicate<Object> isRefused = _ -> false;
 
   private record Host(
       SimMachine machine, Map<Class<?>, Object> services, Predicate<NodeId> hasId) {}
@@ -145,6 +146,11 @@ final class SimNetwork {
   /// Until [#heal], breaks the connection of every other WAL append after it has been executed.
   void loseWriteResponses() {
     losesWriteResponses = true;
+  }
+
+  /// Breaks the connection of every call with a matching request.
+  void refuse(Predicate<Object> matches) {
+    isRefused = matches;
   }
 
   /// Ends the rare stalls and failures of store requests, for a scenario in which no call may fail.
@@ -351,7 +357,7 @@ final class SimNetwork {
     private void arrive() {
       Host host = hosts.get(to);
       Object target = host == null ? null : host.services().get(service);
-      if (host == null || target == null) {
+      if (host == null || target == null || isRefused.test(arguments[1])) {
         failConnection();
       } else if (isBlocked()) {
         timeOut();

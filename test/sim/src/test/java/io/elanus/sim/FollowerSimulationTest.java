@@ -2,17 +2,25 @@ package io.elanus.sim;
 
 import static io.elanus.sim.SimClient.DATABASE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.schema.ConsistencyLevel;
+import io.elanus.role.proxy.api.Consistency;
+import io.elanus.role.proxy.api.QueryRequest;
+import io.elanus.role.proxy.api.QueryResponse;
+import io.elanus.role.proxy.api.ReadTarget;
 import io.elanus.server.cluster.Role;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.DelegatorService.ListFollowers;
+import io.elanus.wire.service.TailService;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -131,6 +139,55 @@ class FollowerSimulationTest {
     assertThat(run.cluster.processes().values())
         .filteredOn(each -> each.detector().withdrawals() > 0)
         .hasSize(1);
+  }
+
+  @Test
+  void followerWhoseFetchesKeepFailingIsReplaced() {
+    SingleShardRun run = start(2, Map.of());
+    Set<Long> broken = new TreeSet<>();
+    run.network.refuse(request ->
+        request instanceof TailService.FetchTail fetch
+            && (broken.contains(fetch.follower())
+                || (broken.size() < 2 && broken.add(fetch.follower()))));
+    run.await(run.insert(2));
+    run.pass(Duration.ofSeconds(1));
+    run.await(run.insert(3));
+    run.pass(Duration.ofSeconds(190));
+
+    assertThat(broken).hasSize(2);
+    assertThat(run.await(run.read())).containsExactly(1L, 2L, 3L);
+  }
+
+  @Test
+  void laterFollowersRejectAnIteratorThatHasLostAPartition() {
+    SingleShardRun run = start(1, Map.of());
+    run.await(
+        run.proxy()
+            .ddl(
+                run.context(),
+                new DdlRequest.CreatePartition(DATABASE, SingleShardRun.NAME, "other")));
+    long snapshot = run.await(page(run, /* snapshot= */ 0)).sessionTs().value();
+    run.await(
+        run.proxy()
+            .ddl(
+                run.context(),
+                new DdlRequest.Release(DATABASE, SingleShardRun.NAME, List.of("other"))));
+    run.load(2);
+    run.pass(Duration.ofSeconds(5));
+
+    assertThatThrownBy(() -> run.await(page(run, snapshot))).hasMessageContaining("released");
+    run.await(page(run, run.await(page(run, /* snapshot= */ 0)).sessionTs().value()));
+  }
+
+  private static CompletableFuture<QueryResponse> page(SingleShardRun run, long snapshot) {
+    return run.proxy()
+        .query(
+            run.context(),
+            new QueryRequest(
+                new ReadTarget(
+                    DATABASE, SingleShardRun.NAME, List.of(), "id > 0", Map.of(), List.of("id")),
+                Map.of("iterator", "true", "limit", "10"),
+                new Consistency(/* useDefault= */ false, ConsistencyLevel.STRONG, snapshot)));
   }
 
   @Test

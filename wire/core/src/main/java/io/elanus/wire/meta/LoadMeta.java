@@ -1,5 +1,6 @@
 package io.elanus.wire.meta;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
@@ -18,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 /// @param groups the resource group of each replica, sorted by name; null if all use the default
 ///   group
 /// @param createdTs the time tick of the load broadcast
+/// @param releasedTs the time tick at which this cluster last released a partition of the load, if
+///   any; ignored in a broadcast
 public record LoadMeta(
     CollectionId collectionId,
     boolean wholeCollection,
@@ -25,7 +28,8 @@ public record LoadMeta(
     List<FieldId> fields,
     int replicas,
     @Nullable List<String> groups,
-    HybridTs createdTs) {
+    HybridTs createdTs,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable HybridTs releasedTs) {
   /// A sanity limit above any realistic node count.
   public static final int MAX_REPLICAS = 1024;
 
@@ -45,7 +49,15 @@ public record LoadMeta(
       List<FieldId> fields,
       int replicas,
       HybridTs createdTs) {
-    this(collectionId, wholeCollection, partitions, fields, replicas, null, createdTs);
+    this(
+        collectionId,
+        wholeCollection,
+        partitions,
+        fields,
+        replicas,
+        /* groups= */ null,
+        createdTs,
+        /* releasedTs= */ null);
   }
 
   /// Returns the resource group of each replica, never null.
@@ -56,17 +68,44 @@ public record LoadMeta(
   }
 
   public LoadMeta withPartitions(boolean whole, List<PartitionId> newPartitions) {
-    return new LoadMeta(collectionId, whole, newPartitions, fields, replicas, groups, createdTs);
+    return new LoadMeta(
+        collectionId, whole, newPartitions, fields, replicas, groups, createdTs, releasedTs);
   }
 
   /// Returns a copy with one replica per entry of `newGroups`.
   public LoadMeta withGroups(List<String> newGroups) {
     return new LoadMeta(
-        collectionId, wholeCollection, partitions, fields, newGroups.size(), newGroups, createdTs);
+        collectionId,
+        wholeCollection,
+        partitions,
+        fields,
+        newGroups.size(),
+        newGroups,
+        createdTs,
+        releasedTs);
   }
 
   public LoadMeta withCreatedTs(HybridTs newCreatedTs) {
     return new LoadMeta(
-        collectionId, wholeCollection, partitions, fields, replicas, groups, newCreatedTs);
+        collectionId,
+        wholeCollection,
+        partitions,
+        fields,
+        replicas,
+        groups,
+        newCreatedTs,
+        releasedTs);
+  }
+
+  public LoadMeta withReleasedTs(@Nullable HybridTs newReleasedTs) {
+    return new LoadMeta(
+        collectionId,
+        wholeCollection,
+        partitions,
+        fields,
+        replicas,
+        groups,
+        createdTs,
+        newReleasedTs);
   }
 }

@@ -1,6 +1,7 @@
 package io.elanus.role.coord.catalog;
 
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.broadcast.AckCallback.Effect;
 import io.elanus.role.coord.broadcast.AckCallbacks;
@@ -9,6 +10,8 @@ import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.LoadMeta;
 import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /// Applies changes of load configurations to the catalog.
 ///
@@ -35,7 +38,10 @@ final class LoadCallbacks {
     if (catalog.collection(draft.collectionId()) == null) {
       return Effect.none();
     }
-    LoadMeta load = draft.withCreatedTs(acked.orControlTick(draft.createdTs()));
+    LoadMeta load =
+        draft
+            .withCreatedTs(acked.orControlTick(draft.createdTs()))
+            .withReleasedTs(releasedTs(draft, acked));
     return new Effect(
         Txn.builder().put(CatalogKeys.load(load.collectionId()), WireJson.write(load)),
         () -> {
@@ -43,6 +49,16 @@ final class LoadCallbacks {
           notifier.notifyListeners(listener -> listener.loadChanged(load));
           return notifier.invalidate(load.collectionId());
         });
+  }
+
+  private @Nullable HybridTs releasedTs(LoadMeta draft, AckedBroadcast acked) {
+    LoadMeta previous = catalog.load(draft.collectionId());
+    if (previous == null) {
+      return null;
+    }
+    return Set.copyOf(draft.partitions()).containsAll(previous.partitions())
+        ? previous.releasedTs()
+        : acked.controlTick();
   }
 
   /// Adds the loads that altered replica properties request to `txn`. Returns the action to run

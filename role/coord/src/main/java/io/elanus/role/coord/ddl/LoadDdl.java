@@ -66,7 +66,8 @@ final class LoadDdl {
             fields,
             replicaGroups.size(),
             replicaGroups,
-            current == null ? HybridTs.ZERO : current.createdTs());
+            current == null ? HybridTs.ZERO : current.createdTs(),
+            current == null ? null : current.releasedTs());
     return after.equals(current)
         ? DdlPlan.NO_OP
         : DdlPlan.change(new Message.AlterLoadConfig(after));

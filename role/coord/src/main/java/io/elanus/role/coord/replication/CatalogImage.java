@@ -96,7 +96,7 @@ record CatalogImage(
       define(catalog, collection, name, definitions);
       LoadMeta load = catalog.load(collection.id());
       if (load != null) {
-        loads.put("load state of " + name, new Message.AlterLoadConfig(load));
+        loads.put("load state of " + name, new Message.AlterLoadConfig(load.withReleasedTs(null)));
       }
     }
     for (DatabaseMeta database : catalog.databases()) {

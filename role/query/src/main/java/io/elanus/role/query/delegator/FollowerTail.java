@@ -24,7 +24,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// The WAL of one delegator, fetched from whichever node owns the channel (rule C-14). It has one
-/// subscription, which outlasts changes of the owner and ends if its position is truncated.
+/// subscription, which outlasts changes of the owner and ends if its position is truncated or only
+/// its fetches keep failing.
 ///
 /// One fetch is always waiting for messages. Time advances through watermarks, which are requested
 /// on demand, and periodically by the [WatermarkPoller].
@@ -38,6 +39,9 @@ final class FollowerTail implements WalTail, WalTail.Subscription {
   private static final Duration ACTIVE_RETRY_DELAY = Duration.ofMillis(50);
   private static final Duration IDLE_RETRY_DELAY = Duration.ofMillis(500);
   private static final int MAX_TIMEOUT_FACTOR = 12;
+
+  /// How long fetches may fail while the owner responds and has further messages.
+  private static final Duration MAX_STALL = Duration.ofMinutes(3);
 
   /// The usual size of a response that the owner reads from the log.
   private static final long CHUNK_BYTES = 1 << 20;
@@ -78,6 +82,11 @@ final class FollowerTail implements WalTail, WalTail.Subscription {
   private CompletableFuture<Void> replayed = Futures.done();
 
   private boolean paused;
+
+  /// Set by the first watermark since the last successful fetch that has further messages.
+  private @Nullable Deadline stallLimit;
+
+  private boolean isStalled;
 
   /// Creates the tail of the follower `id`, with a watermark that was requested for it.
   FollowerTail(
@@ -150,6 +159,8 @@ final class FollowerTail implements WalTail, WalTail.Subscription {
             (batch, failure) -> {
               if (failure == null) {
                 fetched = batch;
+                stallLimit = null;
+                isStalled = false;
                 deliver();
               } else {
                 onFetchFailed(Futures.errorOf(failure), timeouts);
@@ -159,7 +170,8 @@ final class FollowerTail implements WalTail, WalTail.Subscription {
   }
 
   private void onFetchFailed(DbException error, int timeouts) {
-    if (error.code() == ErrorCode.IO_KEY_NOT_FOUND
+    if (isStalled
+        || error.code() == ErrorCode.IO_KEY_NOT_FOUND
         || error.code() == ErrorCode.PARAMETER_TOO_LARGE) {
       Objects.requireNonNull(listener)
           .onClosed(
@@ -305,6 +317,10 @@ final class FollowerTail implements WalTail, WalTail.Subscription {
   private void onWatermark(Watermark mark, long askedNanos) {
     if (mark.tick().isAtLeast(watermark.tick())) {
       watermark = mark;
+    }
+    if (!paused && !position.isAfter(mark.lastMessage())) {
+      stallLimit = stallLimit == null ? Deadline.after(clock, MAX_STALL) : stallLimit;
+      isStalled = stallLimit.hasPassed(clock);
     }
     if (expected == null) {
       expected = new Acknowledged(mark.tick(), askedNanos);
