@@ -47,6 +47,7 @@ final class ReplicatedWorkload {
   private static final String MARKED = "after_";
   private static final Duration TIMEOUT = Duration.ofSeconds(4);
   private static final long ABSENT = -1;
+  private static final int SLOWDOWN = 8;
 
   /// The states that a key may have now, and all that it may ever have had.
   private static final class Key {
@@ -71,6 +72,7 @@ final class ReplicatedWorkload {
   private long failures;
   private int running;
   private int generation;
+  private boolean isSlow;
 
   ReplicatedWorkload(SimMachine machine, Rng rng, Violations violations, List<SimSite> sites) {
     this.machine = machine;
@@ -122,6 +124,7 @@ final class ReplicatedWorkload {
 
   void start() {
     int started = ++generation;
+    isSlow = false;
     repeat(started, 120, this::write);
     repeat(started, 120, this::write);
     repeat(started, 300, this::changeCatalog);
@@ -132,6 +135,11 @@ final class ReplicatedWorkload {
   void watchOrder(SimSite secondary) {
     repeat(generation, 300, this::createMarked);
     repeat(generation, 60, () -> checkOrder(secondary));
+  }
+
+  /// Makes the clients pause longer between their operations, or undoes that.
+  void setSlow(boolean slow) {
+    isSlow = slow;
   }
 
   void stop() {
@@ -163,7 +171,7 @@ final class ReplicatedWorkload {
           machine
               .timers()
               .after(
-                  Duration.ofMillis(1 + rng.nextInt(maxPauseMs)),
+                  Duration.ofMillis(1 + rng.nextInt(maxPauseMs * (isSlow ? SLOWDOWN : 1))),
                   machine.networkExecutor(),
                   () -> repeat(started, maxPauseMs, operation));
         });

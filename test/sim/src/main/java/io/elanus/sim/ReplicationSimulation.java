@@ -50,6 +50,10 @@ final class ReplicationSimulation {
   private final ReplicatedWorkload workload;
   private final boolean hasFaults;
   private final int replicas;
+
+  /// Most of a run is spent waiting for convergence, so most seeds have fewer writes meanwhile.
+  private final boolean slowsBetweenFaults;
+
   private SimSite primary;
   private int switchovers;
 
@@ -57,6 +61,7 @@ final class ReplicationSimulation {
       long seed, Mutation mutation, Set<Checker> checkers, Scenario scenario) {
     this.violations = new Violations(checkers);
     this.hasFaults = scenario == Scenario.REPLICATION;
+    this.slowsBetweenFaults = hasFaults && seed % 11 != 0;
     this.rng = new Rng(seed).split("replication");
     this.scheduler = new SimScheduler(rng.split("schedule"));
     this.wan = new SimWan(scheduler, rng.split("wan"), mutation);
@@ -178,6 +183,7 @@ final class ReplicationSimulation {
     workload.start();
     for (int round = 0; round < 2 && violations.isEmpty(); round++) {
       SimSite next = pickSecondary();
+      workload.setSlow(false);
       // Faults that start earlier mostly just make the primary refuse.
       CompletableFuture<?> requested = alter(primary, star(next), /* forcePromote= */ false);
       pass(rng.nextInt(60));
@@ -315,6 +321,7 @@ final class ReplicationSimulation {
     if (!hasFaults) {
       return;
     }
+    workload.setSlow(false);
     wan.startFaults();
     for (SimSite site : sites) {
       FaultInjector injector =
@@ -330,6 +337,7 @@ final class ReplicationSimulation {
   }
 
   private void stopFaults() {
+    workload.setSlow(slowsBetweenFaults);
     injectors.forEach(FaultInjector::stop);
     wan.heal();
   }
