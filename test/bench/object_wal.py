@@ -23,10 +23,10 @@ from harness.cli import report, run_script, workspace_parser
 from harness.client import Client, pairs
 from harness.process import Workspace, wait_for
 from harness.server import Server
-from harness.usage import memory_mib, thread_cpu_ns
+from harness.usage import memory_mib, process_tree, thread_cpu_ns
 
 TIMEOUT_S, DIM = 120, 128
-SHAPES = {"object": ["--nodes", "3"], "one": ["--nodes", "1"], "kafka": []}
+SHAPES = {"object": ["--nodes", "3"], "one": ["--nodes", "1"], "roles": ["--set=mq.type=object"], "kafka": []}
 
 
 class Bench:
@@ -65,11 +65,12 @@ class Bench:
                requests_per_s=self.requests(since))
 
     def serial(self):
-        self.repeat(self.insert)
+        since = time.time()
+        report("serial insert", shape=self.shape, **self.repeat(self.insert).summary(), requests_per_s=self.requests(since))
         with ThreadPoolExecutor() as pool:
-            since, writer = time.time(), pool.submit(self.repeat, self.insert)
+            writer = pool.submit(self.repeat, self.insert)
             reads = self.repeat(lambda: self.client.count("small", [1]))
-        report("serial insert", shape=self.shape, **writer.result().summary(), requests_per_s=self.requests(since))
+        report("serial insert beside Strong reads", shape=self.shape, **writer.result().summary())
         report("Strong read beside it", shape=self.shape, **reads.summary())
 
     def concurrent(self):
@@ -86,7 +87,7 @@ class Bench:
         vectors = {"dim": DIM, "float_vector": {"data": np.random.default_rng(0).random(batch_rows * DIM, np.float32).tolist()}}
         request = milvus_pb2.InsertRequest(collection_name="bulk", num_rows=batch_rows, fields_data=[
             schema_pb2.FieldData(type=schema_pb2.FloatVector, field_name="vector", vectors=vectors)])
-        start, before = time.monotonic(), {pid: thread_cpu_ns(pid) for pid in self.server.pids()}
+        before, start = {pid: thread_cpu_ns(pid) for pid in process_tree(self.server.pid)}, time.monotonic()
         with ThreadPoolExecutor(clients) as pool:
             list(pool.map(lambda _: self.client.call("Insert", request), range(self.options.rows // batch_rows)))
         seconds = time.monotonic() - start
@@ -110,11 +111,11 @@ def measure(shape, options):
                                             environment=os.environ | {"ELANUS_MINIO": str(store)}))
         bench = Bench(shape, server, work.directory / "counters.log", options)
         bench.idle()
-        bench.serial()
         bench.concurrent()
+        bench.serial()
         for _ in range(2):  # Warms up.
             bench.bulk(batch_rows=1000, clients=16)
-        for batch_rows, clients in (1000, 4), (1000, 16), (10_000, 4):
+        for batch_rows, clients in (1000, 4), (1000, 16), (10_000, 4), (10_000, 8):
             report("bulk load", shape=shape, batch_rows=batch_rows, clients=clients, **bench.bulk(batch_rows, clients))
 
 

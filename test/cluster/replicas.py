@@ -25,7 +25,7 @@ from harness.usage import thread_cpu_ns
 from network import Loopback
 from workload import Workload
 
-NAME, DIM, ROWS, TOP_K, CLIENTS, ROUND = "searched", 128, 100_000, 10, 4, 2000
+DIM, ROWS, TOP_K, CLIENTS, ROUND = 128, 100_000, 10, 16, 1200
 RANDOM = np.random.default_rng(1)
 BASIS = RANDOM.standard_normal((16, DIM), np.float32)  # Like embeddings, the vectors have a low intrinsic dimension.
 
@@ -34,36 +34,36 @@ def vectors(count):
     return RANDOM.standard_normal((count, len(BASIS)), np.float32) @ BASIS
 
 
-def fill(client):
+def fill(client, name):
     def insert():
         values = {"dim": DIM, "float_vector": {"data": vectors(ROWS // 10).ravel().tolist()}}
         column = schema_pb2.FieldData(type=schema_pb2.FloatVector, field_name="vector", vectors=values)
-        client.call("Insert", milvus_pb2.InsertRequest(collection_name=NAME, num_rows=ROWS // 10, fields_data=[column]))
+        client.call("Insert", milvus_pb2.InsertRequest(collection_name=name, num_rows=ROWS // 10, fields_data=[column]))
 
     fields = [schema_pb2.FieldSchema(name="id", data_type=schema_pb2.Int64, is_primary_key=True, autoID=True),
               schema_pb2.FieldSchema(name="vector", data_type=schema_pb2.FloatVector, type_params=pairs(dim=DIM))]
-    definition = schema_pb2.CollectionSchema(name=NAME, fields=fields).SerializeToString()
-    client.call("CreateCollection", milvus_pb2.CreateCollectionRequest(collection_name=NAME, schema=definition))
+    definition = schema_pb2.CollectionSchema(name=name, fields=fields).SerializeToString()
+    client.call("CreateCollection", milvus_pb2.CreateCollectionRequest(collection_name=name, schema=definition))
     for _ in range(9):
         insert()
-    client.flush(NAME)
-    client.index(NAME, "AUTOINDEX")
-    wait_for("the index", lambda: client.indexed_rows(NAME) == ROWS * 9 // 10, STARTUP_SECONDS)
+    client.flush(name)
+    client.index(name, "AUTOINDEX")
+    wait_for("the index", lambda: client.indexed_rows(name) == ROWS * 9 // 10, STARTUP_SECONDS)
     insert()
 
 
-def search(client, level, count):
-    def request(vector):
-        query = common_pb2.PlaceholderValue(tag="$0", type=common_pb2.FloatVector, values=[vector.tobytes()])
+def search(client, name, level, nq, count):
+    def request():
+        query = common_pb2.PlaceholderValue(tag="$0", type=common_pb2.FloatVector, values=[vector.tobytes() for vector in vectors(nq)])
         return milvus_pb2.SearchRequest(
-            collection_name=NAME, nq=1, consistency_level=level, search_params=pairs(anns_field="vector", topk=TOP_K, params="{}"),
+            collection_name=name, nq=nq, consistency_level=level, search_params=pairs(anns_field="vector", topk=TOP_K, params="{}"),
             placeholder_group=common_pb2.PlaceholderGroup(placeholders=[query]).SerializeToString())
 
     pending = deque()
-    for sent, vector in enumerate(vectors(count), 1):
-        pending.append(client.stub.Search.future(request(vector), timeout=STARTUP_SECONDS))
+    for sent in range(1, count + 1):
+        pending.append(client.stub.Search.future(request(), timeout=STARTUP_SECONDS))
         while len(pending) >= (CLIENTS if sent < count else 1):
-            if len((response := pending.popleft().result()).results.scores) != TOP_K:
+            if len((response := pending.popleft().result()).results.scores) != nq * TOP_K:
                 raise Failure(f"a search failed: {response.status}")
 
 
@@ -75,28 +75,29 @@ def cpu(cluster, options):
         return {process: sum(ns - earlier.get(thread, 0) for thread, ns in thread_cpu_ns(process.pid).items()) / 1e9
                 - idle_cores[process] * elapsed for process, earlier in before.items()}
 
-    def load(replicas):
-        client.call("ReleaseCollection", milvus_pb2.ReleaseCollectionRequest(collection_name=NAME))
-        client.call("LoadCollection", milvus_pb2.LoadCollectionRequest(collection_name=NAME, replica_number=replicas))
-        wait_for("the load", lambda: client.is_loaded(NAME), STARTUP_SECONDS)
-
-    client = Client(f"{cluster.of('proxy')[0].address}:{PORT}", STARTUP_SECONDS)
-    fill(client)
-    for replicas, warmup in (4, 3 * options.warmup), (2, ROUND), (1, options.warmup):
-        load(replicas)
-        search(client, "Bounded", warmup)
-        search(client, "Strong", warmup // 4)
+    client, names = Client(f"{cluster.of('proxy')[0].address}:{PORT}", STARTUP_SECONDS), {count: f"copies_{count}" for count in (1, 2, 4)}
+    for replicas, name in names.items():
+        fill(client, name)
+        client.call("LoadCollection", milvus_pb2.LoadCollectionRequest(collection_name=name, replica_number=replicas))
+        wait_for("the load", lambda: client.is_loaded(name), STARTUP_SECONDS)
+    for replicas in 4, 1:
+        search(client, names[replicas], "Bounded", 1, replicas * options.warmup)
+    for level, nq in ("Bounded", 8), ("Strong", 1), ("Bounded", 1):
         idle = {process: spent / 2 for process, spent in seconds(lambda: time.sleep(2), Counter()).items()}
-        for level in "Bounded", "Strong":
-            rounds = [seconds(lambda: search(client, level, ROUND), idle) for _ in range(3)]
-            us = {process: round(1e6 * statistics.median(each[process] for each in rounds) / ROUND) for process in idle}
-            report("search", replicas=replicas, level=level, total_us=sum(us.values()),
+        count = ROUND // nq
+        # The rounds alternate, because the JIT compiler and the machine's speed drift.
+        rounds = [{replicas: seconds(lambda: search(client, name, level, nq, count), idle) for replicas, name in names.items()}
+                  for _ in range(5)]
+        for replicas in names:
+            us = {process: round(1e6 * statistics.median(each[replicas][process] for each in rounds) / count) for process in idle}
+            report("search", replicas=replicas, level=level, nq=nq, total_us=sum(us.values()),
                    busiest_us=max(spent for process, spent in us.items() if process.kind != "proxy"),
                    by_process_us={process.name: spent for process, spent in us.items() if spent >= 5})
-    segments = client.call("GetQuerySegmentInfo", milvus_pb2.GetQuerySegmentInfoRequest(collectionName=NAME)).infos
-    if sum(segment.num_rows for segment in segments) == ROWS:
-        raise Failure("the last rows were flushed during the measurement")
-    client.drop(NAME)
+    for name in names.values():
+        segments = client.call("GetQuerySegmentInfo", milvus_pb2.GetQuerySegmentInfoRequest(collectionName=name)).infos
+        if sum({segment.segmentID: segment.num_rows for segment in segments}.values()) == ROWS:
+            raise Failure("the last rows were flushed during the measurement")
+        client.drop(name)
 
 
 def failover(cluster, options):
@@ -136,7 +137,8 @@ def main():
     parser.add_argument("--kills", type=int, default=3)
     options = parser.parse_args()
     roles = TWO_OF_EACH | {"coordinator": 1, "datanode": 1, "querynode": 4}
-    with Cluster(Loopback(), roles, store_replicas=1, settings=["elanus.idle.timeout=0", *options.set], keep=options.keep) as cluster:
+    settings = ["elanus.idle.timeout=0", "queryNode.segcore.tieredStorage.warmup.vectorField=sync", *options.set]
+    with Cluster(Loopback(), roles, store_replicas=1, settings=settings, keep=options.keep) as cluster:
         for process in cluster.roles() if "cpu" in options.measurements else []:
             process.environment["JAVA_OPTS"] = "-Xmx1g"  # With the optimizing compiler.
         cluster.start()
