@@ -23,7 +23,7 @@ from harness.server import standalone
 from network import lossy_proxy
 from test_recovery import WEST, create, keys_of, restart, segments
 
-pytestmark = pytest.mark.skipif(not os.environ.get("LONG"), reason="starts many servers")
+pytestmark = pytest.mark.long
 
 
 def offline(*arguments, status=0):

@@ -168,6 +168,7 @@ def test_an_export_and_a_migration_keep_the_newest_row_of_a_key(source, tmp_path
         assert contents(target, name) == contents(source, name)
 
 
+@pytest.mark.long
 def test_one_collection_is_restored_into_a_primary_that_is_in_use(source, tmp_path):
     def assert_no_uploads():
         assert not [file for file in (east.data / "objects/.staging").rglob("*") if file.is_file()]

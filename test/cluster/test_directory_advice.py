@@ -1,5 +1,4 @@
 """Provokes the errors about data directories and their versions, and follows the advice. Runs only if $LONG is set."""
-import os
 import shutil
 
 import pytest
@@ -8,7 +7,7 @@ from harness.server import standalone
 from test_advice import offline, refusal
 from test_recovery import WEST, create, keys_of, restart
 
-pytestmark = pytest.mark.skipif(not os.environ.get("LONG"), reason="starts many servers")
+pytestmark = pytest.mark.long
 KEYS = [1, 2, 3]
 
 

@@ -208,7 +208,7 @@ def test_files_that_are_overwritten_after_their_first_use_are_verified_again(tmp
         wait_for("the quarantine", is_quarantined)
 
 
-@pytest.mark.skipif(not os.environ.get("LONG"), reason="waits for the JIT compiler")
+@pytest.mark.long
 def test_indexes_that_become_unreadable_under_searches_are_rebuilt(tmp_path):
     def vectors(kind, count):
         if kind.startswith("SPARSE"):

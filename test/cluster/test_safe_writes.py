@@ -363,6 +363,7 @@ def test_an_iterator_page_from_before_the_collection_does_not_hold_back_compacti
     wait_for("the purge", lambda: client.compact(name) and [each.num_rows for each in client.list_persistent_segments(name)] == [1], 10)
 
 
+@pytest.mark.long
 def test_an_index_is_replaced_under_searches_and_writes_despite_a_crash(server, client):
     def replace(field="v", **params):
         server.rest("indexes/create", collectionName=name, indexParams=[{"fieldName": field, "params": {"elanus.replace": True, **params}}])
@@ -457,7 +458,7 @@ def test_additions_to_a_schema_can_be_retried(server, provider):
             server.rest(f"collections/{route}", "another key", collectionName=name, **body)
 
 
-@pytest.mark.skipif(not LONG, reason="waits for the backoff of several failed compactions")
+@pytest.mark.long
 def test_an_incomplete_backfill_is_reported_until_its_cause_is_removed(server, client, provider):
     name, schema = next(NAMES), client.create_schema()
     schema.add_field("id", DataType.INT64, is_primary=True)
@@ -483,7 +484,7 @@ def test_an_incomplete_backfill_is_reported_until_its_cause_is_removed(server, c
     client.drop_collection_function(name, "f")
 
 
-@pytest.mark.skipif(not LONG, reason="starts two servers")
+@pytest.mark.long
 def test_a_backfill_resumes_after_a_restore(tmp_path, provider):
     (remote, may_backfill), endpoints = provider, "elanus.model.allowedEndpoints=http://127.0.0.1:*"
     with standalone(tmp_path / "source", endpoints) as source:
@@ -504,6 +505,7 @@ def test_a_backfill_resumes_after_a_restore(tmp_path, provider):
         wait_for("the backfill", lambda: client.describe_index("notes", "new")["state"] == "Finished", 30)
 
 
+@pytest.mark.long
 def test_a_model_is_changed_under_searches_and_writes_despite_a_crash(server, client, provider):
     """If $LONG is set, the new model is MiniLM in the directory $MODELS."""
     def finds_itself(field, key, **options):

@@ -510,6 +510,7 @@ def test_the_management_port_is_no_way_around_tls(browser, tmp_path, client_mode
             assert send(page, "databases/list", {}) == {"code": 0, "data": ["default"]}
 
 
+@pytest.mark.long
 def test_empty_server_then_replication_then_many_collections(page, server, tmp_path):
     visit(page, server, "collections")
     expect(page.get_by_text("elanus import FILE")).to_be_visible()

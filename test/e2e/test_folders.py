@@ -4,6 +4,8 @@ import json
 import os
 import subprocess
 
+import pytest
+
 from harness.documents import pdf, write_docx
 
 
@@ -55,6 +57,7 @@ def test_the_files_are_those_that_git_does_not_ignore(server, tmp_path):
     assert {"a.py", "0.csv"} <= paths(server, "tree")
 
 
+@pytest.mark.long
 def test_a_hostile_document_costs_only_itself(server, tmp_path):
     write(tmp_path, {".secret": "password", "a.html": "<p a b c d>" * 3_000_000, "b.pdf": pdf("Kite")[:60], "c.ipynb": "[" * 100_000,
                      "d.txt.gz": gzip.compress(b"a\n" * 20_000_000), "e.txt.gz": gzip.compress(b"cut")[:-4],

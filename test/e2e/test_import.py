@@ -226,6 +226,7 @@ def test_bad_row_is_located_and_nothing_is_imported(server, tmp_path, name, last
     assert not [each for each in server.rest("collections/list_dropped") if each["collectionName"].startswith("bad")]
 
 
+@pytest.mark.long
 def test_a_large_file_needs_a_small_heap_and_a_killed_import_leaves_no_collection(server, tmp_path):
     file, rng, rows = tmp_path / "large.jsonl", numpy.random.default_rng(0), 0
     vectors = [json.dumps(rng.random(64).round(6).tolist()) for _ in range(1009)]

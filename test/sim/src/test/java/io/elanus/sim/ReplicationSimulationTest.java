@@ -34,12 +34,14 @@ class ReplicationSimulationTest {
   @ParameterizedTest
   @MethodSource("graySeeds")
   @Tag("full")
+  @Tag("long")
   void clustersConvergeWhileAGrayFailureLasts(long seed) {
     assertThat(SimRuns.outcome(seed, Scenario.REPLICATED_GRAY_FAILURE).violations()).isEmpty();
   }
 
   @Test
   @Tag("full")
+  @Tag("long")
   void aSeedAlwaysProducesTheSameRun() {
     long seed = SimRuns.firstSeed();
 

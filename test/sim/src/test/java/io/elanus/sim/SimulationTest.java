@@ -76,6 +76,7 @@ class SimulationTest {
   @ParameterizedTest
   @MethodSource("scenarioSeeds")
   @Tag("full")
+  @Tag("long")
   void recoveryDrillsSucceed(long seed) {
     for (Scenario scenario :
         List.of(
@@ -107,6 +108,7 @@ class SimulationTest {
   @ParameterizedTest
   @MethodSource("sharedSeeds")
   @Tag("full")
+  @Tag("long")
   void sharedFailureEvictsNobody(long seed) {
     assertThat(SimRuns.outcome(seed, Scenario.SHARED_FAILURE).violations()).isEmpty();
   }
@@ -128,6 +130,7 @@ class SimulationTest {
 
   @ParameterizedTest
   @MethodSource("oneSeedPerDeployment")
+  @Tag("full")
   void sameSeedProducesSameTrace(long seed) {
     Simulation.Outcome first = SimRuns.outcome(seed, Scenario.RANDOM_FAULTS);
 

@@ -38,6 +38,7 @@ import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -46,6 +47,7 @@ import org.junit.jupiter.api.Timeout;
 /// `-Delanus.fuzz.timeoutMs=N` gives each generated request more time.
 @Timeout(value = 60, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @SuppressWarnings("NullAway.Init") // Set before all tests.
+@Tag("full")
 class AllocationFuzzIT {
   private static final int REQUESTS =
       Integer.getInteger("elanus.fuzz.requests", Scale.of(60, 2_000));

@@ -39,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// `-Delanus.fuzz.seconds=N` sets the duration, and `-Delanus.seed=N` the seed.
 @Tag("full")
 @Timeout(value = 12, unit = TimeUnit.HOURS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("long")
 class ProcessFuzzIT {
   private static final int SECONDS = Integer.getInteger("elanus.fuzz.seconds", Scale.of(5, 600));
   private static final long SEED = Long.getLong("elanus.seed", 1);
