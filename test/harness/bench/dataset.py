@@ -18,7 +18,8 @@ class Dataset:
 
     @cached_property
     def words(self):
-        return (self.directory / "words.txt").read_text(encoding="utf-8").splitlines()
+        file = self.directory / "words.txt"
+        return file.read_text(encoding="utf-8").splitlines() if file.exists() else None
 
     def extended_batches(self, rows):
         """Yields (IDs, vectors) for `rows` rows. Rows beyond the base repeat it with small deterministic noise."""
