@@ -67,6 +67,11 @@ public record LoadMeta(
         : groups;
   }
 
+  /// Returns the later of `tick` and `releasedTs`.
+  public HybridTs orLastRelease(HybridTs tick) {
+    return releasedTs == null ? tick : HybridTs.max(tick, releasedTs);
+  }
+
   public LoadMeta withPartitions(boolean whole, List<PartitionId> newPartitions) {
     return new LoadMeta(
         collectionId, whole, newPartitions, fields, replicas, groups, createdTs, releasedTs);

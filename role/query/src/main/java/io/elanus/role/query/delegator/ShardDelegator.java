@@ -15,7 +15,6 @@ import io.elanus.engine.segment.growing.GrowingSegment;
 import io.elanus.role.query.load.LoadedSegment;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;
-import io.elanus.wire.meta.LoadMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.DelegatorService.GrowingStatus;
@@ -156,18 +155,11 @@ final class ShardDelegator implements WalTail.Listener {
       // An earlier load may have included more partitions.
       this.partitionRemovedAt = request.load().createdTs();
     }
-    noteRelease(request.load());
+    this.partitionRemovedAt = request.load().orLastRelease(partitionRemovedAt);
     // A parked shard opens without a TSO, so no further tick will come.
     boolean isParked = queryView.version() == DelegatorService.ParkShard.VIEW_VERSION;
     this.catchUpTo = tail.lastTick(vchannel).plus(isParked ? 0 : 1);
     this.activeNanos = deps.threads().clock().nanoTime();
-  }
-
-  /// Covers releases that preceded this delegator, or that its ServiceTime has not reached.
-  private void noteRelease(LoadMeta load) {
-    partitionRemovedAt =
-        HybridTs.max(
-            partitionRemovedAt, Objects.requireNonNullElse(load.releasedTs(), HybridTs.ZERO));
   }
 
   VChannel vchannel() {
@@ -572,7 +564,8 @@ final class ShardDelegator implements WalTail.Listener {
     ShardReadView previousView = view;
     // Retire before publishing so that no row appears twice. Older views keep their references.
     retireGrowing(queryView);
-    noteRelease(update.request.load());
+    // The ServiceTime of a follower may not have reached the release.
+    partitionRemovedAt = update.request.load().orLastRelease(partitionRemovedAt);
     serviceTime.hold(now -> {
       if (schema.releasesPartitionOf(previous)) {
         // A snapshot at the current ServiceTime may still include the partition, hence the +1.
