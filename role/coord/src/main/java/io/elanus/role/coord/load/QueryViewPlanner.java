@@ -138,7 +138,8 @@ final class QueryViewPlanner {
     target.segments().forEach(record -> segments.put(record.id(), availability.readyNodes(record)));
     SortedSet<SegmentId> replaced = nonLiveSegments();
     if (!wholeCollection) {
-      replaced.addAll(replacedIn(segments.keySet(), target.partitions()::contains));
+      Set<PartitionId> served = target.partitions();
+      replaced.addAll(replacedIn(segments.keySet(), served::contains));
     }
     return new PlannedView(
         segments,
