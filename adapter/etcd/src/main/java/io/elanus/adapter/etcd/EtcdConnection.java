@@ -8,6 +8,7 @@ import io.elanus.base.loop.Tasks;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Timers;
 import io.etcd.jetcd.Client;
+import io.grpc.Status;
 import java.net.URI;
 import java.time.Duration;
 import java.util.LinkedHashSet;
@@ -139,7 +140,11 @@ final class EtcdConnection implements AutoCloseable {
           if (failure == null) {
             request.response.complete(result);
           } else if (target.equals(client)) { // Otherwise the move has taken care of the request.
-            request.response.completeExceptionally(Futures.unwrap(failure));
+            // The call's deadline can precede the timer, and its message contains a stack trace.
+            request.response.completeExceptionally(
+                EtcdErrors.codeOf(failure) == Status.Code.DEADLINE_EXCEEDED
+                    ? EtcdErrors.timedOut(config)
+                    : Futures.unwrap(failure));
           }
         });
   }
