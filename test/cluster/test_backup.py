@@ -1,4 +1,4 @@
-"""Online backups. Those that involve a cluster run only if $LONG is set."""
+"""Online backups, and their restoration into servers and clusters."""
 import os
 import shutil
 import subprocess
@@ -13,7 +13,7 @@ from harness.process import wait_for
 from harness.server import Server, standalone
 from network import Loopback
 
-KINDS = [("cluster", []), ("cluster", ["--nodes", "3"])] if os.environ.get("LONG") else [("standalone", [])]
+KINDS = [("standalone", []), ("cluster", []), ("cluster", ["--nodes", "3"])]
 
 
 def bulk_rows(server):
@@ -21,6 +21,7 @@ def bulk_rows(server):
 
 
 @pytest.mark.parametrize("kind, arguments", KINDS)
+@pytest.mark.long
 def test_a_backup_under_load_equals_the_model_after_kills_of_either_end(tmp_path, kind, arguments):
     there, back = tmp_path / "there", tmp_path / "back"
     with standalone(tmp_path / "first") as first:
@@ -100,6 +101,7 @@ def test_a_second_backup_copies_what_is_new_or_damaged(tmp_path):
         assert not list(location.rglob("compound"))
 
 
+@pytest.mark.long
 def test_a_backup_of_a_secondary_in_s3_has_the_databases_and_the_users(tmp_path):
     s3 = Member("s3", "s3", Loopback().add_host(), tmp_path)
     configure_s3(s3, "secret-key")
@@ -131,6 +133,7 @@ def test_a_backup_of_a_secondary_in_s3_has_the_databases_and_the_users(tmp_path)
         assert int(primary.rest("collections/get_stats", collectionName="notes")["rowCount"]) == 1
 
 
+@pytest.mark.long
 def test_a_resync_keeps_the_old_data_until_the_new_is_complete(tmp_path):
     with standalone(tmp_path / "east") as primary, standalone(tmp_path / "west", "msgChannel.chanNamePrefix.cluster=west") as target:
         kept = target.data / "objects/.quarantine/resync"

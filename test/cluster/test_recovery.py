@@ -86,6 +86,7 @@ def test_dropped_collections_are_purged_when_old_many_or_in_the_way(tmp_path, se
         wait_for("the purge", lambda: dropped(server) == kept and len(segments(server)) == len(kept))
 
 
+@pytest.mark.long
 def test_secondaries_are_upgraded_first_and_follow_an_undrop(tmp_path):
     old = "elanus.cluster.maxVersion=3"
     with standalone(tmp_path / "east", old) as primary, standalone(tmp_path / "west", WEST, old) as secondary:
@@ -244,6 +245,7 @@ def test_indexes_that_become_unreadable_under_searches_are_rebuilt(tmp_path):
             assert len(wait_for(kind, functools.partial(search, kind), tolerate=CallFailed)) == 10
 
 
+@pytest.mark.long
 def test_rows_that_reach_a_secondary_late_expire_with_those_of_the_primary(tmp_path):
     def set_ttl(server, seconds):
         server.rest("collections/alter_properties", collectionName="notes", properties={"collection.ttl.seconds": seconds})

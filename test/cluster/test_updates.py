@@ -234,6 +234,7 @@ def test_dropping_a_function_embeds_the_rows_that_a_removed_ttl_brought_back(ser
     wait_for("the compacted segment", lambda: notes.values("new") == {key: [4, 1] for key in range(20)})
 
 
+@pytest.mark.long
 def test_a_function_is_not_dropped_while_a_secondary_may_be_backfilling(model, tmp_path):
     endpoints = "elanus.model.allowedEndpoints=http://127.0.0.1:*"
     with standalone(tmp_path / "east", endpoints) as east, standalone(tmp_path / "west", "msgChannel.chanNamePrefix.cluster=west") as west:

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -36,6 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Tests `bin/elanus` and `dist/checkout.sh` in a miniature checkout, with shell scripts in place
 /// of Maven and the JDK.
 @Timeout(120)
+@Tag("full")
 class LauncherTest {
   private static final String SOURCE = "engine/index/src/main/java/Index.java";
   private static final String LIBRARY = "dist/target/elanus/lib/library.jar";

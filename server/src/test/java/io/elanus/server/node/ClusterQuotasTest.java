@@ -27,9 +27,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Tests that several proxies and a coordinator enforce one rate together, in simulated time.
+@Tag("full")
 class ClusterQuotasTest {
   private static final int RATE = 200;
   private static final int SECONDS = 20;

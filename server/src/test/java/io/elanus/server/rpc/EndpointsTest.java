@@ -8,6 +8,7 @@ import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.SystemClock;
 import io.elanus.server.transport.PortServer;
+import io.elanus.testkit.Scale;
 import io.elanus.wire.service.BroadcastService;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
@@ -49,7 +50,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// Round-trips random requests and responses of every internal RPC over a real connection.
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class EndpointsTest {
-  private static final int SEEDS = 25;
+  private static final int SEEDS = Scale.of(5, 25);
 
   /// Records the latest call and returns a preset response.
   private static final class RecordingService {

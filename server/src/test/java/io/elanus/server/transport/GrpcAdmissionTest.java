@@ -41,6 +41,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -170,6 +171,7 @@ class GrpcAdmissionTest {
   }
 
   @Test
+  @Tag("full")
   void abortsStalledReaderUnderMemoryPressure() throws Exception {
     ClientCall<QueryRequest, QueryResults> call =
         channel.newCall(MilvusServiceGrpc.getQueryMethod(), CallOptions.DEFAULT);

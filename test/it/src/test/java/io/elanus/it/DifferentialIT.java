@@ -80,7 +80,13 @@ class DifferentialIT {
 
   private static Elanus start(Path data) {
     try {
-      return Elanus.start(data, Map.of("indexCoord.segment.minSegmentNumRowsToEnableIndex", "0"));
+      return Elanus.start(
+          data,
+          Map.of(
+              "indexCoord.segment.minSegmentNumRowsToEnableIndex",
+              "0",
+              "quotaAndLimits.flushRate.enabled",
+              "false"));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -12,6 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /// Compiles and runs every Java example of the README and the guides in its own JVM. An example is
 /// a complete program or a JUnit test class. A `text` block that follows it is its expected output.
+@Tag("full")
 class DocumentationIT {
   private static final Path ROOT = Path.of("../..");
   private static final Pattern EXAMPLE =

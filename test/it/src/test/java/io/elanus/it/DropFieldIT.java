@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Drops fields from a loaded collection and adds them again with the same names but different
 /// types. The old values must not reappear after a crash, flush, compaction or reload.
 @Timeout(value = 240, unit = TimeUnit.SECONDS)
+@Tag("full")
 class DropFieldIT {
   private static final String SCHEMA =
       """

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests analyzers that use file resources. A collection's tokenization must not change when the
 /// source files are modified or deleted and the server crashes.
 @Timeout(value = 240, unit = TimeUnit.SECONDS)
+@Tag("full")
 class FileResourceIT {
   private static final String ANALYZER =
       """

@@ -31,6 +31,9 @@ import org.junit.jupiter.api.io.TempDir;
 /// and after deletes and a restart.
 @Timeout(value = 240, unit = TimeUnit.SECONDS)
 class FullTextIT {
+  private static final Map<String, String> SETTINGS =
+      Map.of("quotaAndLimits.flushRate.enabled", "false");
+
   private static final double K1 = 1.5;
   private static final double B = 0.6;
   private static final List<String> QUERIES =
@@ -143,7 +146,7 @@ class FullTextIT {
   /// The analyzer needs minutes for these rows.
   @Test
   void slowAnalyzerDelaysNeitherFlushesNorOtherTermFiles() throws IOException {
-    try (Elanus db = Elanus.start(directory);
+    try (Elanus db = Elanus.start(directory, SETTINGS);
         RestClient rest = new RestClient(db.uri())) {
       rest.postOk(
           "collections/create",
@@ -171,7 +174,7 @@ class FullTextIT {
       checkMatches(rest);
       rest.postOk("collections/drop", "{'collectionName':'slow'}");
     }
-    try (Elanus db = Elanus.start(directory);
+    try (Elanus db = Elanus.start(directory, SETTINGS);
         RestClient rest = new RestClient(db.uri())) {
       rest.postOk("collections/load", "{'collectionName':'texts'}");
       checkMatches(rest);
@@ -200,7 +203,7 @@ class FullTextIT {
   @Test
   void scoresUseCollectionWideStatistics() throws IOException {
     String flush = "{'collectionName':'texts'}";
-    try (Elanus db = Elanus.start(directory);
+    try (Elanus db = Elanus.start(directory, SETTINGS);
         RestClient rest = new RestClient(db.uri())) {
       create(rest, 2);
       write(rest, "entities/insert", 0, 400);
@@ -214,7 +217,7 @@ class FullTextIT {
       write(rest, "entities/upsert", 350, 450);
       check(rest);
     }
-    try (Elanus db = Elanus.start(directory);
+    try (Elanus db = Elanus.start(directory, SETTINGS);
         RestClient rest = new RestClient(db.uri())) {
       check(rest);
     }

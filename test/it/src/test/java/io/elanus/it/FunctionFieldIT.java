@@ -10,6 +10,7 @@ import io.elanus.it.support.ServerProcess;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Adds functions and their output fields to a loaded collection (`late`) and compares it with one
 /// that was created with them (`early`), also after a crash, flush, compaction and reload.
 @Timeout(value = 240, unit = TimeUnit.SECONDS)
+@Tag("full")
 class FunctionFieldIT {
   private static final List<String> NAMES = List.of("late", "early");
   private static final String TERMS = "{'fieldName':'terms','dataType':'SparseFloatVector'}";

@@ -54,7 +54,13 @@ class ImportIT {
   /// misses.
   private Elanus start() {
     return Elanus.inMemory(
-        Map.of("elanus.import.folder", directory.toString(), "dataNode.index.buildThreads", "1"));
+        Map.of(
+            "elanus.import.folder",
+            directory.toString(),
+            "dataNode.index.buildThreads",
+            "1",
+            "quotaAndLimits.flushRate.enabled",
+            "false"));
   }
 
   private JsonObject post(Elanus db, String route, String key, String body) throws Exception {

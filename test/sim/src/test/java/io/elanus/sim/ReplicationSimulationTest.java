@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 class ReplicationSimulationTest {
   static LongStream seeds() {
-    return SimRuns.seeds(2, 12);
+    return SimRuns.seeds(1, 12);
   }
 
   @ParameterizedTest

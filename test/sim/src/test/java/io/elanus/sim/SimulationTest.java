@@ -66,6 +66,7 @@ class SimulationTest {
   @ParameterizedTest
   @MethodSource("scenarioSeeds")
   @Tag("full")
+  @Tag("long")
   void rollingRestartFailsNoOperation(long seed) {
     Simulation.Outcome outcome = SimRuns.outcome(seed, Scenario.ROLLING_RESTART);
 
@@ -116,6 +117,7 @@ class SimulationTest {
   /// Guards against settings or timings under which the runs no longer exercise handovers.
   @Test
   @Tag("full")
+  @Tag("long")
   void channelsAreHandedOverUnderRandomFaults() {
     LongStream clusterSeeds =
         LongStream.iterate(SimRuns.firstSeed(), seed -> seed + 1)

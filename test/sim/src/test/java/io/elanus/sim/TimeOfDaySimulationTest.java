@@ -39,11 +39,13 @@ import java.util.function.BiFunction;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests reads as of a time of day, and starts with a wrong clock (rules T-07 and T-08).
 @SuppressWarnings("NullAway.Init") // Each test starts its own deployment.
+@Tag("full")
 class TimeOfDaySimulationTest {
   private static final long YEAR_MS = Duration.ofDays(365).toMillis();
   private static final long WEEK_MS = Duration.ofDays(7).toMillis();

@@ -190,6 +190,7 @@ class KafkaWalTest extends PersistentWalBackendContract {
   }
 
   @Test
+  @Tag("long")
   void acknowledgedRecordsSurviveBrokerKill() throws Exception {
     WalLog log = log(1);
     List<String> acknowledged = new ArrayList<>();

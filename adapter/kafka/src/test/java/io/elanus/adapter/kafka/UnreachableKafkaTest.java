@@ -26,6 +26,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -33,6 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests that reads and appends fail when no broker is reachable.
 @Timeout(value = 30, unit = TimeUnit.SECONDS)
+@Tag("full")
 class UnreachableKafkaTest {
   private static final PChannel CHANNEL = PChannel.of("gone", 0);
   private static final List<WriterEpoch> EPOCHS = List.of(new WriterEpoch(1, 1, 0));

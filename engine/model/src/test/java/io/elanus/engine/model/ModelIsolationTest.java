@@ -23,12 +23,14 @@ import java.util.jar.JarOutputStream;
 import java.util.zip.ZipEntry;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests that faulty models fail only their own calls, and that models stay within the budget.
 @Timeout(120)
+@Tag("full")
 class ModelIsolationTest {
   private final SystemThreads threads = new SystemThreads("test", (where, failure) -> {});
 

@@ -129,6 +129,7 @@ class RepairIT {
 
   @Test
   @Tag("full")
+  @Tag("long")
   void repairLosesOnlyWhatItAnnounces() {
     AtomicInteger rounds = new AtomicInteger();
     Seeds.forEach(

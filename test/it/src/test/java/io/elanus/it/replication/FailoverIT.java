@@ -23,6 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests outages, force promotion and resync. `east` starts as the primary, and both clusters have
 /// the keys 1 and 2 in the collection `a`.
 @Timeout(value = 90, unit = TimeUnit.SECONDS)
+@Tag("full")
 class FailoverIT {
   private final Site east;
   private final Site west;

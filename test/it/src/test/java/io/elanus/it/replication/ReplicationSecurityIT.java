@@ -34,12 +34,14 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests replication between clusters with authorization or TLS.
 @Timeout(value = 90, unit = TimeUnit.SECONDS)
+@Tag("full")
 class ReplicationSecurityIT {
   private static final MessageID OLDEST = MessageID.newBuilder().setId("-1").build();
 

@@ -64,6 +64,7 @@ class HostileRecallProperties {
   @ParameterizedTest
   @EnumSource(names = {"L2", "COSINE", "IP"})
   @Tag("full")
+  @Tag("long")
   void largeAutoIndex(MetricType metric) {
     HostileVectors data = HostileVectors.mixed(SEED, LARGE_ROWS);
     VectorIndex index = build(IndexType.AUTOINDEX, metric, data);

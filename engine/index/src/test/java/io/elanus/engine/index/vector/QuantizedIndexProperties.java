@@ -78,6 +78,7 @@ class QuantizedIndexProperties {
 
   @Test
   @Tag("full")
+  @Tag("long")
   void reachesExpectedRecallWithAndWithoutRefinement() {
     TestVectors all =
         TestVectors.clustered(/* seed= */ 3, /* count= */ 6060, /* dim= */ 32, /* clusters= */ 40);

@@ -68,6 +68,7 @@ class VectorIndexProperties {
   }
 
   @Test
+  @Tag("full")
   void hnswAndIvfReachHighRecall() {
     for (MetricType metric : METRICS) {
       TestVectors all =
@@ -252,6 +253,7 @@ class VectorIndexProperties {
 
   @Test
   @Tag("full")
+  @Tag("long")
   void rangeSearchReturnsTheBestRowsWithinTheBounds() {
     TestVectors all =
         TestVectors.clustered(

@@ -54,6 +54,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Simulates random flushes, compactions, loads, releases, failures, changes of replicas, segment
@@ -65,6 +66,7 @@ import org.junit.jupiter.api.Test;
 ///
 /// A *growing copy* is the growing segment from which the delegator serves flushed rows until a
 /// query view replaces it.
+@Tag("full")
 class LoadSimulationTest {
   private static final int STEPS = 250;
   private static final int INDEX_FINISHED = 3;

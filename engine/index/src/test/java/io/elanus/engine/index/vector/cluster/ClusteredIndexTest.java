@@ -43,6 +43,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -316,6 +317,8 @@ class ClusteredIndexTest {
   }
 
   @Test
+  @Tag("full")
+  @Tag("long")
   void parallelBuildOfOrderedPointsFindsItsRows() {
     float[][] points = new float[40_000][];
     Arrays.setAll(points, i -> Arrays.copyOf(new float[] {i, i % 7}, 32));
