@@ -123,9 +123,8 @@ public final class S3ObjectStore implements ObjectStore {
             .forcePathStyle(!config.useVirtualHost())
             .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
             .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
-            // Chunked signing copies each chunk, and waiting for "100 Continue" adds a round trip.
-            .serviceConfiguration(
-                s3 -> s3.chunkedEncodingEnabled(false).expectContinueEnabled(false))
+            // Chunked signing copies each chunk.
+            .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
             .httpClient(http)
             .overrideConfiguration(calls ->
                 calls.retryStrategy(
