@@ -144,6 +144,7 @@ class FollowerSimulationTest {
   }
 
   @Test
+  @Tag("long")
   void followerWhoseFetchesKeepFailingIsReplaced() {
     SingleShardRun run = start(2, Map.of());
     Set<Long> broken = new TreeSet<>();
@@ -154,7 +155,7 @@ class FollowerSimulationTest {
     run.await(run.insert(2));
     run.pass(Duration.ofSeconds(1));
     run.await(run.insert(3));
-    run.pass(Duration.ofSeconds(190));
+    run.pass(Duration.ofSeconds(430));
 
     assertThat(broken).hasSize(2);
     assertThat(run.await(run.read())).containsExactly(1L, 2L, 3L);

@@ -40,8 +40,9 @@ final class FollowerTail implements WalTail, WalTail.Subscription {
   private static final Duration IDLE_RETRY_DELAY = Duration.ofMillis(500);
   private static final int MAX_TIMEOUT_FACTOR = 12;
 
-  /// How long fetches may fail while the owner responds and has further messages.
-  private static final Duration MAX_STALL = Duration.ofMinutes(3);
+  /// How long fetches may fail while the owner responds and has further messages. It leaves time to
+  /// try every timeout of [#send].
+  private static final Duration MAX_STALL = Duration.ofMinutes(7);
 
   /// The usual size of a response that the owner reads from the log.
   private static final long CHUNK_BYTES = 1 << 20;

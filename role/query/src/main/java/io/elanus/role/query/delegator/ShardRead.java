@@ -221,7 +221,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
       return;
     }
     try {
-      checkPartitionsOfIterator();
+      checkPartitions();
       ShardSchema schema = view().schema();
 
       filter =
@@ -283,9 +283,14 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
         && search.target().params().containsKey(ReadRequest.Search.Target.SLICE);
   }
 
-  /// Fails a collection-wide iterator whose snapshot has lost a partition. The proxy checks
-  /// explicitly named partitions.
-  private void checkPartitionsOfIterator() {
+  /// Fails a read that a release of its partition has overtaken, and a collection-wide iterator
+  /// whose snapshot has lost a partition.
+  private void checkPartitions() {
+    for (PartitionId partition : scope().partitions()) {
+      if (!view().schema().isLoaded(partition)) {
+        throw shard.unavailable();
+      }
+    }
     if (request.guarantee().iterating()
         && scope().partitions().isEmpty()
         && shard.partitionRemovedAt().isAfter(readTs)) {

@@ -78,6 +78,15 @@ class IteratorPartitionsTest {
   }
 
   @Test
+  void rejectsAReadThatArrivesAfterTheReleaseOfItsPartition() {
+    HybridTs snapshot = insert(1);
+    load(OTHER_PARTITION);
+
+    assertThatThrownBy(() -> read(snapshot, /* iterating= */ false, TestShard.PARTITION))
+        .hasMessageContaining("not available");
+  }
+
+  @Test
   void dropInvalidatesIteratorOnlyIfPartitionIsLoaded() {
     load(TestShard.PARTITION);
     HybridTs snapshot = insert(1);
