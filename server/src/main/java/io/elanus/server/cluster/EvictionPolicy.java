@@ -215,14 +215,16 @@ final class EvictionPolicy {
   }
 
   /// Returns whether a process that has withdrawn should return. That is so if nothing else fills
-  /// its role. Otherwise it must have no severe problem. Then it returns if every substitute has
-  /// one, or if they all share its problems and it has served its backoff or is needed sooner.
+  /// its role. Otherwise it must have no severe problem of its own. Then it returns if every
+  /// substitute has one, or if they all share its problems and it has served its backoff or is
+  /// needed sooner.
   boolean mayReturn(Member process, boolean isBackoffOver) {
     if (!hasWithdrawn(process)) {
       return false; // Its report is not stored yet.
     }
     List<Member> others = substitutesOf(process).toList();
-    if (hasSevereProblem(process)) {
+    if (problemsOf(process)
+        .anyMatch(each -> each.state.isSevere() && !isDueToSubstitute(process, each))) {
       return others.isEmpty();
     }
     Predicate<Problem> isShared =
@@ -230,6 +232,15 @@ final class EvictionPolicy {
     return others.stream().allMatch(this::hasSevereProblem)
         || (problemsOf(process).allMatch(isShared)
             && (isBackoffOver || others.stream().allMatch(this::hasProblems)));
+  }
+
+  /// Returns whether a problem is with the link to a substitute, and all other substitutes have it
+  /// too. Two processes that cannot reach each other need a third for a verdict.
+  private boolean isDueToSubstitute(Member process, Problem problem) {
+    List<Member> others = substitutesOf(process).collect(Collectors.toCollection(ArrayList::new));
+    return others.remove(problem.source.equals(process) ? problem.peer : problem.source)
+        && !others.isEmpty()
+        && others.stream().allMatch(other -> stateFor(other, process, problem) == problem.state);
   }
 
   private boolean hasProblems(Member process) {

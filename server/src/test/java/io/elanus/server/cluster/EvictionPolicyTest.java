@@ -43,8 +43,8 @@ final class EvictionPolicyTest {
   private final Set<Member> withdrawn = new HashSet<>();
   private final Set<NodeId> stopping = new HashSet<>();
 
-  private Member add(Role role) {
-    all.add(new Member(new NodeId(all.size() + 1), List.of(role), "host:" + all.size()));
+  private Member add(Role... roles) {
+    all.add(new Member(new NodeId(all.size() + 1), List.of(roles), "host:" + all.size()));
     return all.getLast();
   }
 
@@ -274,6 +274,29 @@ final class EvictionPolicyTest {
 
     assertThat(policy().mayReturn(queryA, /* isBackoffOver= */ false)).isFalse();
     assertThat(policy().mayReturn(queryA, /* isBackoffOver= */ true)).isTrue();
+  }
+
+  @Test
+  void evictedNodeReturnsToDecideBetweenTheOtherTwo() {
+    all.clear();
+    Member isolated = add(Role.values());
+    Member healthy = add(Role.values());
+    Member evicted = add(Role.values());
+    left.add(evicted);
+    withdrawn.add(evicted);
+    report(evicted, isolated, UNREACHABLE);
+    report(isolated, evicted, UNREACHABLE);
+    assertThat(policy().mayReturn(evicted, /* isBackoffOver= */ true)).isFalse();
+
+    report(healthy, isolated, UNREACHABLE);
+    report(isolated, healthy, UNREACHABLE);
+    reachTheRest();
+    assertThat(policy().verdict()).isEmpty();
+    assertThat(policy().mayReturn(evicted, /* isBackoffOver= */ false)).isTrue();
+
+    left.clear();
+    withdrawn.clear();
+    assertVerdict(isolated, Action.EVICT);
   }
 
   @Test
