@@ -26,10 +26,11 @@ jobs:
     container:
       image: golang:1.26-bookworm
       options: --privileged --init
-    timeout-minutes: 180
+    timeout-minutes: 300
     env:
       TIER: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && '--long' || '' }}
       SEED: ${{ inputs.seed }}
+      ROUNDS: 4
       CI_BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
     steps:
       - name: Install the prerequisites

@@ -60,6 +60,7 @@ def test_a_backup_under_load_equals_the_model_after_kills_of_either_end(tmp_path
         assert "is not empty" in error and "--collection" in error
 
 
+@pytest.mark.long
 def test_a_second_backup_copies_what_is_new_or_damaged(tmp_path):
     location = tmp_path / "backups"
     with standalone(tmp_path / "source") as source, standalone(tmp_path / "target") as target:

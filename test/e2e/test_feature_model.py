@@ -18,7 +18,7 @@ from harness.process import wait_for
 from harness.server import COMMAND_TIMEOUT_SECONDS, standalone
 
 FIRST_SEED = int(os.environ.get("SEED", 1))
-SEEDS = range(FIRST_SEED, FIRST_SEED + int(os.environ.get("SEEDS", 25 if LONG else 2)))
+SEEDS = range(FIRST_SEED, FIRST_SEED + int(os.environ.get("SEEDS", 7 * int(os.environ.get("ROUNDS", 1)) if LONG else 2)))
 GROUP_SIZE = 50
 STEPS_PER_ROUND = 7
 HOLD_SECONDS = 3  # How long a command may wait for held imports before they continue.

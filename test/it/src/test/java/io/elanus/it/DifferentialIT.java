@@ -30,6 +30,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// results must match for growing, sealed, mixed, indexed and compacted segments, and after a
 /// restart.
 @Timeout(value = 600, unit = TimeUnit.SECONDS)
+@Tag("full")
 class DifferentialIT {
   private static final int ROUNDS = 4;
   private static final int FILTERS = 30;

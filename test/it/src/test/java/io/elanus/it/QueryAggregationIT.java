@@ -117,7 +117,7 @@ class QueryAggregationIT {
   }
 
   private void compare(String state) {
-    for (int i = 0; i < Scale.of(3, 100); i++) {
+    for (int i = 0; i < Scale.rounds(3, 25); i++) {
       int above = i == 0 ? -1 : i == 1 ? 100 : rng.nextInt(100);
       Map<String, Row> newest = new TreeMap<>();
       rows.stream().filter(row -> row.price > above).forEach(row -> newest.put(row.id, row));

@@ -148,7 +148,7 @@ class ShreddedJsonIT {
         rng -> {
           HostileJson json = new HostileJson(rng);
           insert(json, 0);
-          for (int i = 0; i < Scale.of(15, 1000); i++) {
+          for (int i = 0; i < Scale.rounds(15, 250); i++) {
             for (String field : List.of("meta", "$meta")) {
               // With a list of keys, the rows are fetched and their documents are parsed.
               String filter = "id < %d and (%s)".formatted(ROWS_PER_FLUSH, json.filter(field));

@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 class ReplicationSimulationTest {
   static LongStream seeds() {
-    return SimRuns.seeds(1, 12);
+    return SimRuns.randomSeeds(1, 3);
   }
 
   @ParameterizedTest
@@ -28,7 +28,7 @@ class ReplicationSimulationTest {
   }
 
   static LongStream graySeeds() {
-    return SimRuns.seeds(1, 8);
+    return SimRuns.randomSeeds(1, 2);
   }
 
   @ParameterizedTest

@@ -31,6 +31,11 @@ final class SimRuns {
         first, first + Integer.getInteger("elanus.sim.seeds", Scale.of(small, full)));
   }
 
+  /// Like [#seeds], for a search of any length: `-Delanus.rounds` multiplies `full`.
+  static LongStream randomSeeds(int small, int full) {
+    return seeds(small, Scale.rounds(small, full));
+  }
+
   static long firstSeed() {
     Long seed = Long.getLong("elanus.seed");
     return Scale.isLong() && seed != null ? 1 + new Rng(seed).nextInt(1_000_000_000) : 1;

@@ -12,11 +12,11 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// Runs simulated clusters and standalone servers under faults. [SimRuns] chooses the seeds.
 class SimulationTest {
   static LongStream seeds() {
-    return SimRuns.seeds(3, 20);
+    return SimRuns.randomSeeds(3, 6);
   }
 
   static LongStream scenarioSeeds() {
-    return SimRuns.seeds(1, 4);
+    return SimRuns.randomSeeds(1, 1);
   }
 
   /// Returns the seed of a cluster and that of a standalone server.

@@ -14,4 +14,10 @@ public final class Scale {
   public static int of(int small, int full) {
     return isLong() ? full : small;
   }
+
+  /// Returns how often a randomized test repeats: like [#of], but a long run multiplies `full` by
+  /// `-Delanus.rounds`.
+  public static int rounds(int small, int full) {
+    return of(small, full * Integer.getInteger("elanus.rounds", 1));
+  }
 }

@@ -38,6 +38,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -429,6 +430,7 @@ class TextEmbeddingsTest {
   /// The model maps `a` to (3, 0) and `b` to (0, 4). With its prompt the query is `b a`, which
   /// normalizes to (0.6, 0.8).
   @Test
+  @Tag("full")
   void runsLocalOnnxModel(@TempDir Path directory) throws IOException {
     FunctionSchema function =
         function("onnx", Map.of("model_name", "embedder", "search_prompt", "b "));

@@ -116,7 +116,7 @@ class ShreddedJsonTest {
   void matchesTheSameRowsAsTheDocuments() {
     Seeds.forEach(
         "matchesTheSameRowsAsTheDocuments",
-        Scale.of(4, 100_000 / FILTERS_PER_ROUND),
+        Scale.rounds(4, 25_000 / FILTERS_PER_ROUND),
         rng -> {
           HostileJson json = new HostileJson(rng);
           int rows =

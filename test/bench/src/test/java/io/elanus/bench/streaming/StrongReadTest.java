@@ -59,7 +59,7 @@ class StrongReadTest {
                 }
               });
       try {
-        for (int i = 0; i < Scale.of(200, 2000); i++) {
+        for (int i = 0; i < Scale.rounds(200, 500); i++) {
           assertThat(collection.contains(-1, ConsistencyLevel.STRONG)).isFalse();
         }
       } finally {

@@ -37,6 +37,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -45,6 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Either startup fails with an explanation, or reads return all acknowledged rows or an error.
 /// Incomplete or wrong results are never acceptable.
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
+@Tag("full")
 class CorruptionIT {
   private static final String NAME = "damaged_rows";
   private static final int ROWS = 1200;

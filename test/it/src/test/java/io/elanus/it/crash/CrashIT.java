@@ -50,7 +50,7 @@ class CrashIT {
   private static final int DIM = 4;
   private static final int WRITERS = 3;
   private static final long KEYS_PER_WRITER = 1_000_000;
-  private static final int ROUNDS = Integer.getInteger("elanus.crash.rounds", Scale.of(3, 10));
+  private static final int ROUNDS = Integer.getInteger("elanus.crash.rounds", Scale.rounds(3, 4));
 
   private final long seed = Long.getLong("elanus.seed", new Random().nextLong());
   private final List<CrashModel> models = new ArrayList<>();

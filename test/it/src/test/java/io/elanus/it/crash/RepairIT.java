@@ -134,7 +134,7 @@ class RepairIT {
     AtomicInteger rounds = new AtomicInteger();
     Seeds.forEach(
         "repairLosesOnlyWhatItAnnounces",
-        Scale.of(24, 216),
+        Scale.rounds(24, 54),
         rng -> {
           int round = rounds.getAndIncrement();
           try {
@@ -314,7 +314,7 @@ class RepairIT {
       rest.postOk("collections/flush", MAIN);
       awaitIntact(rest, /* files= */ 2);
     }
-    for (int round = 0; round < Scale.of(4, 24); round++) {
+    for (int round = 0; round < Scale.rounds(4, 6); round++) {
       Path index = files(INDEX).getLast();
       int size = (int) Files.size(index);
       assertThat(size / vectors.size()).as("the bytes per row of clustered codes").isBetween(8, 48);

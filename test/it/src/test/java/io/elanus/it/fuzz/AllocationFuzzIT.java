@@ -50,7 +50,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("full")
 class AllocationFuzzIT {
   private static final int REQUESTS =
-      Integer.getInteger("elanus.fuzz.requests", Scale.of(60, 2_000));
+      Integer.getInteger("elanus.fuzz.requests", Scale.rounds(60, 500));
   private static final int FIRST = Integer.getInteger("elanus.fuzz.first", 0);
   private static final long SEED = Long.getLong("elanus.seed", 1);
 
@@ -177,7 +177,7 @@ class AllocationFuzzIT {
     for (Residue residue : Residue.values()) {
       heap.emptyCaches();
       HeapMonitor.Sample before = heap.sampleIdle();
-      for (int i = 0; i < Scale.of(1, 10) * residue.requests; i++) {
+      for (int i = 0; i < Scale.rounds(1, 3) * residue.requests; i++) {
         FuzzRequest request = residue.request(client, i);
         assertThat(request.send("", Duration.ofMinutes(1)).join()).as("%s", residue).isTrue();
       }

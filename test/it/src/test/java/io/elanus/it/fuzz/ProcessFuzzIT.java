@@ -41,7 +41,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 12, unit = TimeUnit.HOURS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Tag("long")
 class ProcessFuzzIT {
-  private static final int SECONDS = Integer.getInteger("elanus.fuzz.seconds", Scale.of(5, 600));
+  private static final int SECONDS =
+      Integer.getInteger("elanus.fuzz.seconds", Scale.rounds(5, 150));
   private static final long SEED = Long.getLong("elanus.seed", 1);
 
   private static final int IN_FLIGHT = 6;

@@ -109,7 +109,7 @@ public abstract class ObjectWalContract extends PersistentWalBackendContract {
     List<WalBackend> processes = new ArrayList<>();
     List<String> sent = new ArrayList<>();
     List<CompletableFuture<List<MessageId>>> acks = new ArrayList<>();
-    for (int term = 1; term <= Scale.of(8, 100); term++) {
+    for (int term = 1; term <= Scale.rounds(8, 25); term++) {
       processes.add(process(faulty(rng.split("uploads-" + term), late)));
       WalLog log = log(processes.getLast(), term);
       await(Futures.allOf(acks).handle((_, _) -> true));

@@ -66,7 +66,7 @@ class ReductionProperties {
   @Test
   void matchesModel() {
     Seeds.forEach(
-        "reduction", Scale.of(1500, 100_000) / READS_PER_ROUND, rng -> new Shard(rng).run());
+        "reduction", Scale.rounds(1500, 25_000) / READS_PER_ROUND, rng -> new Shard(rng).run());
   }
 
   private static final class Row {

@@ -78,7 +78,7 @@ class BlockCacheModelTest {
 
   @Test
   void validReadsSeeTheBytesOfTheStore() {
-    Seeds.forEach("block cache", Scale.of(2, 50), this::run);
+    Seeds.forEach("block cache", Scale.rounds(2, 13), this::run);
 
     assertThat(validReads.sum()).isGreaterThan(rejectedReads.sum());
     assertThat(rejectedReads.sum()).isPositive();
