@@ -31,7 +31,7 @@ final class SimRuns {
         first, first + Integer.getInteger("elanus.sim.seeds", Scale.of(small, full)));
   }
 
-  /// Like [#seeds], for a search of any length: `-Delanus.rounds` multiplies `full`.
+  /// Like [#seeds], for a search of any length: `-Delanus.roundFactor` multiplies `full`.
   static LongStream randomSeeds(int small, int full) {
     return seeds(small, Scale.rounds(small, full));
   }

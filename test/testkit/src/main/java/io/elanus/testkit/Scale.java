@@ -16,8 +16,8 @@ public final class Scale {
   }
 
   /// Returns how often a randomized test repeats: like [#of], but a long run multiplies `full` by
-  /// `-Delanus.rounds`.
+  /// `-Delanus.roundFactor`.
   public static int rounds(int small, int full) {
-    return of(small, full * Integer.getInteger("elanus.rounds", 1));
+    return of(small, full * Integer.getInteger("elanus.roundFactor", 1));
   }
 }
