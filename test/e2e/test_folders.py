@@ -27,9 +27,10 @@ def test_hits_name_the_page_or_line(server, tmp_path):
     cells = [{"source": "Swift"}, {"outputs": [{"source": "noise"}], "source": ["\n", "wren()"]}]
     write(tmp_path, {"a.pdf": pdf("Kite", "", "Owl"), "b.ipynb": json.dumps({"cells": cells}), "Makefile": "\n# heron",
                      "c.html": "<script>\nnoise\n</script>\n<p>Cr<b>ow</b></p><p>&amp; rook</p>", "d.txt": "Stork".encode("utf-16"),
-                     "e.png": b"\x89PNG\0\0", "f.json": '{"jay": 1}'})
+                     "e.png": b"\x89PNG\0\0", "f.json": '{"jay": 1}',
+                     "h.yaml": "a: 1\n" * 2000 + "key: |\n  -----BEGIN PRIVATE KEY-----\n  " + "A" * 64})
     write_docx(tmp_path / "g.docx", "Robin")
-    assert sync(server, tmp_path, "birds")["skippedFiles"] == {"binary": {".png": 1}}
+    assert sync(server, tmp_path, "birds")["skippedFiles"] == {"binary": {".png": 1}, "private key": {".yaml": 1}}
     rows = {row["text"]: row for row in server.rows("birds")}
     assert {text: row["page"] for text, row in rows.items() if row["page"]} == {"Kite": 1, "Owl": 3, "Swift": 1, "wren()": 2}
     assert {text: row["line"] for text, row in rows.items() if not row["page"]} == {
@@ -55,6 +56,21 @@ def test_the_files_are_those_that_git_does_not_ignore(server, tmp_path):
     write(docs, {f"{i}.csv": "category,n\n" + "a,1\n" * 50 for i in range(9)})
     sync(server, docs, "tree")
     assert {"a.py", "0.csv"} <= paths(server, "tree")
+
+
+def test_sync_keeps_the_rows_of_files_that_it_may_not_read(server, tmp_path):
+    def sync_unprivileged(*options):
+        command = server.client_command("import", ".", "--collection", "locked", "--sync", *options)
+        # In a user namespace, permissions also apply to root.
+        return subprocess.run(["unshare", "--user", *command], cwd=tmp_path, env=server.environment, capture_output=True, text=True)
+
+    write(tmp_path, dict.fromkeys(["a.txt", "b.txt", "sub/c.txt"], "text"))
+    sync(server, tmp_path, "locked")
+    (tmp_path / "sub").chmod(0)
+    assert "sub needs read permission" in sync_unprivileged().stderr and len(paths(server, "locked")) == 3
+    assert sync_unprivileged("--yes").returncode == 0
+    (tmp_path / "b.txt").unlink()
+    assert sync_unprivileged().returncode == 0 and paths(server, "locked") == {"a.txt"}
 
 
 @pytest.mark.long

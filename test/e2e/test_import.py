@@ -201,12 +201,20 @@ def test_keywords_cover_all_text_and_no_command_is_a_dead_end(server, tmp_path):
         assert (hit["fields"]["shape"], hit["fields"]["area"]) == ("/wE=", None)
     assert [row["region"] for row in server.json("query", "world", "area > 1")] == [None]
 
-    server.run("drop", "word", status=1)
+    for command in "drop", "load", "query":
+        assert "'elanus collections'" in server.run(command, "word", status=1).stderr
     server.run("drop", "world")
     assert "'elanus load world'" in server.run("undrop", "world").stdout
     assert "'elanus load world'" in server.run("query", "world", status=1).stderr
     server.run("load", "world")
     assert server.run("query", "world", "--count").stdout == "2\n"
+
+
+def test_a_table_of_another_extension_is_searched_by_vector_or_by_keyword(server, tmp_path):
+    (tmp_path / "a.txt").write_text("name\tvector\nnorth\t[1,0]\neast\t[0,1]\n")
+    server.run("import", tmp_path / "a.txt", "--collection", "compass", "--as", "tables", "--embed", "name", "--model", "none")
+    for query in "[0.1, 9e-1]", "east":
+        assert server.json("search", "compass", query)[0]["fields"]["name"] == "east"
 
 
 GOOD_ROWS = 25_000  # More than the sample and than a batch, so rows have been written before the bad one.

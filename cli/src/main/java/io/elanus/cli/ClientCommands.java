@@ -1,6 +1,7 @@
 package io.elanus.cli;
 
 import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.time.SystemClock;
 import io.elanus.cli.client.CommandException;
 import io.elanus.cli.terminal.Terminal;
@@ -99,7 +100,11 @@ public final class ClientCommands {
     } catch (UsageException | ParseException | InvalidPathException e) {
       throw new UsageException(String.valueOf(e.getMessage()), name);
     } catch (CommandException | DbException e) {
-      host.err().println("elanus: " + Terminal.printable(String.valueOf(e.getMessage())));
+      String advice =
+          e instanceof CommandException failure && failure.is(ErrorCode.COLLECTION_NOT_FOUND)
+              ? "; 'elanus collections' lists those that exist"
+              : "";
+      host.err().println("elanus: " + Terminal.printable(e.getMessage() + advice));
       return 1;
     }
   }

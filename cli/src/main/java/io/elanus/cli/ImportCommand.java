@@ -50,8 +50,8 @@ final class ImportCommand implements Command {
       --sync                 Creates the collection, or makes it equal to PATH again: writes the rows that
                              are new or changed, and removes those that it imported and that are gone.
                              Repeat the command to resume it.
-      --yes                  Lets --sync remove more than half of its rows, and an export use the models and
-                             providers that it names.
+      --yes                  Lets --sync remove more than half of its rows or those of inaccessible files,
+                             and an export use the models and providers that it names.
       --include PATTERN      Reads only the files that match, such as '*.py' or docs/. Can be repeated.
       --exclude PATTERN      Skips the files that match. Both take the patterns of .gitignore.
       --no-ignore            Also reads the files that Git ignores.
@@ -212,7 +212,7 @@ final class ImportCommand implements Command {
       summary =
           report(
               new Synchronizer(target, definition, writer, converter)
-                  .run(invocation.has("yes"), isDryRun),
+                  .run(input, invocation.has("yes"), isDryRun),
               isDryRun ? "Would synchronize " + target : "Synchronized " + target,
               json);
     } else if (isDryRun) {

@@ -48,8 +48,18 @@ final class ModelsCommand implements Command {
     ApiClient client = invocation.client();
     ServerModels server = new ServerModels(client, invocation.terminal(), /* isDryRun= */ false);
     Map<String, Set<String>> users = users(client, invocation.database());
-    if (action.equals("install")) {
-      (name.isEmpty() ? users.keySet() : Set.of(name)).forEach(server::install);
+    boolean succeeded = true;
+    if (!name.isEmpty()) {
+      server.install(name);
+    } else if (action.equals("install")) {
+      for (String model : users.keySet()) {
+        try {
+          server.install(model);
+        } catch (CommandException e) {
+          invocation.terminal().note(model + ": " + e.getMessage());
+          succeeded = false;
+        }
+      }
     }
     List<String> installed = server.installed();
     installed.forEach(model -> users.putIfAbsent(model, Set.of()));
@@ -68,7 +78,7 @@ final class ModelsCommand implements Command {
             lines.isEmpty()
                 ? "There are no models. Download one with 'elanus models install NAME'."
                 : Terminal.table(List.of("NAME", "STATE", "COLLECTIONS"), lines));
-    return true;
+    return succeeded;
   }
 
   /// Returns the collections that use each model, as far as the user may describe them.

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Predicate;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
@@ -110,6 +111,12 @@ final class SearchCommand implements Command {
     List<JsonNode> byText =
         candidates.stream().filter(field -> field.path("isFunctionOutput").asBoolean()).toList();
     String query = invocation.argument(1);
+    if (byText.size() < candidates.size()
+        && query.matches("\\[[-+.\\deE\\s]++,[-+.,\\deE\\s]++]")) {
+      // The query is a vector for a field that the user has filled.
+      candidates = candidates.stream().filter(Predicate.not(byText::contains)).toList();
+      byText = List.of();
+    }
     JsonNode data =
         byText.isEmpty() ? parseVector(query) : JsonNodeFactory.instance.stringNode(query);
     if (byText.isEmpty() && candidates.size() > 1) {

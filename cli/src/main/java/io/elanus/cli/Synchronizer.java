@@ -9,11 +9,14 @@ import io.elanus.cli.client.Page;
 import io.elanus.cli.client.RemoteCollection;
 import io.elanus.cli.client.RowScanner;
 import io.elanus.cli.source.DerivedFields;
+import io.elanus.cli.source.Input;
 import io.elanus.cli.source.KeySet;
 import io.elanus.cli.source.Row;
 import io.elanus.cli.source.RowConverter;
 import io.elanus.cli.terminal.Terminal;
 import io.elanus.common.ingest.NamedColumn;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -22,6 +25,7 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Makes a loaded collection equal to an input. Each row that it writes has a checksum, by which a
 /// later run tells whether the row has changed, and that it may remove the row. That is its only
@@ -29,6 +33,8 @@ import java.util.stream.Stream;
 ///
 /// Not thread-safe. Methods throw [CommandException].
 final class Synchronizer {
+  private static final String PATH = "path";
+
   /// The counts of a run.
   ///
   /// @param written the rows that were new or had changed
@@ -79,9 +85,10 @@ final class Synchronizer {
   /// Writes the rows that have passed [RowWriter#check] and differ from the stored ones, and then
   /// removes those that the input no longer has.
   ///
-  /// @param isConfirmed whether more than half of the rows may be removed
+  /// @param isConfirmed whether more than half of the rows, or those of inaccessible files, may be
+  ///   removed
   /// @param isDryRun whether the changes are only counted
-  Result run(boolean isConfirmed, boolean isDryRun) {
+  Result run(Input input, boolean isConfirmed, boolean isDryRun) {
     KeySet keys = writer.keys();
     scan(
         List.of(checksum),
@@ -106,6 +113,9 @@ final class Synchronizer {
           "this would remove %s of the %s that were imported into %s, so nothing was changed; if the path is right, add --yes"
               .formatted(Terminal.number(gone), Terminal.count(stored, "row"), target));
     }
+    if (gone > 0 && input.hasInaccessibleFiles() && !isConfirmed && !isDryRun) {
+      checkSourcesAreGone(input, keys);
+    }
     long rows =
         writer.write("synchronizing", (batch, columns) -> writeChanged(batch, columns, isDryRun));
     if (gone > 0 && !isDryRun) {
@@ -118,6 +128,32 @@ final class Synchronizer {
               .formatted(count, rows, target));
     }
     return new Result(rows, written, embedded, gone);
+  }
+
+  private void checkSourcesAreGone(Input input, KeySet keys) {
+    if (input.passageColumn() == null || schema.field(PATH) == null) {
+      rejectRemoval(input.inaccessibleSourceOf(/* path= */ null));
+      return;
+    }
+    scan(
+        List.of(PATH),
+        checksum + " is not null",
+        page -> {
+          for (int row = 0; row < page.rows(); row++) {
+            if (!keys.contains(page.keys(), row) && !page.column(PATH).isNull(row)) {
+              rejectRemoval(input.inaccessibleSourceOf(page.column(PATH).stringAt(row)));
+            }
+          }
+        });
+  }
+
+  private static void rejectRemoval(@Nullable Path source) {
+    if (source != null) {
+      throw new CommandException(
+          "%s needs %s, so nothing was changed; to remove the rows that were read from it, add --yes"
+              .formatted(
+                  source, Files.isReadable(source) ? "the documents extra" : "read permission"));
+    }
   }
 
   private void scan(List<String> fields, String filter, Consumer<Page> action) {

@@ -28,6 +28,11 @@ final class Documents implements AutoCloseable {
   private static final Pattern PRIVATE_KEY =
       Pattern.compile(
           "(?m)\\APuTTY-User-Key-File|(^|\"private_key\": ?\")-----BEGIN [A-Z ]{0,20}PRIVATE KEY");
+
+  /// A key anywhere in a file, as opposed to a mention of its header.
+  private static final Pattern EMBEDDED_KEY =
+      Pattern.compile("PRIVATE KEY( BLOCK)?-----([\\s\"'+]|\\\\[rn]){1,80}[A-Za-z0-9+/]{60}");
+
   private static final Pattern DECLARED_ENCODING =
       Pattern.compile("(?i)(?:<meta[^<>]*charset|<\\?xml[^<>]*encoding)\\s*=[\\s\"']*([\\w-]+)");
   private static final Set<String> IMAGES = Set.of("svg", "eps", "ps", "ai", "xpm");
@@ -40,7 +45,7 @@ final class Documents implements AutoCloseable {
   /// @param isNamed whether the user has named the file itself, and not its directory
   @Nullable String obstacle(Path file, boolean isNamed) throws IOException {
     if (isOffice(file)) {
-      return extractor.isInstalled() ? null : "needs the documents extra";
+      return extractor.isInstalled() ? null : SkippedFiles.NEEDS_EXTRA;
     }
     try (CountingInput in = new CountingInput(file)) {
       String start = new String(in.readNBytes(PROBE_BYTES), StandardCharsets.ISO_8859_1);
@@ -56,12 +61,17 @@ final class Documents implements AutoCloseable {
         return null;
       } else if (IMAGES.contains(Format.extension(file))) {
         return "image";
-      } else if (!MARKDOWN.contains(Format.extension(file)) && PRIVATE_KEY.matcher(start).find()) {
-        return "private key";
       }
       // Also finds a corrupt archive before any of its rows is written.
-      return in.readNBytes(FileReader.MAX_ROW_BYTES - PROBE_BYTES).length > 0 && in.read() >= 0
-          ? "larger than 32 MB"
+      String rest =
+          new String(
+              in.readNBytes(FileReader.MAX_ROW_BYTES - PROBE_BYTES), StandardCharsets.ISO_8859_1);
+      if (!rest.isEmpty() && in.read() >= 0) {
+        return "larger than 32 MB";
+      }
+      return !MARKDOWN.contains(Format.extension(file))
+              && (PRIVATE_KEY.matcher(start).find() || EMBEDDED_KEY.matcher(start + rest).find())
+          ? "private key"
           : null;
     }
   }

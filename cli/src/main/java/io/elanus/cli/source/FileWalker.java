@@ -185,7 +185,7 @@ final class FileWalker {
         } else if (ignored.matches(path, isDirectory, /* otherwise= */ false)) {
           skipped.add("ignored by Git", path);
         } else if (isDirectory && !Files.isReadable(path)) {
-          skipped.add("unreadable", path);
+          skipped.add(SkippedFiles.UNREADABLE, path);
         } else if (isDirectory) {
           walk(path, ignored, isWanted);
         } else if (Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)) {

@@ -31,6 +31,9 @@ public final class Input implements AutoCloseable {
 
   private static final String METADATA = "(dataset[-_](infos?|metadata)|datapackage)\\.json";
 
+  /// The extensions that both prose and delimited tables have.
+  private static final Set<String> UNTYPED = Set.of("", "txt", "dat", "data");
+
   /// The documents that accompany a data set.
   private static final Pattern COMPANION =
       Pattern.compile("(?i)(readme|licen[cs]e|copying|notice|citation|_).*|" + METADATA);
@@ -82,9 +85,11 @@ public final class Input implements AutoCloseable {
   }
 
   private void choose(List<Path> files) throws IOException {
+    boolean mayBeCsv = files.equals(List.of(root)) && UNTYPED.contains(Format.extension(root));
+    boolean isCsv = mayBeCsv && Objects.equals(selection.asDocuments(), false);
     List<Entry> all = new ArrayList<>();
     for (Path file : files) {
-      all.add(new Entry(file, Format.of(file), Files.size(file)));
+      all.add(new Entry(file, isCsv ? Format.CSV : Format.of(file), Files.size(file)));
     }
     List<Entry> tables = all.stream().filter(this::isTable).toList();
     List<Entry> texts = all.stream().filter(entry -> !isTable(entry) && isDocument(entry)).toList();
@@ -96,7 +101,7 @@ public final class Input implements AutoCloseable {
               + Terminal.count(entries.size(), "file")
               + " as text"
               + (tables.isEmpty()
-                  ? ""
+                  ? (mayBeCsv ? "; --as tables reads it as CSV" : "")
                   : "; --as tables reads only the CSV, JSON and Parquet files, by columns"));
     } else {
       entries.addAll(tables);
@@ -147,7 +152,7 @@ public final class Input implements AutoCloseable {
       throw error;
     }
     unreadable.add(entry.file);
-    skipped.add("unreadable", entry.file);
+    skipped.add(SkippedFiles.UNREADABLE, entry.file);
     notes.accept("skipping " + Terminal.cell(String.valueOf(error.getMessage()), 500));
   }
 
@@ -186,6 +191,25 @@ public final class Input implements AutoCloseable {
   /// Returns the files that are not read, which are all known after one pass.
   public SkippedFiles skippedFiles() {
     return skipped;
+  }
+
+  /// Returns whether a file or directory was skipped for lack of a permission or an extra.
+  public boolean hasInaccessibleFiles() {
+    return !skipped.inaccessible.isEmpty();
+  }
+
+  /// Returns the inaccessible file or directory that a stored row may be from, or null.
+  ///
+  /// @param path the row's path if it is a passage, or null if its file is unknown
+  public @Nullable Path inaccessibleSourceOf(@Nullable String path) {
+    if (path == null) {
+      return skipped.inaccessible.stream().filter(Files::isDirectory).findAny().orElse(null);
+    }
+    Path source = SkippedFiles.realPath(root).resolve(path);
+    while (source != null && !skipped.inaccessible.contains(source)) {
+      source = source.getParent();
+    }
+    return source;
   }
 
   /// Returns the column with the text of a passage if the files are documents, and otherwise null.

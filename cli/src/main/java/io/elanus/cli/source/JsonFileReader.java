@@ -157,9 +157,14 @@ final class JsonFileReader implements FileReader {
     boolean isRecord = !isAlone && (JsonLayout.hasKey(values) || isFlatRecord(values));
     JsonLayout layout = isRecord ? null : JsonLayout.detect(values);
     if (layout == null) {
-      if (isAlone) {
-        notes.accept("the object is one row; --rows / makes a row of each member");
+      String list = isAlone ? JsonLayout.possibleRows(values) : null;
+      if (list != null) {
+        throw ambiguous(JsonPointer.empty().appendProperty(list).toString());
       }
+      notes.accept(
+          isAlone
+              ? "the object is one row; --rows / makes a row of each member"
+              : "a file with one object is one row; --rows names a list of rows in it");
       return document;
     }
     JsonNode rows = layout.rows();
@@ -174,9 +179,7 @@ final class JsonFileReader implements FileReader {
         || others.contains("/_id")
         || (losesText && !isAlone)
         || lostChars > Math.max(MAX_ENVELOPE_CHARS, rows.toString().length())) {
-      throw new IOException(
-          "it may be one row or have rows at %1$s; add --rows none or --rows %1$s"
-              .formatted(where));
+      throw ambiguous(where);
     }
     notes.accept(
         "reading %s at %s%s; --rows overrides that"
@@ -188,6 +191,12 @@ final class JsonFileReader implements FileReader {
     first = null;
     unwrapped = rows.iterator();
     return null;
+  }
+
+  private static IOException ambiguous(String pointer) {
+    return new IOException(
+        "it may be one row or have rows at %1$s; add --rows none or --rows %1$s"
+            .formatted(pointer));
   }
 
   /// Returns whether `object` has only scalars, or also lists of them beside a string.

@@ -100,7 +100,23 @@ record JsonLayout(JsonNode rows, List<JsonPointer> pointers) {
   /// Returns whether `object` has an identifier, as a row does.
   static boolean hasKey(JsonNode object) {
     return object.propertyNames().stream()
-        .anyMatch(name -> name.matches("(?!request)(.*(_id|Id)|(uu)?id)"));
+        .anyMatch(name -> name.matches("(?!request|trace|correlation)(.*(_id|Id)|(uu)?id)"));
+  }
+
+  /// Returns the name of a list that may have the rows of `object` although [#detect] found none:
+  /// its only container, which is empty or long and is not named like a vector.
+  static @Nullable String possibleRows(JsonNode object) {
+    return hasKey(object) || object.valueStream().filter(JsonNode::isContainer).count() != 1
+        ? null
+        : object
+            .propertyStream()
+            .filter(each ->
+                each.getValue().isArray()
+                    && (each.getValue().isEmpty() || each.getValue().size() >= MIN_SCALAR_ROWS))
+            .map(Map.Entry::getKey)
+            .filter(SchemaInference.VECTOR_NAME.asMatchPredicate().negate())
+            .findAny()
+            .orElse(null);
   }
 
   private static void collect(JsonNode object, JsonPointer at, List<JsonLayout> found) {

@@ -46,7 +46,7 @@ public final class SchemaInference {
   private static final String DEFAULT_KEY = "id";
 
   /// The abbreviations count only at the end of a word, so that `members` is no vector.
-  private static final Pattern VECTOR_NAME =
+  static final Pattern VECTOR_NAME =
       Pattern.compile(".*((?i:vector|embed)|([Vv]ec|[Ee]mb)s?(?![a-z])|(VEC|EMB)S?(?![A-Z])).*");
 
   private static final Pattern COORDINATES =

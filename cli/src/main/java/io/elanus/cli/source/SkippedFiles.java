@@ -1,11 +1,15 @@
 package io.elanus.cli.source;
 
+import io.elanus.cli.client.CommandException;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import tools.jackson.databind.JsonNode;
@@ -15,15 +19,33 @@ import tools.jackson.databind.json.JsonMapper;
 ///
 /// Not thread-safe.
 public final class SkippedFiles {
+  static final String UNREADABLE = "unreadable";
+  static final String NEEDS_EXTRA = "needs the documents extra";
+
   private static final int MAX_SHOWN_TYPES = 12;
 
   private final Map<String, Map<String, Integer>> counts = new TreeMap<>();
 
+  /// The real paths of the files and directories that another user or installation could read.
+  final Set<Path> inaccessible = new HashSet<>();
+
   void add(String reason, Path path) {
+    if (reason.equals(NEEDS_EXTRA)
+        || (reason.equals(UNREADABLE) && Files.exists(path) && !Files.isReadable(path))) {
+      inaccessible.add(realPath(path));
+    }
     String name = String.valueOf(path.getFileName());
     String type =
         Files.isDirectory(path) ? name + "/" : name.substring(Math.max(0, name.lastIndexOf('.')));
     counts.computeIfAbsent(reason, _ -> new TreeMap<>()).merge(type, 1, Integer::sum);
+  }
+
+  static Path realPath(Path path) {
+    try {
+      return path.toRealPath();
+    } catch (IOException e) {
+      throw CommandException.of(path, e);
+    }
   }
 
   /// Returns a line such as `skipped (binary): 12 .png, 1 .zip` for each reason.
@@ -40,6 +62,10 @@ public final class SkippedFiles {
                         ", ",
                         "skipped (" + reason + "): ",
                         types.size() > MAX_SHOWN_TYPES ? ", and other types" : ""))));
+    if (counts.containsKey(NEEDS_EXTRA)) {
+      lines.add(
+          "to add the extra, install 'elanus[documents]' with pip, from the same source as elanus");
+    }
     return lines;
   }
 

@@ -517,6 +517,8 @@ class ImportedValuesTest {
           a.json  | {`nodes`:[{`n`:1},{`n`:2}],`links`:[{`m`:1},{`m`:2}]} | /nodes, /links
           a.json  | {`id`:7,`items`:[{`n`:1}]}                            | --rows none
           a.json  | [{`page`:1},[{`n`:1}]]                                | --rows
+          a.json  | {`status`:`ok`,`items`:[]}                            | --rows /items
+          a.json  | {`of`:`pi`,`n`:[3,1,4,1,5,9,2,6,5,3,5,8,9,7,9,3,2,3,8,4]} | --rows /n
           a.json  | [1,2] [3,4]                                           | expected a value like
           a.csv   | <!DOCTYPE html>                                       | expected CSV
           a.csv   | {`a`: 1, `b`: 2}                                      | expected CSV
