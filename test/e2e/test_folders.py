@@ -25,12 +25,13 @@ def paths(server, name):
 
 def test_hits_name_the_page_or_line(server, tmp_path):
     cells = [{"source": "Swift"}, {"outputs": [{"source": "noise"}], "source": ["\n", "wren()"]}]
+    key = "# -----BEGIN PRIVATE KEY-----\n# " + "A" * 64
     write(tmp_path, {"a.pdf": pdf("Kite", "", "Owl"), "b.ipynb": json.dumps({"cells": cells}), "Makefile": "\n# heron",
                      "c.html": "<script>\nnoise\n</script>\n<p>Cr<b>ow</b></p><p>&amp; rook</p>", "d.txt": "Stork".encode("utf-16"),
                      "e.png": b"\x89PNG\0\0", "f.json": '{"jay": 1}',
-                     "h.yaml": "a: 1\n" * 2000 + "key: |\n  -----BEGIN PRIVATE KEY-----\n  " + "A" * 64})
+                     "h.yaml": "a: 1\n" * 2000 + key, "i.yaml": key.encode("utf-16")})
     write_docx(tmp_path / "g.docx", "Robin")
-    assert sync(server, tmp_path, "birds")["skippedFiles"] == {"binary": {".png": 1}, "private key": {".yaml": 1}}
+    assert sync(server, tmp_path, "birds")["skippedFiles"] == {"binary": {".png": 1}, "private key": {".yaml": 2}}
     rows = {row["text"]: row for row in server.rows("birds")}
     assert {text: row["page"] for text, row in rows.items() if row["page"]} == {"Kite": 1, "Owl": 3, "Swift": 1, "wren()": 2}
     assert {text: row["line"] for text, row in rows.items() if not row["page"]} == {

@@ -215,6 +215,7 @@ def test_a_table_of_another_extension_is_searched_by_vector_or_by_keyword(server
     server.run("import", tmp_path / "a.txt", "--collection", "compass", "--as", "tables", "--embed", "name", "--model", "none")
     for query in "[0.1, 9e-1]", "east":
         assert server.json("search", "compass", query)[0]["fields"]["name"] == "east"
+    server.run("import", tmp_path / "a.txt", "--collection", "plain", "--delimiter", "tab", "--model", "none", "--dry-run")
 
 
 GOOD_ROWS = 25_000  # More than the sample and than a batch, so rows have been written before the bad one.

@@ -117,7 +117,8 @@ final class SchemaOptions {
   CollectionDefinition infer(Input input, String name, ServerModels models) {
     SchemaInference inference = new SchemaInference(input, choices, invocation.terminal()::note);
     boolean hasText = !inference.embeddedColumns().isEmpty();
-    if (!hasText && Stream.of("model", "analyzer", "split").anyMatch(invocation::has)) {
+    boolean namesModel = invocation.has("model") && !modelName.equals(NO_MODEL);
+    if (!hasText && (namesModel || invocation.has("analyzer") || invocation.has("split"))) {
       throw new UsageException(
           "--model, --analyzer and --split need --embed, because a list of numbers is taken for the vector");
     }

@@ -152,7 +152,8 @@ final class Synchronizer {
       throw new CommandException(
           "%s needs %s, so nothing was changed; to remove the rows that were read from it, add --yes"
               .formatted(
-                  source, Files.isReadable(source) ? "the documents extra" : "read permission"));
+                  source,
+                  Files.isReadable(source) ? "the extra 'elanus[documents]'" : "read permission"));
     }
   }
 

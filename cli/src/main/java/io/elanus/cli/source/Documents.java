@@ -29,9 +29,10 @@ final class Documents implements AutoCloseable {
       Pattern.compile(
           "(?m)\\APuTTY-User-Key-File|(^|\"private_key\": ?\")-----BEGIN [A-Z ]{0,20}PRIVATE KEY");
 
-  /// A key anywhere in a file, as opposed to a mention of its header.
+  /// A key anywhere in a file, as opposed to a mention of its header. Without its NUL bytes, UTF-16
+  /// matches too.
   private static final Pattern EMBEDDED_KEY =
-      Pattern.compile("PRIVATE KEY( BLOCK)?-----([\\s\"'+]|\\\\[rn]){1,80}[A-Za-z0-9+/]{60}");
+      Pattern.compile("(?s)PRIVATE KEY( BLOCK)?-----.{1,120}?[A-Za-z0-9+/]{60}");
 
   private static final Pattern DECLARED_ENCODING =
       Pattern.compile("(?i)(?:<meta[^<>]*charset|<\\?xml[^<>]*encoding)\\s*=[\\s\"']*([\\w-]+)");
@@ -70,8 +71,9 @@ final class Documents implements AutoCloseable {
         return "larger than 32 MB";
       }
       return !MARKDOWN.contains(Format.extension(file))
-              && (PRIVATE_KEY.matcher(start).find() || EMBEDDED_KEY.matcher(start + rest).find())
-          ? "private key"
+              && (PRIVATE_KEY.matcher(start).find()
+                  || EMBEDDED_KEY.matcher((start + rest).replace("\0", "")).find())
+          ? SkippedFiles.PRIVATE_KEY
           : null;
     }
   }
@@ -126,6 +128,8 @@ final class Documents implements AutoCloseable {
         throw new IOException("it has no text; text in images is not recognized");
       }
       // HTML that shows no text is source code.
+    } else if (HTML.matcher(file.toString()).find()) {
+      notes.accept("HTML is read with its markup, which the documents extra would remove");
     }
     Charset known = encoding == null ? Encodings.detect(file, notes) : encoding;
     return new PassageReader(

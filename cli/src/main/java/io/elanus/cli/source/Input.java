@@ -138,6 +138,9 @@ public final class Input implements AutoCloseable {
       String obstacle = documents.obstacle(entry.file, entry.file.equals(root));
       if (obstacle != null) {
         skipped.add(obstacle, entry.file);
+        if (obstacle.equals(SkippedFiles.PRIVATE_KEY)) {
+          note("skipping " + entry.file + ": it contains a private key");
+        }
       }
       return obstacle == null;
     } catch (IOException e) {
@@ -170,7 +173,7 @@ public final class Input implements AutoCloseable {
     }
   }
 
-  private boolean has(Format format) {
+  boolean has(Format format) {
     return entries.stream().anyMatch(entry -> entry.format == format);
   }
 

@@ -113,7 +113,8 @@ public final class SchemaInference {
       throw new CommandException(
           hasDocuments
               ? "the files have no text"
-              : "the input has no rows; if the only line of a CSV file is data, add --header=no");
+              : "the input has no rows"
+                  + (input.has(Format.CSV) ? "; if its only line is data, add --header=no" : ""));
     }
     requireColumns(Stream.concat(Stream.ofNullable(choices.key()), choices.embed().stream()));
     embedded = chooseEmbedded(input);

@@ -20,6 +20,7 @@ import tools.jackson.databind.json.JsonMapper;
 /// Not thread-safe.
 public final class SkippedFiles {
   static final String UNREADABLE = "unreadable";
+  static final String PRIVATE_KEY = "private key";
   static final String NEEDS_EXTRA = "needs the documents extra";
 
   private static final int MAX_SHOWN_TYPES = 12;
