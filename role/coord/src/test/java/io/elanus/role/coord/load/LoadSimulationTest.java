@@ -100,6 +100,16 @@ class LoadSimulationTest {
     }
   }
 
+  /// The deletes of one flush, which a match later merges into other delta logs.
+  private record Deletes(
+      VChannel vchannel, HybridTs maxTs, Set<DelegatorService.ViewSegment> receivers) {
+    boolean areIn(DeltaLogMeta log) {
+      return log.vchannel().equals(vchannel)
+          && maxTs.isAtLeast(log.minTs())
+          && log.maxTs().isAtLeast(maxTs);
+    }
+  }
+
   private static final class Run {
     private final Rng rng;
     private final DataCoordFixture fixture;
@@ -310,7 +320,7 @@ class LoadSimulationTest {
 
     private void flushDeltaLog(VChannel vchannel) {
       long id = 100_000 + nextDelta++;
-      delegator.onDeltaPersisted(id);
+      delegator.onDeltaPersisted(vchannel, new HybridTs(nextId * 10 + 5));
       fixture.flushDeltaLog(id, vchannel, /* entries= */ 200, nextId * 10, nextId * 10 + 5);
       nextId++;
     }
@@ -511,8 +521,7 @@ class LoadSimulationTest {
       /// The highest legal delta tick per shard: the reported ServiceTime or the watch checkpoint.
       final TreeMap<Key, HybridTs> deltaLimits = new TreeMap<>(Key.ORDER);
 
-      private final TreeMap<Long, Set<DelegatorService.ViewSegment>> copiesByDelta =
-          new TreeMap<>();
+      private final List<Deletes> deletes = new ArrayList<>();
 
       /// Returns the shard's delegators from `firstReplica` on.
       private SortedMap<Key, Shard> replicasOf(VChannel vchannel, int firstReplica) {
@@ -615,21 +624,23 @@ class LoadSimulationTest {
           }
           for (DeltaLogMeta delta :
               fixture.dataCoord.segmentCatalog().of(COLLECTION_ID).deltasFor(loaded.segment())) {
-            assertThat(
-                    loaded.deltas().contains(delta)
-                        || delta.maxTs().isAfter(before.deltaTick())
-                        || copiesByDelta.getOrDefault(delta.id(), Set.of()).contains(copy))
-                .as("%s has %s", copy, delta)
-                .isTrue();
+            assertThat(deletes)
+                .filteredOn(each -> each.areIn(delta))
+                .as("%s, loaded with %s, has %s", copy, loaded.deltas(), delta)
+                .isNotEmpty()
+                .allMatch(each ->
+                    loaded.deltas().stream().anyMatch(each::areIn)
+                        || each.maxTs().isAfter(before.deltaTick())
+                        || each.receivers().contains(copy));
           }
         }
       }
 
       /// Records that the deletes of a new delta log have reached every copy in a view.
-      void onDeltaPersisted(long delta) {
+      void onDeltaPersisted(VChannel vchannel, HybridTs maxTs) {
         Set<DelegatorService.ViewSegment> copies = new HashSet<>();
         shards.values().forEach(shard -> copies.addAll(shard.view().segments()));
-        copiesByDelta.put(delta, copies);
+        deletes.add(new Deletes(vchannel, maxTs, copies));
       }
 
       private void assertEachRowServedOnce(Key key) {
