@@ -32,7 +32,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.zip.CRC32C;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -129,7 +128,6 @@ class VectorIndexFormatTest {
   }
 
   @Test
-  @Tag("full")
   void detectsBitFlipsInHeaderAndSections() throws IOException {
     for (BuildParams buildParams : INDEX_PARAMS) {
       byte[] good = bytesOf(buildParams, MetricType.COSINE);
