@@ -120,7 +120,9 @@ class VectorIndexFormatTest {
             built.search(TestVectors.column(query), 0, 10, SearchParams.DEFAULT, null, before);
             opened.search(TestVectors.column(query), 0, 10, SearchParams.DEFAULT, null, after);
             assertThat(TestVectors.rowsOf(after)).isEqualTo(TestVectors.rowsOf(before));
-            assertThat(after.scoreAt(9)).isEqualTo(before.scoreAt(9));
+            for (int rank = 0; rank < 10; rank++) {
+              TestVectors.assertSameScore(after.scoreAt(rank), before.scoreAt(rank));
+            }
           }
         }
       }
