@@ -158,6 +158,29 @@ def test_writes_and_counts(client, name):
     assert [r["id"] for r in actual] == [2] and actual[0]["small"] == 7 and actual[0]["extra"] == 4
 
 
+def test_iterator_survives_a_reload_unless_a_partition_was_dropped(client, name):
+    create_collection(client, name)
+    client.create_partition(name, "doomed")
+    data = rows(600)
+    client.insert(name, data[:300])
+    client.insert(name, data[300:], partition_name="doomed")
+    whole = client.query_iterator(name, batch_size=10)
+    default = client.query_iterator(name, batch_size=10, partition_names=["_default"])
+    client.release_collection(name)
+    client.load_collection(name)
+    assert len(whole.next()) == 10
+
+    client.release_collection(name)
+    client.drop_partition(name, "doomed")
+    client.flush(name)  # The next load then replays the WAL from after the drop.
+    client.load_collection(name)
+    with pytest.raises(MilvusException, match="released or dropped"):
+        while whole.next():
+            pass
+    assert len(default.next()) == 10
+    assert len(client.query_iterator(name, batch_size=1000).next()) == 300
+
+
 def test_range_search_offset_and_iterators(client, name):
     create_collection(client, name)
     data = rows(600)

@@ -46,6 +46,7 @@ class GoldenRecordsTest {
       catalog/grant wire.meta.GrantMeta
       catalog/index wire.meta.IndexMeta
       catalog/load wire.meta.LoadMeta
+      catalog/partition-drop role.coord.catalog.Catalog$PartitionDrop
       catalog/privilege-group wire.meta.PrivilegeGroupMeta
       catalog/replication wire.meta.ReplicateConfig
       catalog/replication-state wire.meta.ReplicationState

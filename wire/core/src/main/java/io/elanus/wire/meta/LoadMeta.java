@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 /// @param groups the resource group of each replica, sorted by name; null if all use the default
 ///   group
 /// @param createdTs the time tick of the load broadcast
-/// @param releasedTs the time tick at which this cluster last released a partition of the load, if
-///   any; ignored in a broadcast
+/// @param releasedTs the time tick at which this cluster last released a partition of the load, or
+///   dropped one before it, if ever; ignored in a broadcast
 public record LoadMeta(
     CollectionId collectionId,
     boolean wholeCollection,

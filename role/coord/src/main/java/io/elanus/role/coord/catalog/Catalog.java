@@ -56,6 +56,9 @@ public final class Catalog implements CatalogView {
     }
   }
 
+  /// The time tick at which this cluster last dropped a partition of a collection.
+  record PartitionDrop(CollectionId collectionId, HybridTs tick) {}
+
   /// Marks a collection as dropped but retained, since `sinceMs` in epoch milliseconds.
   public record Retention(CollectionId collectionId, long sinceMs) {}
 
@@ -79,6 +82,8 @@ public final class Catalog implements CatalogView {
       new ConcurrentSkipListMap<>();
   private final ConcurrentSkipListMap<CollectionId, LoadMeta> loads = new ConcurrentSkipListMap<>();
   private final ConcurrentSkipListMap<CollectionId, StartPositions> startPositions =
+      new ConcurrentSkipListMap<>();
+  private final ConcurrentSkipListMap<CollectionId, HybridTs> partitionDrops =
       new ConcurrentSkipListMap<>();
   // Counting the entries of a submap takes linear time, so limit checks use these counters.
   private final ConcurrentSkipListMap<DatabaseId, Integer> collectionCounts =
@@ -143,6 +148,8 @@ public final class Catalog implements CatalogView {
       retain(WireJson.read(value, Retention.class));
     } else if (key.startsWith(CatalogKeys.START_POSITIONS)) {
       putStartPositions(WireJson.read(value, StartPositions.class));
+    } else if (key.startsWith(CatalogKeys.PARTITION_DROPS)) {
+      putPartitionDrop(WireJson.read(value, PartitionDrop.class));
     } else if (key.startsWith(CatalogKeys.ALIASES)) {
       putAlias(WireJson.read(value, AliasMeta.class));
     } else if (key.startsWith(CatalogKeys.INDEXES)) {
@@ -358,6 +365,10 @@ public final class Catalog implements CatalogView {
     return loads.get(id);
   }
 
+  @Nullable HybridTs lastPartitionDrop(CollectionId id) {
+    return partitionDrops.get(id);
+  }
+
   @Override
   public List<LoadMeta> loads() {
     return List.copyOf(loads.values());
@@ -476,6 +487,11 @@ public final class Catalog implements CatalogView {
     snapshots.remove(id);
     loads.remove(id);
     startPositions.remove(id);
+    partitionDrops.remove(id);
+  }
+
+  void putPartitionDrop(PartitionDrop drop) {
+    partitionDrops.put(drop.collectionId(), drop.tick());
   }
 
   void putStartPositions(StartPositions meta) {

@@ -12,6 +12,7 @@ import io.elanus.base.id.IndexId;
 /// | `catalog/collection/<collection id>` | CollectionMeta, including partitions |
 /// | `catalog/retained/<collection id>` | Catalog.Retention |
 /// | `catalog/start/<collection id>` | Catalog.StartPositions |
+/// | `catalog/partition-drop/<collection id>` | Catalog.PartitionDrop |
 /// | `catalog/alias/<database id>/<alias>` | AliasMeta |
 /// | `catalog/index/<collection id>/<index id>` | IndexMeta |
 /// | `catalog/load/<collection id>` | LoadMeta |
@@ -29,6 +30,7 @@ public final class CatalogKeys {
   public static final String COLLECTIONS = ROOT + "collection/";
   static final String START_POSITIONS = ROOT + "start/";
   static final String RETAINED = ROOT + "retained/";
+  static final String PARTITION_DROPS = ROOT + "partition-drop/";
   static final String ALIASES = ROOT + "alias/";
   static final String INDEXES = ROOT + "index/";
   static final String LOADS = ROOT + "load/";
@@ -54,6 +56,10 @@ public final class CatalogKeys {
 
   static String retained(CollectionId id) {
     return RETAINED + id.value();
+  }
+
+  static String partitionDrop(CollectionId id) {
+    return PARTITION_DROPS + id.value();
   }
 
   static String startPositions(CollectionId id) {

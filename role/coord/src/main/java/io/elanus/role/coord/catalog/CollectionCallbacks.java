@@ -117,6 +117,7 @@ final class CollectionCallbacks {
         .delete(CatalogKeys.collection(id))
         .delete(CatalogKeys.retained(id))
         .delete(CatalogKeys.startPositions(id))
+        .delete(CatalogKeys.partitionDrop(id))
         .delete(CatalogKeys.load(id))
         .deletePrefix(CatalogKeys.indexes(id))
         .deletePrefix(CatalogKeys.snapshots(id));

@@ -54,7 +54,8 @@ final class LoadCallbacks {
   private @Nullable HybridTs releasedTs(LoadMeta draft, AckedBroadcast acked) {
     LoadMeta previous = catalog.load(draft.collectionId());
     if (previous == null) {
-      return null;
+      // An iterator may have started during an earlier load.
+      return catalog.lastPartitionDrop(draft.collectionId());
     }
     return Set.copyOf(draft.partitions()).containsAll(previous.partitions())
         ? previous.releasedTs()

@@ -35,7 +35,7 @@ final class PartitionCallbacks {
         .on(Message.CreatePartition.class, this::createPartition)
         .on(
             Message.DropPartition.class,
-            (m, _) -> dropPartition(m.collectionId(), m.partitionId()));
+            (m, acked) -> dropPartition(m.collectionId(), m.partitionId(), acked));
   }
 
   private Effect createPartition(Message.CreatePartition message, AckedBroadcast acked) {
@@ -83,7 +83,7 @@ final class PartitionCallbacks {
     return load.withPartitions(load.wholeCollection(), partitions);
   }
 
-  private Effect dropPartition(CollectionId id, PartitionId partitionId) {
+  private Effect dropPartition(CollectionId id, PartitionId partitionId, AckedBroadcast acked) {
     CollectionMeta before = catalog.collection(id);
     PartitionMeta partition = before == null ? null : before.partition(partitionId);
     if (before == null || partition == null) {
@@ -92,9 +92,13 @@ final class PartitionCallbacks {
     List<PartitionMeta> partitions = new ArrayList<>(before.partitions());
     partitions.remove(partition);
     CollectionMeta after = before.withPartitions(partitions);
+    Catalog.PartitionDrop drop = new Catalog.PartitionDrop(id, acked.controlTick());
     return new Effect(
-        Txn.builder().put(CatalogKeys.collection(id), WireJson.write(after)),
+        Txn.builder()
+            .put(CatalogKeys.collection(id), WireJson.write(after))
+            .put(CatalogKeys.partitionDrop(id), WireJson.write(drop)),
         () -> {
+          catalog.putPartitionDrop(drop);
           catalog.putCollection(after);
           notifier.notifyListeners(listener -> listener.partitionDropped(after, partition));
           return notifier.invalidate(after);

@@ -505,6 +505,29 @@ class DdlValidationTest {
     instance.ddl(dropPartition("c", "p"));
   }
 
+  /// Delegators reject iterators that are older than `releasedTs`.
+  @Test
+  void newLoadKnowsOfAnEarlierPartitionDrop() {
+    instance.ddl(newCollection("c"));
+    instance.ddl(partition("c", "p"));
+    instance.ddl(index("c", "vec", ""));
+    LoadMeta first = loadAndRelease(instance);
+    assertThat(loadAndRelease(instance).releasedTs()).isNull();
+
+    instance.ddl(dropPartition("c", "p"));
+
+    LoadMeta second = loadAndRelease(instance);
+    assertThat(second.releasedTs()).isStrictlyBetween(first.createdTs(), second.createdTs());
+    assertThat(loadAndRelease(fixture.start()).releasedTs()).isEqualTo(second.releasedTs());
+  }
+
+  private static LoadMeta loadAndRelease(CoordinatorFixture.Instance active) {
+    active.ddl(load("c"));
+    LoadMeta load = active.coordinator.catalogView().load(active.collection("c").id());
+    active.ddl(release("c"));
+    return requireNonNull(load);
+  }
+
   // Databases.
 
   @Test

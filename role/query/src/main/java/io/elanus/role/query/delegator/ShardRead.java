@@ -296,7 +296,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
         && shard.partitionRemovedAt().isAfter(readTs)) {
       throw DbException.withMessageSuffix(
           ErrorCode.INCONSISTENT_REQUERY,
-          "a partition was released or dropped after the iterator started; start a new iterator");
+          "a partition was released or dropped after the iterator's snapshot; start a new iterator, and name its partitions to read an earlier time");
     }
   }
 
