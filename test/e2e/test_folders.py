@@ -74,6 +74,16 @@ def test_sync_keeps_the_rows_of_files_that_it_may_not_read(server, tmp_path):
     assert sync_unprivileged().returncode == 0 and paths(server, "locked") == {"a.txt"}
 
 
+def test_sync_keeps_the_rows_of_a_document_whose_parser_times_out(server, tmp_path):
+    write(tmp_path, {"a.txt": "Kite", "b.txt": "Wren", "c.pdf": pdf("Owl"), ".extra/runtime/bin/java": "#!/bin/sh\nexit 124"})
+    (tmp_path / ".extra/runtime/bin/java").chmod(0o755)
+    sync(server, tmp_path, "slow")
+    result = subprocess.run(server.client_command("import", tmp_path, "--collection", "slow", "--sync"), capture_output=True, text=True,
+                            env=server.environment | {"_JAVA_OPTIONS": f"-Delanus.documents={tmp_path}/.extra"})
+    assert "c.pdf" in paths(server, "slow")
+    assert result.returncode == 1 and "c.pdf needs more time to parse" in result.stderr
+
+
 @pytest.mark.long
 def test_a_hostile_document_costs_only_itself(server, tmp_path):
     write(tmp_path, {".secret": "password", "a.html": "<p a b c d>" * 3_000_000, "b.pdf": pdf("Kite")[:60], "c.ipynb": "[" * 100_000,

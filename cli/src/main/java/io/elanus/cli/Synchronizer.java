@@ -15,8 +15,6 @@ import io.elanus.cli.source.Row;
 import io.elanus.cli.source.RowConverter;
 import io.elanus.cli.terminal.Terminal;
 import io.elanus.common.ingest.NamedColumn;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -147,13 +145,11 @@ final class Synchronizer {
         });
   }
 
-  private static void rejectRemoval(@Nullable Path source) {
-    if (source != null) {
+  private static void rejectRemoval(@Nullable String obstacle) {
+    if (obstacle != null) {
       throw new CommandException(
-          "%s needs %s, so nothing was changed; to remove the rows that were read from it, add --yes"
-              .formatted(
-                  source,
-                  Files.isReadable(source) ? "the extra 'elanus[documents]'" : "read permission"));
+          obstacle
+              + ", so nothing was changed; to remove the rows that were read from it, add --yes");
     }
   }
 

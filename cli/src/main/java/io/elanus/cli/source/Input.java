@@ -5,6 +5,7 @@ import io.elanus.cli.client.CommandException;
 import io.elanus.cli.terminal.Terminal;
 import java.io.File;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -155,7 +156,9 @@ public final class Input implements AutoCloseable {
       throw error;
     }
     unreadable.add(entry.file);
-    skipped.add(SkippedFiles.UNREADABLE, entry.file);
+    skipped.add(
+        cause instanceof InterruptedIOException ? SkippedFiles.TIMED_OUT : SkippedFiles.UNREADABLE,
+        entry.file);
     notes.accept("skipping " + Terminal.cell(String.valueOf(error.getMessage()), 500));
   }
 
@@ -196,23 +199,28 @@ public final class Input implements AutoCloseable {
     return skipped;
   }
 
-  /// Returns whether a file or directory was skipped for lack of a permission or an extra.
+  /// Returns whether a file or directory was skipped for lack of a permission, an extra or time.
   public boolean hasInaccessibleFiles() {
     return !skipped.inaccessible.isEmpty();
   }
 
-  /// Returns the inaccessible file or directory that a stored row may be from, or null.
+  /// Returns the inaccessible file or directory that a stored row may be from and what it needs, as
+  /// a message, or null.
   ///
   /// @param path the row's path if it is a passage, or null if its file is unknown
-  public @Nullable Path inaccessibleSourceOf(@Nullable String path) {
+  public @Nullable String inaccessibleSourceOf(@Nullable String path) {
     if (path == null) {
-      return skipped.inaccessible.stream().filter(Files::isDirectory).findAny().orElse(null);
+      return skipped.inaccessible.keySet().stream()
+          .filter(Files::isDirectory)
+          .findAny()
+          .map(skipped.inaccessible::get)
+          .orElse(null);
     }
     Path source = SkippedFiles.realPath(root).resolve(path);
-    while (source != null && !skipped.inaccessible.contains(source)) {
+    while (source != null && !skipped.inaccessible.containsKey(source)) {
       source = source.getParent();
     }
-    return source;
+    return source == null ? null : skipped.inaccessible.get(source);
   }
 
   /// Returns the column with the text of a passage if the files are documents, and otherwise null.

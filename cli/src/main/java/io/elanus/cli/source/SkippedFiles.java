@@ -6,10 +6,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import tools.jackson.databind.JsonNode;
@@ -20,6 +18,7 @@ import tools.jackson.databind.json.JsonMapper;
 /// Not thread-safe.
 public final class SkippedFiles {
   static final String UNREADABLE = "unreadable";
+  static final String TIMED_OUT = "timed out";
   static final String PRIVATE_KEY = "private key";
   static final String NEEDS_EXTRA = "needs the documents extra";
 
@@ -27,13 +26,20 @@ public final class SkippedFiles {
 
   private final Map<String, Map<String, Integer>> counts = new TreeMap<>();
 
-  /// The real paths of the files and directories that another user or installation could read.
-  final Set<Path> inaccessible = new HashSet<>();
+  /// Messages about the files and directories that another run could read, by their real paths.
+  final Map<Path, String> inaccessible = new TreeMap<>();
 
   void add(String reason, Path path) {
-    if (reason.equals(NEEDS_EXTRA)
-        || (reason.equals(UNREADABLE) && Files.exists(path) && !Files.isReadable(path))) {
-      inaccessible.add(realPath(path));
+    String need =
+        switch (reason) {
+          case NEEDS_EXTRA -> "the extra 'elanus[documents]'";
+          case TIMED_OUT -> "more time to parse";
+          case UNREADABLE ->
+              Files.exists(path) && !Files.isReadable(path) ? "read permission" : null;
+          default -> null;
+        };
+    if (need != null) {
+      inaccessible.put(realPath(path), path + " needs " + need);
     }
     String name = String.valueOf(path.getFileName());
     String type =

@@ -5,6 +5,7 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.File;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
@@ -41,7 +42,8 @@ final class TextExtractor implements AutoCloseable {
     return Files.isDirectory(libraries);
   }
 
-  /// Returns the text in UTF-8. Throws `IOException` only for a fault of the file.
+  /// Returns the text in UTF-8. Throws `IOException` only for a fault of the file, and its subclass
+  /// `InterruptedIOException` for a timeout.
   byte[] textOf(Path file, Charset htmlEncoding) throws IOException {
     Extent known = extents.get(file);
     byte[] text = known == null ? extract(file, htmlEncoding) : new byte[known.length];
@@ -88,10 +90,9 @@ final class TextExtractor implements AutoCloseable {
         throw new CommandException(
             file + ": the parser ended with status " + status + "; --exclude skips the file", e);
       }
-      throw new IOException(
-          "parsing it takes more than "
-              + (status == TIMED_OUT ? TIMEOUT_S + " s" : HEAP_MB + " MB"),
-          e);
+      throw status == TIMED_OUT
+          ? new InterruptedIOException("parsing it takes more than " + TIMEOUT_S + " s")
+          : new IOException("parsing it takes more than " + HEAP_MB + " MB", e);
     }
     if (!succeeded) {
       throw new IOException(new String(response, StandardCharsets.UTF_8));
