@@ -47,12 +47,15 @@ def debug_option(port=DEBUG_PORT):
 
 
 @contextlib.contextmanager
-def blocked_loop(process, pattern, port=DEBUG_PORT, enter=()):
-    """Blocks one event loop or network thread of `process` whose name matches the regular expression."""
+def blocked_loop(process, pattern, port=DEBUG_PORT, enter=(), is_gone=lambda: False):
+    """Blocks one event loop or network thread of `process` whose name matches the regular expression.
+
+    Yields False instead if `is_gone` reports first that the process no longer has the loop.
+    """
     command = [*enter, find_java(), "-XX:TieredStopAtLevel=1", Path(__file__).with_name("BlockLoop.java"), port, pattern]
     with Process(command, process.log.with_name("debugger.log")) as debugger:
-        wait_for(f"{pattern} to run in {process.name}", lambda: debugger.require_alive() or "blocked" in debugger.output(), 60)
-        yield
+        wait_for(f"{pattern} to run in {process.name}", lambda: debugger.require_alive() or "blocked" in debugger.output() or is_gone(), 60)
+        yield "blocked" in debugger.output()
 
 
 class Member(Process):

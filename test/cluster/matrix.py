@@ -88,7 +88,7 @@ class Trial:
         self.observer = Client(f"{cluster.of('proxy')[-1].address}:{PORT}", 5)
         self.ids, self.reported = cluster.node_ids(), {}
         self.seen_ids = set(self.ids.items())
-        self.victim = self.channel = self.shard = None
+        self.victim = None
 
     def flush_and_index(self, client, _):
         name = f"{self.workload.catalog.prefix}indexed_{next(self.names)}"
@@ -113,14 +113,29 @@ class Trial:
         wait_for("a task", lambda: workload.of("tasks")[0].successes)
         wait_for("the failure detectors, which ignore the first seconds", lambda: all(
             sum(process.metric("process_uptime_seconds").values()) > WARMUP_SECONDS for process in cluster.roles()), interval=2)
-        self.channel, self.shard = wait_for("an open channel", lambda: next((
-            (channel, shard) for channel in cluster.channels() for shard in channel["shards"]
-            if channel["open"] and shard["collection"] == f"default.{table}"), None))
         by_id = {number: process for process, number in self.ids.items()}
         self.victim = {"coordinator": cluster.active_coordinator(), "proxy": cluster.of("proxy")[0],
-                       "streamingnode": by_id[self.channel["node"]],
+                       "streamingnode": self.locate_shard()[0],
                        "querynode": by_id[min(wait_for("a sealed segment", lambda: workload.patient.nodes_with_segments(table)))],
                        "datanode": max(earlier_tasks, key=lambda node: tasks_of(node) - earlier_tasks[node])}[self.case.role]
+
+    def locate_shard(self):
+        """Returns the owner of a shard that the clients use, and the names of its channel and of the shard."""
+        channel, shard = wait_for("an open channel", lambda: next((
+            (channel, shard) for channel in self.cluster.channels() for shard in channel["shards"]
+            if channel["open"] and shard["collection"] == f"default.{self.workload.tables[0].name}"), None))
+        return next(process for process, number in self.ids.items() if number == channel["node"]), channel["name"], shard["name"]
+
+    @contextlib.contextmanager
+    def blocked_shard(self, pattern):
+        """Follows the shard if the balancer moves its channel while the debugger starts."""
+        while True:
+            self.victim, channel, shard = location = self.locate_shard()
+            with blocked_loop(self.victim, pattern.format(channel=channel, shard=shard), enter=self.victim.host.enter,
+                              is_gone=lambda location=location: self.locate_shard() != location) as is_blocked:
+                if is_blocked:
+                    yield
+                    return
 
     def fault(self):
         """Returns a context manager within which the victim is sick."""
@@ -128,8 +143,8 @@ class Trial:
         if fault == "delayed":
             return network.delayed(host, DELAY_SECONDS)
         if fault == "blocked":
-            pattern = LOOPS[role][target].format(channel=self.channel["name"], shard=self.shard["name"])
-            return blocked_loop(self.victim, pattern, enter=host.enter)
+            pattern = LOOPS[role][target]
+            return self.blocked_shard(pattern) if "{" in pattern else blocked_loop(self.victim, pattern, enter=host.enter)
         healing = contextlib.ExitStack()
         healing.callback(network.heal)
         for cut in [cut for cut in CUTS if cut.role == role and not cut.symptom()] if fault == "unused" else [self.case]:
