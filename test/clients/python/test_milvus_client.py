@@ -181,6 +181,31 @@ def test_iterator_survives_a_reload_unless_a_partition_was_dropped(client, name)
     assert len(client.query_iterator(name, batch_size=1000).next()) == 300
 
 
+@pytest.mark.parametrize("level", ["Bounded", "Session"])
+def test_iterators_fail_if_their_partition_is_replaced(client, name, level):
+    def iterators():
+        options = {"batch_size": 10, "partition_names": ["_default", "p"], "consistency_level": level}
+        return client.query_iterator(name, **options), client.search_iterator(name, [data[0]["v"]], **options)
+
+    create_collection(client, name)
+    client.create_partition(name, "p")
+    data = rows(600)
+    client.insert(name, data[:30])
+    client.insert(name, data[30:], partition_name="p")
+    old = iterators()
+    assert all(iterator.next() for iterator in old)
+    client.release_partitions(name, ["p"])
+    client.drop_partition(name, "p")
+    client.create_partition(name, "p")
+    client.load_collection(name)
+    for iterator in old:
+        with pytest.raises(MilvusException, match="partition p was created after"):
+            while iterator.next():
+                pass
+    for iterator in iterators():
+        assert [len(iterator.next()) for _ in range(3)] == [10, 10, 10]
+
+
 def test_range_search_offset_and_iterators(client, name):
     create_collection(client, name)
     data = rows(600)

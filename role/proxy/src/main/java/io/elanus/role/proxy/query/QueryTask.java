@@ -212,9 +212,10 @@ public final class QueryTask {
 
     CompletableFuture<QueryResponse> execute() {
       return shardReader
-          .guarantee(
+          .guaranteeFor(
               context,
               collection,
+              plan.partitions(),
               request.consistency(),
               AsOf.of(request.params(), request.target()),
               plan.page().iterating())

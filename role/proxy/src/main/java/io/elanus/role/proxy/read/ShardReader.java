@@ -132,6 +132,49 @@ public final class ShardReader {
                 snapshot.guaranteeTs(), snapshot.readTs(), /* iterating= */ true));
   }
 
+  /// Like [#guarantee] for a read of `partitions`. Each page of an iterator resolves their names
+  /// again, so it fails with `INCONSISTENT_REQUERY` if one now belongs to a newer partition.
+  public CompletableFuture<ReadRequest.Guarantee> guaranteeFor(
+      CallContext context,
+      CachedCollection collection,
+      List<PartitionId> partitions,
+      Consistency consistency,
+      History.@Nullable Time asOf,
+      boolean iterating) {
+    var resolved = guarantee(context, collection, consistency, asOf, iterating);
+    // A read of the past may name partitions that were created later (rule C-10).
+    if (!iterating
+        || asOf != null
+        || partitions.isEmpty()
+        || GuaranteeTs.isFirstPage(consistency)) {
+      return resolved;
+    }
+    Set<PartitionId> named = Set.copyOf(partitions);
+    HybridTs snapshot = new HybridTs(consistency.guaranteeTimestamp());
+    List<PartitionMeta> newer =
+        collection.meta().partitions().stream()
+            .filter(each -> named.contains(each.id()) && each.createdTs().isAfter(snapshot))
+            .toList();
+    if (newer.isEmpty()) {
+      return resolved;
+    }
+    return resolved.thenCombine(
+        deps.timestamps().next(context),
+        (guarantee, now) -> {
+          for (PartitionMeta partition : newer) {
+            // A time in the future was copied from a primary whose timestamps are ahead.
+            if (now.isAfter(partition.createdTs())) {
+              throw DbException.withMessageSuffix(
+                  ErrorCode.INCONSISTENT_REQUERY,
+                  "partition "
+                      + partition.name()
+                      + " was created after the iterator's snapshot; start a new iterator");
+            }
+          }
+          return guarantee;
+        });
+  }
+
   private CompletableFuture<HybridTs> timestampOf(CallContext context, History.Time time) {
     return time.isTimeOfDay()
         ? deps.services()

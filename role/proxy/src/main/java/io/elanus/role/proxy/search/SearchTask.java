@@ -195,9 +195,10 @@ public final class SearchTask {
 
     CompletableFuture<SearchResponse> execute() {
       return shardReader
-          .guarantee(
+          .guaranteeFor(
               context,
               collection,
+              plan.options().partitions(),
               request.consistency(),
               AsOf.of(request),
               plan.options().iterating())
