@@ -3,6 +3,7 @@
 The expected error codes and the wording of the expected messages follow Milvus.
 """
 import asyncio
+import datetime
 import math
 import os
 import random
@@ -204,6 +205,34 @@ def test_iterators_fail_if_their_partition_is_replaced(client, name, level):
                 pass
     for iterator in iterators():
         assert [len(iterator.next()) for _ in range(3)] == [10, 10, 10]
+
+
+def test_iterators_over_the_past_fail_if_their_partition_is_replaced(client, name):
+    def query(*partitions):
+        return client.query_iterator(name, batch_size=10, partition_names=list(partitions), expr_params=dict(as_of))
+
+    create_collection(client, name)
+    client.alter_collection_properties(name, {"elanus.history.seconds": 3600})
+    client.create_partition(name, "p")
+    data = rows(600)
+    client.insert(name, data[:5])
+    client.insert(name, data[5:], partition_name="p")
+    as_of = {"elanus_as_of": datetime.datetime.now(datetime.UTC).isoformat()}
+    old = query("p"), client.search_iterator(name, [data[0]["v"]], batch_size=10, partition_names=["p"], search_params=dict(as_of))
+    assert all(iterator.next() for iterator in old)
+    client.release_partitions(name, ["p"])
+    client.drop_partition(name, "p")
+    client.create_partition(name, "p")
+    client.load_collection(name)
+    for iterator in old:
+        with pytest.raises(MilvusException, match="partition p was created after"):
+            while iterator.next():
+                pass
+    with pytest.raises(MilvusException, match="partition p was created after"):
+        query("p").next()
+    with pytest.raises(MilvusException, match="released or dropped"):
+        query().next()
+    assert len(query("_default").next()) == 5
 
 
 def test_range_search_offset_and_iterators(client, name):

@@ -113,6 +113,9 @@ public final class ShardReader {
     if (!iterating) {
       return resolved;
     }
+    // The first page over the past is an ordinary read of the existing partitions. pymilvus sends
+    // it without the iterator's partition names, so an earlier drop must not fail it.
+    boolean detectsLostPartitions = asOf == null || isLaterPage;
     // The first page takes a new timestamp after the pin. That timestamp is later than any
     // compaction that was planned before the pin.
     return resolved
@@ -129,11 +132,11 @@ public final class ShardReader {
                 : resolved)
         .thenApply(snapshot ->
             new ReadRequest.Guarantee(
-                snapshot.guaranteeTs(), snapshot.readTs(), /* iterating= */ true));
+                snapshot.guaranteeTs(), snapshot.readTs(), detectsLostPartitions));
   }
 
   /// Like [#guarantee] for a read of `partitions`. Each page of an iterator resolves their names
-  /// again, so it fails with `INCONSISTENT_REQUERY` if one now belongs to a newer partition.
+  /// again, so it fails with `INCONSISTENT_REQUERY` if one is newer than the snapshot.
   public CompletableFuture<ReadRequest.Guarantee> guaranteeFor(
       CallContext context,
       CachedCollection collection,
@@ -142,25 +145,32 @@ public final class ShardReader {
       History.@Nullable Time asOf,
       boolean iterating) {
     var resolved = guarantee(context, collection, consistency, asOf, iterating);
-    // A read of the past may name partitions that were created later (rule C-10).
     if (!iterating
-        || asOf != null
         || partitions.isEmpty()
-        || GuaranteeTs.isFirstPage(consistency)) {
+        || (asOf == null && GuaranteeTs.isFirstPage(consistency))) {
       return resolved;
     }
+    return resolved.thenCompose(guarantee ->
+        checkExistedAt(context, collection, partitions, Objects.requireNonNull(guarantee.readTs()))
+            .thenApply(_ -> guarantee));
+  }
+
+  private CompletableFuture<Void> checkExistedAt(
+      CallContext context,
+      CachedCollection collection,
+      List<PartitionId> partitions,
+      HybridTs snapshot) {
     Set<PartitionId> named = Set.copyOf(partitions);
-    HybridTs snapshot = new HybridTs(consistency.guaranteeTimestamp());
     List<PartitionMeta> newer =
         collection.meta().partitions().stream()
             .filter(each -> named.contains(each.id()) && each.createdTs().isAfter(snapshot))
             .toList();
     if (newer.isEmpty()) {
-      return resolved;
+      return CompletableFuture.completedFuture(null);
     }
-    return resolved.thenCombine(
-        deps.timestamps().next(context),
-        (guarantee, now) -> {
+    return deps.timestamps()
+        .next(context)
+        .thenAccept(now -> {
           for (PartitionMeta partition : newer) {
             // A time in the future was copied from a primary whose timestamps are ahead.
             if (now.isAfter(partition.createdTs())) {
@@ -168,10 +178,9 @@ public final class ShardReader {
                   ErrorCode.INCONSISTENT_REQUERY,
                   "partition "
                       + partition.name()
-                      + " was created after the iterator's snapshot; start a new iterator");
+                      + " was created after the iterator's snapshot; omit it, or start a new iterator at a later time");
             }
           }
-          return guarantee;
         });
   }
 
