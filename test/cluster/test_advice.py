@@ -348,7 +348,9 @@ def test_advice_of_a_repair_that_cannot_proceed(tmp_path):
 def test_advice_on_an_outdated_wal(tmp_path):
     with standalone(tmp_path) as server:
         create(server, "notes", [1])
+        server.stop()
         shutil.copytree(server.data / "wal", tmp_path / "outdated")
+        restart(server)  # A start waits for a new generation of the store identity, but a request does not.
         create(server, "later", [2])
         for name in "notes", "later":
             flushed_segment(server, name)
