@@ -119,6 +119,8 @@ def test_a_backup_of_a_secondary_in_s3_has_the_databases_and_the_users(tmp_path)
         primary.rest("roles/grant_privilege_v2", **notes, roleName="readers", privilege="Query")
         primary.rest("users/grant_role", userName="reader", roleName="readers")
         primary.rest("entities/insert", **notes, data=[{"id": 1, "vector": [1, 0]}])
+        wait_for("the replication", lambda: secondary.rest("entities/query", **notes, filter="id == 1"), tolerate=CallFailed)
+        wait_for("the role", lambda: "readers" in secondary.rest("users/describe", userName="reader"), tolerate=CallFailed)
 
         primary.run("backup", "--to", tmp_path / "denied", status=1, ELANUS_TOKEN="reader:Secret12")
         secondary.run("backup", "--to", "s3://backups/daily", **aws)

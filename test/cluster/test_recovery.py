@@ -230,6 +230,7 @@ def test_indexes_that_become_unreadable_under_searches_are_rebuilt(tmp_path):
                         indexParams=[{"fieldName": "vector", "indexType": kind, "metricType": "IP"}])
             server.rest("entities/insert", collectionName=kind, data=[{"id": i, "vector": v} for i, v in enumerate(vectors(kind, 6000))])
             server.rest("collections/flush", collectionName=kind)
+        wait_for("the indexes", lambda: sum(file.is_file() for file in (server.data / "objects/indexes").rglob("*")) >= len(queries))
         for kind in list(queries) * 1000:
             search(kind)
 
