@@ -235,6 +235,17 @@ def test_iterators_over_the_past_fail_if_their_partition_is_replaced(client, nam
     assert len(query("_default").next()) == 5
 
 
+def test_iterator_over_a_time_before_the_partitions_of_a_partition_key_is_empty(client, name):
+    before = (datetime.datetime.now(datetime.UTC) - datetime.timedelta(seconds=1)).isoformat()
+    schema = client.create_schema()
+    schema.add_field("id", DataType.INT64, is_primary=True)
+    schema.add_field("tenant", DataType.INT64, is_partition_key=True)
+    schema.add_field("v", DataType.FLOAT_VECTOR, dim=2)
+    client.create_collection(name, schema=schema, index_params=client.prepare_index_params("v"), properties={"elanus.history.seconds": 60})
+    client.insert(name, [{"id": 1, "tenant": 7, "v": [1, 0]}])
+    assert not client.query_iterator(name, filter="tenant == 7", expr_params={"elanus_as_of": before}).next()
+
+
 def test_range_search_offset_and_iterators(client, name):
     create_collection(client, name)
     data = rows(600)

@@ -147,6 +147,7 @@ public final class ShardReader {
     var resolved = guarantee(context, collection, consistency, asOf, iterating);
     if (!iterating
         || partitions.isEmpty()
+        || collection.partitionKey() != null
         || (asOf == null && GuaranteeTs.isFirstPage(consistency))) {
       return resolved;
     }
