@@ -182,6 +182,18 @@ def test_iterator_survives_a_reload_unless_a_partition_was_dropped(client, name)
     assert len(client.query_iterator(name, batch_size=1000).next()) == 300
 
 
+def replace_partition_and_assert_failure(client, name, iterators):
+    assert all(iterator.next() for iterator in iterators)
+    client.release_partitions(name, ["p"])
+    client.drop_partition(name, "p")
+    client.create_partition(name, "p")
+    client.load_collection(name)
+    for iterator in iterators:
+        with pytest.raises(MilvusException, match="partition p was created after"):
+            while iterator.next():
+                pass
+
+
 @pytest.mark.parametrize("level", ["Bounded", "Session"])
 def test_iterators_fail_if_their_partition_is_replaced(client, name, level):
     def iterators():
@@ -194,15 +206,7 @@ def test_iterators_fail_if_their_partition_is_replaced(client, name, level):
     client.insert(name, data[:30])
     client.insert(name, data[30:], partition_name="p")
     old = iterators()
-    assert all(iterator.next() for iterator in old)
-    client.release_partitions(name, ["p"])
-    client.drop_partition(name, "p")
-    client.create_partition(name, "p")
-    client.load_collection(name)
-    for iterator in old:
-        with pytest.raises(MilvusException, match="partition p was created after"):
-            while iterator.next():
-                pass
+    replace_partition_and_assert_failure(client, name, old)
     for iterator in iterators():
         assert [len(iterator.next()) for _ in range(3)] == [10, 10, 10]
 
@@ -219,15 +223,7 @@ def test_iterators_over_the_past_fail_if_their_partition_is_replaced(client, nam
     client.insert(name, data[5:], partition_name="p")
     as_of = {"elanus_as_of": datetime.datetime.now(datetime.UTC).isoformat()}
     old = query("p"), client.search_iterator(name, [data[0]["v"]], batch_size=10, partition_names=["p"], search_params=dict(as_of))
-    assert all(iterator.next() for iterator in old)
-    client.release_partitions(name, ["p"])
-    client.drop_partition(name, "p")
-    client.create_partition(name, "p")
-    client.load_collection(name)
-    for iterator in old:
-        with pytest.raises(MilvusException, match="partition p was created after"):
-            while iterator.next():
-                pass
+    replace_partition_and_assert_failure(client, name, old)
     with pytest.raises(MilvusException, match="partition p was created after"):
         query("p").next()
     with pytest.raises(MilvusException, match="released or dropped"):
