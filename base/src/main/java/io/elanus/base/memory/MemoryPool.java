@@ -137,11 +137,14 @@ public final class MemoryPool {
   }
 
   void resized(MemoryShare share, long fromBytes, long toBytes) {
-    long smallChange = (isSmall(toBytes) ? toBytes : 0) - (isSmall(fromBytes) ? fromBytes : 0);
     reservedBytes.addAndGet(toBytes - fromBytes);
-    smallBytes += smallChange;
+    smallBytes += (isSmall(toBytes) ? toBytes : 0) - (isSmall(fromBytes) ? fromBytes : 0);
     share.bytes += toBytes - fromBytes;
-    share.smallBytes += smallChange;
+  }
+
+  /// Returns whether the owner is still within its share after reserving `bytes` more.
+  boolean isWithinShare(MemoryShare share, long bytes) {
+    return share.owner == null || (share.bytes + bytes) / SHARE_FACTOR < availableBytes() - bytes;
   }
 
   boolean isDelayingOthers(MemoryShare share) {
@@ -154,8 +157,7 @@ public final class MemoryPool {
     MemoryShare share = reservation.share();
     long freeBytes = freeBytes();
     long availableBytes = Math.max(0, freeBytes - headroomBytes);
-    boolean isWithinShare =
-        share.owner == null || (share.bytes + bytes) / SHARE_FACTOR < availableBytes - bytes;
+    boolean isWithinShare = isWithinShare(share, bytes);
     if (bytes > limitBytes() || !isSmall(reservation.bytes() + bytes)) {
       // A request that runs alone may exceed the share. Otherwise the largest ones would never fit,
       // and the requests of one owner could wait for each other.

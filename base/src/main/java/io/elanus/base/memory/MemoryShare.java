@@ -11,7 +11,7 @@ final class MemoryShare {
 
   long bytes;
 
-  /// The part of `bytes` that is in small reservations.
+  /// The part of `bytes` that counts toward the limit for small requests.
   long smallBytes;
 
   /// The part of `bytes` that is in reservations that wait for more.

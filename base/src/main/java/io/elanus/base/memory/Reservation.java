@@ -36,6 +36,8 @@ public final class Reservation implements AutoCloseable {
   /// The number of pending calls of [#growWhenFree].
   private int waits;
 
+  private boolean grewBeyondShare;
+
   Reservation(
       MemoryPool pool, MemoryRegion region, MemoryShare share, String purpose, long sequence) {
     this.share = share;
@@ -219,7 +221,10 @@ public final class Reservation implements AutoCloseable {
   /// Called under the region's monitor.
   void add(long bytes) {
     if (!equals(UNTRACKED)) {
+      share.smallBytes -= smallBytes();
+      grewBeyondShare |= bytes > 0 && !pool.isWithinShare(share, bytes);
       heldBytes += bytes;
+      share.smallBytes += smallBytes();
       share.blockedBytes += waits > 0 ? bytes : 0;
       pool.resized(share, heldBytes - bytes, heldBytes);
     }
@@ -228,9 +233,18 @@ public final class Reservation implements AutoCloseable {
   /// Counts a wait that starts (1) or ends (-1). Called under the region's monitor.
   void countWait(int change) {
     share.blockedBytes -= waits > 0 ? heldBytes : 0;
+    share.smallBytes -= smallBytes();
     waits += change;
+    share.smallBytes += smallBytes();
     share.waiters += change;
     share.blockedBytes += waits > 0 ? heldBytes : 0;
+  }
+
+  /// Returns the bytes that count toward the owner's limit for small requests. A large request is
+  /// still small while it waits, and a queue of them would exhaust that limit. It therefore counts
+  /// only if the owner's share has not already bounded it.
+  private long smallBytes() {
+    return pool.isSmall(heldBytes) && (waits == 0 || grewBeyondShare) ? heldBytes : 0;
   }
 
   /// Returns the bytes of the owner's other reservations that are not waiting. Called under the

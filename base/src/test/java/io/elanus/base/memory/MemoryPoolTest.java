@@ -72,6 +72,27 @@ class MemoryPoolTest {
   }
 
   @Test
+  void waitingLargeRequestsLeaveTheHeadroomToTheirOwner() {
+    Reservation running = ownedBy("ann", 50 * MB);
+    for (int i = 0; i < 20; i++) {
+      assertThat(await(ownedBy("ann", MB / 4), 30)).isNotDone();
+    }
+    running.grow(requests.availableBytes());
+
+    assertThat(ownedBy("ann", 0).tryGrow(4096)).isTrue();
+  }
+
+  @Test
+  void waitingRequestsOfOneOwnerLeaveAReserve() {
+    ownedBy("ann", 50 * MB);
+    for (Reservation next = ownedBy("ann", 0); next.tryGrow(MB / 4); next = ownedBy("ann", 0)) {
+      assertThat(await(next, 30)).isNotDone();
+    }
+
+    assertThat(ownedBy("bob", 0).tryGrow(4 * MB)).isTrue();
+  }
+
+  @Test
   void requestsOfOneOwnerReachTheLimitWithoutDeadlock() {
     Reservation first = ownedBy("ann", 30 * MB);
     CompletableFuture<Void> second = await(ownedBy("ann", 30 * MB), 8);
