@@ -302,7 +302,9 @@ def test_a_restore_keeps_the_passwords_of_the_target_and_names_missing_models(tm
         single = unprotected.run("restore", "--from", tmp_path / "first", "--collection", "embedded", "--as", "copy")
         assert "lacks the local model some/model" in single.stderr
         with standalone(tmp_path / "west", WEST) as west:
-            assert f"{west.uri} lacks the local model some/model" in unprotected.run("replication", "add", "--target", west.uri).stderr
+            warnings = unprotected.run("replication", "add", "--target", west.uri).stderr
+            assert f"{west.uri} lacks the local model some/model" in warnings
+            assert f"'elanus models install some/model --uri {west.uri}'" in warnings
 
     with standalone(tmp_path / "own", "common.security.defaultRootPassword=OfTarget1", token="root:OfTarget1") as own:
         own.rest("users/create", userName="both", password="OfTarget2")

@@ -108,7 +108,7 @@ public record ServerModels(ApiClient client, Terminal terminal, boolean isDryRun
       for (String name : schemas.flatMap(ServerModels::modelsOf).distinct().toList()) {
         if (!isReady(name)) {
           terminal.note(
-              "warning: the server %s lacks the local model %s, so requests that embed text with it fail; run 'elanus models install %2$s', or copy it to elanus.model.folder"
+              "warning: the server %s lacks the local model %s, so requests that embed text with it fail; run 'elanus models install %2$s --uri %1$s', or copy it to elanus.model.folder"
                   .formatted(client.uri(), name));
         }
       }
