@@ -9,6 +9,7 @@ import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.coord.context.FencedStore;
 import io.elanus.role.coord.segment.ObjectPaths;
+import io.elanus.wire.meta.ClusterVersion;
 import java.util.Comparator;
 import java.util.concurrent.CompletableFuture;
 

@@ -11,6 +11,7 @@ import io.elanus.engine.expr.eval.ElementFilter;
 import io.elanus.engine.index.IndexParams;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.SearchParams;
+import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndex;
 import java.util.Map;
 import java.util.TreeMap;

@@ -1,6 +1,7 @@
 package io.elanus.wire.service;
 
 import io.elanus.base.id.PChannel;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.ReplicationState;
 import io.elanus.wire.service.DataNodeService.RowChecksum;
 import io.elanus.wire.service.StreamingService.LogBatch;

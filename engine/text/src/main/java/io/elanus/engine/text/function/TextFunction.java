@@ -6,6 +6,7 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
+import io.elanus.engine.text.analyzer.Analyzer;
 import java.util.List;
 import java.util.Objects;
 

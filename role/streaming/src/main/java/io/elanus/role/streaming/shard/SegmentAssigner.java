@@ -5,6 +5,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.time.HybridTs;
 import io.elanus.role.streaming.memory.WalMemory;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;
