@@ -1,8 +1,11 @@
-# shellcheck shell=bash
-# The part of bin/elanus that only a source checkout needs; releases do not contain it. Builds the server if its
-# sources have changed. bin/elanus sources this file, and provides `home`, `fail` and `find_jdk`. Sets `app` and `jdk`.
+# shellcheck shell=bash disable=SC2154
+# The part of bin/elanus that only a source checkout needs; releases do not contain it. Builds the server if its sources
+# have changed, and trains its AOT cache. bin/elanus sources this file, and provides `home`, `fail` and the search for a
+# JDK. Sets `app` and `jdk`.
+source "$home/dist/toolchain.sh"
 app=$home/dist/target/elanus
 stamp=$app/lib/.complete
+training_stamp=$app/aot/.attempted
 
 # Runs find with the given expression over the inputs of the server's build.
 find_sources() (
@@ -22,16 +25,15 @@ is_up_to_date() {
   [ -f "$stamp" ] && { [ -z "$(find_sources -newer "$stamp")" ] || [ "$(source_checksum)" = "$(<"$stamp")" ]; }
 }
 
-# Builds the server without tests or static analysis. Shows the current module if stderr is a terminal.
+# Builds the server without its tests. Shows the current module if stderr is a terminal.
 build() {
-  local log=$home/dist/target/build.log pending=$home/dist/target/sources.pending step pid mvn=mvn
-  command -v mvn >/dev/null || mvn=./mvnw
-  if [ -f "$stamp" ]; then step="sources changed, rebuilding"; else step="first use, building"; fi
-  echo "elanus: $step (a minute or two; log: $log)" >&2
+  local log=$home/dist/target/build.log pending=$home/dist/target/sources.pending step pid
+  provide_maven
+  if [ -f "$stamp" ]; then step="sources changed, rebuilding"; else step="first use, downloading libraries and building"; fi
+  say "$step (a few minutes; log: $log)"
   # Recorded before the build, so that an edit during the build triggers another one.
   source_checksum >"$pending"
-  (cd "$home" && JAVA_HOME=$jdk MAVEN_OPTS=${MAVEN_OPTS:--XX:+UseParallelGC -Xms1g} \
-    exec "$mvn" -B -Dmaven.test.skip -Dfast -pl dist -am package) >"$log" 2>&1 &
+  (cd "$home" && exec_maven -B -Dmaven.test.skip -pl dist -am package) >"$log" 2>&1 &
   pid=$!
   trap 'kill "$pid" 2>/dev/null; exit 130' INT TERM
   while [ -t 2 ] && kill -0 "$pid" 2>/dev/null; do
@@ -48,17 +50,34 @@ build() {
   mv "$pending" "$stamp"
 }
 
-# The lock serializes launchers that start together, such as the processes of a local cluster.
-build_if_stale() {
-  if is_up_to_date; then return; fi
-  mkdir -p "$home/dist/target"
-  {
-    if command -v flock >/dev/null && ! flock -n 9; then
-      echo "elanus: waiting for another build to finish" >&2
-      flock 9
-    fi
-    is_up_to_date || build
-  } 9>"$home/dist/target/build.lock"
+# Returns whether the command $1 should train the AOT cache first. A build deletes the cache. Another JDK cannot use it,
+# but only a server replaces it then, so that a client in another environment does not take it from the server.
+needs_training() {
+  [ -w "$app" ] || return 1
+  case $1 in
+    train) return 1 ;;
+    standalone | cluster | node) [ ! -f "$training_stamp" ] || [ "$(<"$training_stamp")" != "$(<"$jdk/release")" ] ;;
+    *) [ ! -f "$training_stamp" ] ;;
+  esac
+}
+
+# A failure is not fatal, and is not retried until the next build: the server only starts and warms up more slowly.
+train() {
+  local log=$home/dist/target/training.log
+  say "training the JVM's startup cache (about half a minute)"
+  ELANUS_BUILDING=1 "$home/bin/elanus" train </dev/null >"$log" 2>&1 || {
+    [ $? -lt 128 ] || fail "the training was interrupted"
+    say "continuing without the startup cache, see $log"
+  }
+  mkdir -p "$app/aot"
+  cat "$jdk/release" >"$training_stamp"
+}
+
+# Serializes the commands that start together, such as a server and the tests, until descriptor 9 is closed.
+lock_build() {
+  { mkdir -p "$home/dist/target" && [ -w "$home/dist/target" ]; } || fail "cannot build, because $home/dist/target is not writable"
+  exec 9>"$home/dist/target/build.lock"
+  lock "waiting for another build or test run in this checkout to finish"
 }
 
 case ${1:-} in
@@ -66,9 +85,22 @@ case ${1:-} in
   source-checksum) source_checksum; exit ;; # Called by dist/pom.xml.
 esac
 
-jdk=$(find_jdk)
+provide_jdk
 
-# ELANUS_BUILDING is set when the build itself or a local cluster calls the launcher.
-if [ -z "${ELANUS_BUILDING:-}" ]; then build_if_stale; fi
+# These are for the scripts of the repository, and need no build.
+case $1 in
+  java-home) echo "$jdk"; exit ;;
+  maven) provide_maven; exec_maven "${@:2}" ;;
+  locked-maven) provide_maven; lock_build; ELANUS_BUILDING=1 exec_maven "${@:2}" 2>&1 ;; # Called by bin/run-tests.
+esac
 
-if [ "${1:-}" = java-home ]; then echo "$jdk"; exit; fi # Called by dist/release.sh, which also needs the build.
+# ELANUS_BUILDING is set when the holder of the lock or a local cluster calls the launcher.
+if [ -z "${ELANUS_BUILDING:-}" ] && { ! is_up_to_date || needs_training "$1"; }; then
+  lock_build
+  is_up_to_date || build
+  if needs_training "$1"; then train; fi
+  exec 9>&-
+fi
+
+# A local cluster downloads Kafka with Maven.
+if [ "$1" = cluster ] && ! has mvn; then export ELANUS_MVN=${ELANUS_MVN:-$home/mvnw}; fi

@@ -12,6 +12,8 @@
   <artifactId>elanus-dist</artifactId>
   <name>Elanus distribution</name>
   <properties>
+    <!-- Leaves target/elanus as it is, for test runs beside a server that was started from it. -->
+    <assembly.skip>false</assembly.skip>
     <cluster.groups>io.etcd,io.vertx,dev.failsafe,javax.annotation,org.apache.kafka,software.amazon.awssdk,org.reactivestreams</cluster.groups>
     <cluster.artifacts>elanus-adapter-etcd,elanus-adapter-kafka,elanus-adapter-s3,netty-codec-classes-quic,netty-codec-http3,netty-resolver-dns,netty-codec-dns,netty-tcnative-classes</cluster.artifacts>
   </properties>
@@ -54,6 +56,7 @@
       -->
       <plugin>
         <artifactId>maven-dependency-plugin</artifactId>
+        <configuration><skip>${assembly.skip}</skip></configuration>
         <executions>
           <execution>
             <id>copy-libraries</id>
@@ -117,25 +120,25 @@
             <id>empty-lib</id>
             <phase>prepare-package</phase>
             <goals><goal>run</goal></goals>
-            <configuration><target><delete dir="${project.build.directory}/elanus/lib"/></target></configuration>
+            <configuration>
+              <skip>${assembly.skip}</skip>
+              <target><delete dir="${project.build.directory}/elanus/lib"/></target>
+            </configuration>
           </execution>
           <execution>
             <id>assemble</id>
             <phase>package</phase>
             <goals><goal>run</goal></goals>
             <configuration>
+              <skip>${assembly.skip}</skip>
               <target>
+                <!-- The launcher trains a new cache on its next use. -->
                 <delete dir="${project.build.directory}/elanus/aot"/>
                 <copy file="${project.build.directory}/${project.build.finalName}.jar" todir="${project.build.directory}/elanus/lib" overwrite="true" preservelastmodified="true"/>
                 <loadfile property="parsers" srcFile="${project.basedir}/../engine/documents/target/classpath.txt"/>
                 <copy todir="${project.build.directory}/elanus/lib/documents" flatten="true">
                   <path path="${parsers}:${io.elanus:elanus-engine-documents:jar}"/>
                 </copy>
-                <!-- Records the AOT cache. A failure is not fatal: the server only starts and warms up more slowly. -->
-                <exec executable="${project.basedir}/../bin/elanus" failonerror="false" output="${project.build.directory}/training.log" timeout="180000">
-                  <env key="ELANUS_BUILDING" value="1"/>
-                  <arg value="train"/>
-                </exec>
                 <!-- The launcher compares this checksum with the sources to decide whether to rebuild. -->
                 <exec executable="${project.basedir}/../bin/elanus" failonerror="true" output="${project.build.directory}/elanus/lib/.complete">
                   <arg value="source-checksum"/>

@@ -8,13 +8,13 @@ cd "$(dirname "$0")/.."
 say() { echo "release: $1" >&2; }
 case "$*" in '' | --quick | --archive-only) ;; *) say "usage: dist/release.sh [--quick | --archive-only]"; exit 2 ;; esac
 
+bin/elanus version >&2 # Builds the server if necessary.
 JAVA_HOME=$(bin/elanus java-home)
 export JAVA_HOME
 out=$PWD/dist/target/release
 rm -rf "$out"
 mkdir -p "$out"
-mvn=$(command -v mvn || echo ./mvnw)
-maven() { "$mvn" -B -q -Dfast -Dmaven.test.skip "$@" >&2; }
+maven() { ./mvnw -B -q -Dmaven.test.skip "$@" >&2; }
 
 if [ $# = 0 ]; then
   say "Maven artifacts"

@@ -8,19 +8,17 @@ home=$(cd "$(dirname "$0")/../.." && pwd)
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-for jdk in "${ELANUS_JAVA_HOME:-}" "${JAVA_HOME:-}" /usr/lib/jvm/* ''; do
-  if grep -qsE '^JAVA_VERSION="25[."]' "$jdk/release"; then break; fi
-done
-export JAVA_HOME=${jdk:?no JDK 25 found}
+JAVA_HOME=$("$home/bin/elanus" java-home)
+export JAVA_HOME
 
 fail() { echo "outside: $1" >&2; cat "$work/out.txt" >&2; exit 1; }
-outside() { mvn -B -q -Dmaven.repo.local="${OUTSIDE_REPOSITORY:-$work/m2}" "$@" >"$work/out.txt" 2>&1; }
+outside() { "$home/mvnw" -B -q -Dmaven.repo.local="${OUTSIDE_REPOSITORY:-$work/m2}" "$@" >"$work/out.txt" 2>&1; }
 printed() { grep -q "$1" "$work/out.txt"; }
 notes() { (cd "$app" && "$JAVA_HOME/bin/java" -XX:TieredStopAtLevel=1 -jar target/notes-1.jar "$@") >"$work/out.txt" 2>&1; }
 export MAVEN_OPTS="${MAVEN_OPTS:--XX:+UseSerialGC} -XX:TieredStopAtLevel=1"
 
 if [[ $* == *-Dmaven.main.skip* ]]; then set -- "$@" -Dshade.skip -Dmaven.jar.forceCreation=false; fi
-(cd "$home" && outside -T1 -Dfast -Dmaven.test.skip "$@" -pl embedded/languages,embedded/spring-boot -am install) ||
+(cd "$home" && outside -T1 -Dmaven.test.skip "$@" -pl embedded/languages,embedded/spring-boot -am install) ||
   fail "the build failed"
 cp -r "$home/examples" "$home/test/outside/application" "$work"
 

@@ -78,6 +78,8 @@ class EnvironmentSettingsTest {
     "ELANUS_PORT_19530_TCP_ADDR, 10.0.0.1",
     "ELANUS_JAVA_HOME, /opt/jdk",
     "ELANUS_LOG_LEVEL, DEBUG",
+    "ELANUS_DOWNLOAD_MIRROR, /srv/mirror",
+    "ELANUS_NO_DOWNLOAD, 1",
     "PROXY_PORT, 3128",
   })
   void silentlyIgnoresVariablesOfOthers(String variable, String value) {

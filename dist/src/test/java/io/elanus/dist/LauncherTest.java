@@ -41,6 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LauncherTest {
   private static final String SOURCE = "engine/index/src/main/java/Index.java";
   private static final String LIBRARY = "dist/target/elanus/lib/library.jar";
+  private static final String TRAINING_STAMP = "dist/target/elanus/aot/.attempted";
   private static final String COLLECTOR = "-XX:\\+Use\\w+GC";
   private static final String REAL_JAVA =
       Path.of(System.getProperty("java.home"), "bin", "java").toString();
@@ -53,8 +54,10 @@ class LauncherTest {
   /// passes the launcher's classes and questions about the machine on to the real one.
   @BeforeEach
   void createCheckout() throws Exception {
-    write("bin/elanus", Files.readString(Path.of("../bin/elanus")));
+    Files.copy(
+        Path.of("../bin/elanus"), Files.createDirectory(home.resolve("bin")).resolve("elanus"));
     write("dist/checkout.sh", Files.readString(Path.of("checkout.sh")));
+    write("dist/toolchain.sh", Files.readString(Path.of("toolchain.sh")));
     write("pom.xml", "");
     write(SOURCE, "original");
     write("dist/src/main/resources/io/elanus/dist/help.txt", "Usage");
@@ -74,10 +77,16 @@ class LauncherTest {
                 REAL_JAVA,
                 home.resolve("arguments"),
                 home.resolve("dist/target/elanus/aot/elanus.aot")));
+    script("jdk/bin/javac", "");
     writeLauncherJar();
+    // Most tests do not need the training that follows a build.
+    write(TRAINING_STAMP, Files.readString(home.resolve("jdk/release")));
     script(
         "tools/mvn",
-        "echo \"$@\" >>builds; mkdir -p dist/target/elanus/lib; ! grep -rq broken engine");
+        """
+        case "$*" in *--version) exec echo Apache Maven 3.9.0 ;; esac
+        echo "$@" >>builds; mkdir -p dist/target/elanus/lib; ! grep -rq broken engine
+        """);
   }
 
   private void writeLauncherJar() throws Exception {
@@ -143,7 +152,8 @@ class LauncherTest {
 
   @Test
   void answersBuildScripts() throws Exception {
-    assertThat(run("java-home")).contains("building").endsWith(home.resolve("jdk") + "\n");
+    assertThat(run("java-home")).isEqualTo(home.resolve("jdk") + "\n");
+    assertThat(run("version")).contains("building");
     assertThat(home.resolve("dist/target/elanus/lib/.complete")).hasContent(run("source-checksum"));
   }
 
@@ -320,6 +330,33 @@ class LauncherTest {
         .doesNotContain("--add-modules");
   }
 
+  @Test
+  void startTrainsMissingCacheOnce() throws Exception {
+    Files.delete(home.resolve(TRAINING_STAMP));
+
+    assertThat(run("standalone")).contains("training", "java started");
+
+    assertThat(serverArguments()).anyMatch(argument -> argument.startsWith("-XX:AOTCache="));
+  }
+
+  @Test
+  void onlyServerReplacesCacheOfAnotherJdk() throws Exception {
+    write("jdk/release", "JAVA_VERSION=\"25.0.2\"");
+
+    assertThat(run("collections")).doesNotContain("training");
+    assertThat(run("standalone")).contains("training");
+  }
+
+  @Test
+  void startsAfterFailedTrainingAndDoesNotRepeatIt() throws Exception {
+    Files.delete(home.resolve(TRAINING_STAMP));
+    environment.put("FAIL_TRAINING", "1");
+
+    assertThat(run("standalone")).contains("without the startup cache", "java started");
+
+    assertRunsWithoutCache();
+  }
+
   /// Without these flags, the copy of the Vector API works but is not compiled to SIMD code.
   @Test
   void setsEveryFlagThatJvmSetsForVectorModule() throws Exception {
@@ -352,6 +389,7 @@ class LauncherTest {
       })
   void ignoresCacheAfterFileChanged(String name) throws Exception {
     run("train");
+    environment.put("ELANUS_BUILDING", "1"); // Like a release, which does not train by itself.
 
     Files.setLastModifiedTime(write(name, "JAVA_VERSION=\"25.0.2\""), FileTime.from(Instant.EPOCH));
 
