@@ -109,13 +109,14 @@
     <uplot.version>1.6.30</uplot.version>
     <jmh.version>1.37</jmh.version>
     <lint.flags>-Xlint:all,-processing,-serial,-classfile,-path</lint.flags>
-    <test.jvm.flags>--add-modules jdk.incubator.vector -Djdk.incubator.vector.VECTOR_ACCESS_OOB_CHECK=0 -Delanus.checkedMemory=true --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+UseCompactObjectHeaders -XX:+UseSerialGC -Xms256m -Xmx1g -XX:TieredStopAtLevel=${test.jit.level} -XX:ReservedCodeCacheSize=240m</test.jvm.flags>
-    <!-- Most test JVMs exit before the optimizing compiler pays off. Modules with compute-bound tests set 4. -->
+    <test.jvm.flags>--add-modules jdk.incubator.vector -Djdk.incubator.vector.VECTOR_ACCESS_OOB_CHECK=0 -Delanus.checkedMemory=true -Delanus.full=${elanus.full} --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+UseCompactObjectHeaders -XX:+UseSerialGC -Xms256m -Xmx1g -XX:TieredStopAtLevel=${test.jit.level} -XX:ReservedCodeCacheSize=240m</test.jvm.flags>
+    <!-- Most test JVMs exit before the optimizing compiler pays off. Without it, they use the scalar kernels. -->
     <test.jit.level>1</test.jit.level>
-    <unit.excludedTags>full</unit.excludedTags>
-    <full.tags>full &amp; !long</full.tags>
-    <!-- Error Prone takes most of the compilation time, so only long runs apply it to the tests. -->
-    <errorprone.excludedPaths>.*/src/test/java/.*</errorprone.excludedPaths>
+    <!-- The level of the modules whose results depend on the SIMD kernels, or whose tests are compute-bound. -->
+    <compute.jit.level>1</compute.jit.level>
+    <!-- A JUnit tag expression that selects the tests, and whether they run at their full size. See CONTRIBUTING.md. -->
+    <test.tags>!full &amp; !deadline</test.tags>
+    <elanus.full>false</elanus.full>
     <surefire.version>3.5.4</surefire.version>
     <!-- So that -Dtest and -Dit.test work together with -am. -->
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
@@ -210,7 +211,7 @@
               <include>**/*Test.java</include>
               <include>**/*Properties.java</include>
             </includes>
-            <excludedGroups>${unit.excludedTags}</excludedGroups>
+            <groups>${test.tags}</groups>
           </configuration>
         </plugin>
         <plugin>
@@ -219,6 +220,7 @@
             <argLine>${test.jvm.flags}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <classesDirectory>${project.build.outputDirectory}</classesDirectory>
+            <groups>${test.tags}</groups>
           </configuration>
         </plugin>
         <plugin>
@@ -239,9 +241,8 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <executions>
           <execution>
-            <id>standalone</id>
+            <id>integration</id>
             <goals><goal>integration-test</goal><goal>verify</goal></goals>
-            <configuration><excludedGroups>full</excludedGroups></configuration>
           </execution>
         </executions>
       </plugin>
@@ -249,40 +250,13 @@
   </build>
 
   <profiles>
-    <!-- Adds the tests with @Tag("full"), whatever their class is called (CONTRIBUTING.md). -->
+    <!-- Runs the tests at their full size, and adds those with @Tag("full"), except those that must run alone. -->
     <profile>
       <id>full</id>
-      <build>
-        <plugins>
-          <plugin>
-            <artifactId>maven-failsafe-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>full</id>
-                <goals><goal>integration-test</goal><goal>verify</goal></goals>
-                <configuration>
-                  <groups>${full.tags}</groups>
-                  <includes>
-                    <include>**/*Test.java</include>
-                    <include>**/*Properties.java</include>
-                    <include>**/*IT.java</include>
-                  </includes>
-                  <reportsDirectory>${project.build.directory}/full-reports</reportsDirectory>
-                  <summaryFile>${project.build.directory}/full-reports/failsafe-summary.xml</summaryFile>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <!-- Set by .ci/run with its long option, together with the profile above. Tests read the same property. -->
-    <profile>
-      <id>long</id>
-      <activation><property><name>elanus.long</name></property></activation>
       <properties>
-        <full.tags>full</full.tags>
-        <errorprone.excludedPaths>none</errorprone.excludedPaths>
+        <test.tags>!deadline</test.tags>
+        <elanus.full>true</elanus.full>
+        <compute.jit.level>4</compute.jit.level>
       </properties>
     </profile>
     <!-- Adds the source and Javadoc jars. Used by dist/release.sh. -->
@@ -312,9 +286,9 @@
     <profile>
       <id>named-test</id>
       <activation><property><name>test</name></property></activation>
-      <properties><unit.excludedTags/></properties>
+      <properties><test.tags/></properties>
     </profile>
-    <!-- On JDK 25 or newer, javac runs inside Maven with the flags of .mvn/jvm.config. Otherwise it is forked from a toolchain. -->
+    <!-- On JDK 25 or newer, javac runs inside Maven. Otherwise it is forked from a toolchain. -->
     <profile>
       <id>forked-compiler</id>
       <activation><jdk>(,25)</jdk></activation>
@@ -328,16 +302,6 @@
                 <compilerArgs combine.children="append">
                   <arg>-J-XX:TieredStopAtLevel=1</arg>
                   <arg>-J-XX:+UseSerialGC</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-                  <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-                  <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
                 </compilerArgs>
               </configuration>
             </plugin>
@@ -360,28 +324,41 @@
         </plugins>
       </build>
     </profile>
-    <!-- Static analysis. -Dfast disables it, as the launcher does. -->
+    <!-- Static analysis of the sources that the build compiles. `.ci/run analysis` applies it to all of them. -->
     <profile>
-      <id>gates</id>
-      <activation><property><name>!fast</name></property></activation>
+      <id>analysis</id>
       <build>
         <pluginManagement>
           <plugins>
             <plugin>
               <artifactId>maven-compiler-plugin</artifactId>
               <configuration>
+                <!-- Inside Maven, javac cannot find doclint through the plugin's class loader, and silently omits it. -->
+                <fork>true</fork>
                 <annotationProcessorPaths>
                   <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>
                   <path><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>${nullaway.version}</version></path>
                 </annotationProcessorPaths>
                 <compilerArgs combine.children="append">
+                  <arg>-J-XX:TieredStopAtLevel=1</arg>
+                  <arg>-J-XX:+UseSerialGC</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
+                  <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
+                  <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
                   <arg>${lint.flags}</arg>
                   <arg>-Werror</arg>
                   <arg>-Xdoclint:reference,syntax,html</arg>
                   <arg>-XDcompilePolicy=simple</arg>
                   <arg>--should-stop=ifError=FLOW</arg>
                   <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                  <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:${errorprone.excludedPaths} -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -Xep:FutureReturnValueIgnored:OFF -Xep:StringConcatToTextBlock:OFF -Xep:ArrayRecordComponent:OFF -Xep:MissingSummary:OFF -Xep:InvalidBlockTag:OFF</arg>
+                  <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -Xep:FutureReturnValueIgnored:OFF -Xep:StringConcatToTextBlock:OFF -Xep:ArrayRecordComponent:OFF -Xep:MissingSummary:OFF -Xep:InvalidBlockTag:OFF</arg>
                 </compilerArgs>
               </configuration>
             </plugin>

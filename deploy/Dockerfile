@@ -2,7 +2,7 @@
 FROM maven:3.9-eclipse-temurin-25 AS build
 WORKDIR /src
 COPY . .
-RUN mvn -B -ntp -Dmaven.test.skip -Dfast -pl dist -am package
+RUN mvn -B -ntp -Dmaven.test.skip -pl dist -am package
 # Permissions are set in this stage, because changing them in a later layer would store every file again.
 RUN install -D -m 755 -t /opt/elanus/bin bin/elanus deploy/healthcheck \
     && mv dist/target/elanus/lib /opt/elanus/ \

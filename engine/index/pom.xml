@@ -37,6 +37,14 @@
   </build>
   <profiles>
     <profile>
+      <!-- Inactive in the launcher's build, which neither builds nor downloads test support. -->
+      <id>test-support</id>
+      <activation><property><name>!maven.test.skip</name></property></activation>
+      <dependencies>
+        <dependency><groupId>io.elanus</groupId><artifactId>elanus-testkit</artifactId><scope>test</scope></dependency>
+      </dependencies>
+    </profile>
+    <profile>
       <!-- Most kernels use the machine's widest vectors, so their tests are repeated with narrower ones. -->
       <id>full</id>
       <build>

@@ -11,7 +11,7 @@
   </parent>
   <artifactId>elanus-engine-segment</artifactId>
   <name>Elanus engine: segments</name>
-  <properties><test.jit.level>4</test.jit.level></properties>
+  <properties><test.jit.level>${compute.jit.level}</test.jit.level></properties>
   <dependencies>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-base</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-text</artifactId></dependency>

@@ -24,4 +24,14 @@
     <dependency><groupId>com.huaban</groupId><artifactId>jieba-analysis</artifactId></dependency>
     <dependency><groupId>com.optimaize.languagedetector</groupId><artifactId>language-detector</artifactId></dependency>
   </dependencies>
+  <profiles>
+    <profile>
+      <!-- Inactive in the launcher's build, which neither builds nor downloads test support. -->
+      <id>test-support</id>
+      <activation><property><name>!maven.test.skip</name></property></activation>
+      <dependencies>
+        <dependency><groupId>io.elanus</groupId><artifactId>elanus-testkit</artifactId><scope>test</scope></dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

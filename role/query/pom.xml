@@ -11,6 +11,7 @@
   </parent>
   <artifactId>elanus-role-query</artifactId>
   <name>Elanus role: query</name>
+  <properties><test.jit.level>${compute.jit.level}</test.jit.level></properties>
   <dependencies>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-base</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-wire</artifactId></dependency>

@@ -66,7 +66,8 @@ def test_the_smoke_test_of_the_release_workflow(release):
 
 def test_the_core_wheel_runs_the_five_lines_of_the_readme(release, installed, tmp_path):
     assert next(release.glob("elanus-*.whl")).stat().st_size <= 100_000_000
-    example, output = re.search(r"```python\n(.*?)```\s*```text\n(.*?)```", (ROOT / "README.md").read_text(), re.DOTALL).groups()
+    readme = (ROOT / "README.md").read_text()
+    example, output = re.search(r"```python\n(import elanus.*?)```\s*```text\n(.*?)```", readme, re.DOTALL).groups()
     assert len(example.splitlines()) == 5
     assert run("python", "-c", example, env=installed, cwd=tmp_path) == output
 

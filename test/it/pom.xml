@@ -47,4 +47,32 @@
       </plugin>
     </plugins>
   </build>
+  <profiles>
+    <profile>
+      <!-- The tests with @Tag("simd") get JVMs with the optimizing compiler, and so the kernels that servers use. -->
+      <id>full</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>integration</id>
+                <configuration><excludedGroups>simd</excludedGroups></configuration>
+              </execution>
+              <execution>
+                <id>simd</id>
+                <goals><goal>integration-test</goal><goal>verify</goal></goals>
+                <configuration>
+                  <excludedGroups>!simd</excludedGroups>
+                  <argLine>${test.jvm.flags} -XX:TieredStopAtLevel=4</argLine>
+                  <summaryFile>${project.build.directory}/failsafe-reports/simd-summary.xml</summaryFile>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -11,18 +11,11 @@
   </parent>
   <artifactId>elanus-sim</artifactId>
   <name>Elanus simulator</name>
+  <properties><test.jit.level>${compute.jit.level}</test.jit.level></properties>
   <dependencies>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-server</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-testkit</artifactId></dependency>
     <dependency><groupId>com.dynatrace.hash4j</groupId><artifactId>hash4j</artifactId></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId></dependency>
   </dependencies>
-  <profiles>
-    <profile>
-      <!-- The optimizing compiler pays off only after several minutes of simulation. -->
-      <id>long</id>
-      <activation><property><name>elanus.long</name></property></activation>
-      <properties><test.jit.level>4</test.jit.level></properties>
-    </profile>
-  </profiles>
 </project>

@@ -7,10 +7,12 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.elanus.base.time.HybridTs;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Checks that the API layer converts hybrid timestamps to wall-clock time only in the places that
 /// rule T-04 lists, by counting each class's calls of `physicalMs`.
+@Tag("full")
 class TimeOfDayTest {
   @Test
   void onlyDocumentedFieldsUseThePhysicalPartOfATimestamp() {

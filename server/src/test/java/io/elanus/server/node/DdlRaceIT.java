@@ -17,6 +17,7 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.base.trace.Tracer;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.server.config.NodeSettings;
+import io.elanus.testkit.Scale;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.CollectionView;
 import io.elanus.wire.service.DdlRequest;
@@ -100,7 +101,8 @@ class DdlRaceIT {
 
   @Test
   void concurrentDdlIsLinearizableAndDurable(@TempDir Path directory) throws Exception {
-    Duration race = Duration.ofSeconds(Integer.getInteger("elanus.race.seconds", 4));
+    Duration race =
+        Duration.ofSeconds(Integer.getInteger("elanus.race.seconds", Scale.small(1, 4)));
     List<Invocation> history = new ArrayList<>();
     CatalogModel finalState;
     try (TestServer server = new TestServer(directory);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import io.elanus.base.config.Settings;
 import java.nio.file.Path;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -12,6 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests that the server accepts the training requests. The build tolerates a failed training run,
 /// so nothing else would report that the AOT cache is missing.
 @Timeout(300)
+@Tag("full")
 class TrainingRunIT {
   private static final Map<String, String> PORTS =
       Map.of("proxy.port", "0", "common.http.managementPort", "0");

@@ -50,7 +50,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// Round-trips random requests and responses of every internal RPC over a real connection.
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class EndpointsTest {
-  private static final int SEEDS = Scale.of(5, 25);
+  private static final int SEEDS = Scale.sample(Scale.of(5, 25));
 
   /// Records the latest call and returns a preset response.
   private static final class RecordingService {

@@ -40,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// restart.
 @Timeout(value = 600, unit = TimeUnit.SECONDS)
 @Tag("full")
+@Tag("simd")
 class DifferentialIT {
   private static final int ROUNDS = 4;
   private static final int FILTERS = 30;

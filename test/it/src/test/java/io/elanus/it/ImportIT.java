@@ -6,6 +6,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.elanus.server.embedded.Elanus;
+import io.elanus.testkit.Scale;
 import io.elanus.wire.proto.common.ImportState;
 import io.elanus.wire.proto.milvus.GetImportStateRequest;
 import io.elanus.wire.proto.milvus.GetImportStateResponse;
@@ -39,7 +40,7 @@ class ImportIT {
   // Milvus's error code.
   private static final int IMPORT_FAILED = 2100;
 
-  private static final int ROWS = 50_000;
+  private static final int ROWS = Scale.small(5000, 50_000);
 
   @TempDir Path directory = Path.of("unset");
 

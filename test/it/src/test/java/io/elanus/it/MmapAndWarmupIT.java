@@ -32,6 +32,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests that `mmap.enabled` and `warmup` control how segments are loaded without affecting
 /// results.
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
+@Tag("full")
 class MmapAndWarmupIT {
   private static final String NAME = "loaded_rows";
   private static final int ROWS = 1500;

@@ -20,12 +20,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Compares the recall that the server reports for a poor index with one that the test computes.
 @Timeout(120)
+@Tag("simd")
 class RecallIT {
   private static final Gson GSON = new Gson();
 

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -114,6 +115,7 @@ class TextFieldIT {
   }
 
   @Test
+  @Tag("full")
   void longestValueSurvivesReplayFlushAndCompaction() throws IOException {
     String longest = "é".repeat(MAX_BYTES / 2);
     createAndFill("longest");

@@ -144,7 +144,6 @@ class FollowerSimulationTest {
   }
 
   @Test
-  @Tag("long")
   void followerWhoseFetchesKeepFailingIsReplaced() {
     SingleShardRun run = start(2, Map.of());
     Set<Long> broken = new TreeSet<>();

@@ -33,7 +33,6 @@ class MutationTest {
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
   @Tag("full")
-  @Tag("long")
   void detectsEveryMutation(Mutation mutation) {
     long first = SimRuns.firstSeed();
     OptionalLong detectingSeed =

@@ -21,7 +21,7 @@ class ReplicationSimulationTest {
 
     assertThat(outcome.violations())
         .as(
-            "replay: mvn -q -pl test/sim test -Dtest=ReplicationSimulationTest -Delanus.sim.seed=%s",
+            "replay: ./mvnw -pl test/sim -am test -Dtest=ReplicationSimulationTest -Delanus.sim.seed=%s",
             seed)
         .isEmpty();
     assertThat(outcome.operations()).isGreaterThan(outcome.failures());
@@ -34,14 +34,12 @@ class ReplicationSimulationTest {
   @ParameterizedTest
   @MethodSource("graySeeds")
   @Tag("full")
-  @Tag("long")
   void clustersConvergeWhileAGrayFailureLasts(long seed) {
     assertThat(SimRuns.outcome(seed, Scenario.REPLICATED_GRAY_FAILURE).violations()).isEmpty();
   }
 
   @Test
   @Tag("full")
-  @Tag("long")
   void aSeedAlwaysProducesTheSameRun() {
     long seed = SimRuns.firstSeed();
 

@@ -32,7 +32,7 @@ class SimulationTest {
     Simulation.Outcome outcome = SimRuns.outcome(seed, Scenario.RANDOM_FAULTS);
 
     assertThat(outcome.violations())
-        .as("replay: mvn -q -pl test/sim test -Dtest=SimulationTest -Delanus.sim.seed=%s", seed)
+        .as("replay: ./mvnw -pl test/sim -am test -Dtest=SimulationTest -Delanus.sim.seed=%s", seed)
         .isEmpty();
     assertThat(outcome.operations()).isGreaterThan(0);
   }
@@ -66,7 +66,6 @@ class SimulationTest {
   @ParameterizedTest
   @MethodSource("scenarioSeeds")
   @Tag("full")
-  @Tag("long")
   void rollingRestartFailsNoOperation(long seed) {
     Simulation.Outcome outcome = SimRuns.outcome(seed, Scenario.ROLLING_RESTART);
 
@@ -77,7 +76,6 @@ class SimulationTest {
   @ParameterizedTest
   @MethodSource("scenarioSeeds")
   @Tag("full")
-  @Tag("long")
   void recoveryDrillsSucceed(long seed) {
     for (Scenario scenario :
         List.of(
@@ -109,7 +107,6 @@ class SimulationTest {
   @ParameterizedTest
   @MethodSource("sharedSeeds")
   @Tag("full")
-  @Tag("long")
   void sharedFailureEvictsNobody(long seed) {
     assertThat(SimRuns.outcome(seed, Scenario.SHARED_FAILURE).violations()).isEmpty();
   }
@@ -117,7 +114,6 @@ class SimulationTest {
   /// Guards against settings or timings under which the runs no longer exercise handovers.
   @Test
   @Tag("full")
-  @Tag("long")
   void channelsAreHandedOverUnderRandomFaults() {
     LongStream clusterSeeds =
         LongStream.iterate(SimRuns.firstSeed(), seed -> seed + 1)

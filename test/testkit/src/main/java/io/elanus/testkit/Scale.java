@@ -1,8 +1,18 @@
 package io.elanus.testkit;
 
-/// Chooses the size of a test. Ordinary runs use small sizes and fixed seeds; `.ci/run --long`
-/// passes `-Delanus.long=true` for the full sizes, together with a new `-Delanus.seed`.
+/// Chooses the size of a test. There are three sizes:
+///
+/// | Size | Command | Property | Seeds |
+/// | --- | --- | --- | --- |
+/// | small | `bin/run-tests` | | fixed |
+/// | full | `.ci/run`, `-Pfull` | `elanus.full` | fixed |
+/// | large | `.ci/run --long` | `elanus.long` | derived from a new `elanus.seed` |
+///
+/// A test asserts the same at every size.
 public final class Scale {
+  /// A small run repeats a randomized test this many times less often.
+  private static final int SAMPLE_DIVISOR = 8;
+
   private Scale() {}
 
   /// Returns whether this is a long run.
@@ -10,14 +20,24 @@ public final class Scale {
     return Boolean.getBoolean("elanus.long");
   }
 
-  /// Returns `full` in a long run, and `small` otherwise.
-  public static int of(int small, int full) {
-    return isLong() ? full : small;
+  /// Returns `small` in a small run, and `full` otherwise.
+  public static int small(int small, int full) {
+    return isLong() || Boolean.getBoolean("elanus.full") ? full : small;
   }
 
-  /// Returns how often a randomized test repeats: like [#of], but a long run multiplies `full` by
+  /// Returns an eighth of `rounds`, rounded up, in a small run, and all of them otherwise.
+  public static int sample(int rounds) {
+    return small(Math.ceilDiv(rounds, SAMPLE_DIVISOR), rounds);
+  }
+
+  /// Returns `large` in a long run, and `full` otherwise.
+  public static int of(int full, int large) {
+    return isLong() ? large : full;
+  }
+
+  /// Returns how often a randomized test repeats: like [#of], but a long run multiplies `large` by
   /// `-Delanus.roundFactor`.
-  public static int rounds(int small, int full) {
-    return of(small, full * Integer.getInteger("elanus.roundFactor", 1));
+  public static int rounds(int full, int large) {
+    return of(full, large * Integer.getInteger("elanus.roundFactor", 1));
   }
 }

@@ -11,14 +11,14 @@ public final class Seeds {
   private Seeds() {}
 
   /// Runs `body` once for each of `rounds` seeds, which are derived deterministically from the name
-  /// `test`.
+  /// `test`. A small run uses only [the first ones][Scale#sample].
   public static void forEach(String test, int rounds, Consumer<Rng> body) {
     Long fixed = Long.getLong("elanus.seed");
     if (fixed != null && !Scale.isLong()) {
       run(test, fixed, body);
       return;
     }
-    int count = Integer.getInteger("elanus.rounds", rounds);
+    int count = Integer.getInteger("elanus.rounds", Scale.sample(rounds));
     Rng seeds = new Rng(fixed == null ? 0x5EED : fixed).split(test);
     for (int i = 0; i < count; i++) {
       run(test, seeds.nextLong(), body);

@@ -18,7 +18,7 @@ class SeedsTest {
     assertThatThrownBy(() ->
             Seeds.forEach(
                 "sample",
-                3,
+                24,
                 rng -> {
                   drawn.add(rng.nextLong());
                   if (drawn.size() == 2) {
@@ -36,8 +36,8 @@ class SeedsTest {
     List<Long> first = new ArrayList<>();
     List<Long> second = new ArrayList<>();
 
-    Seeds.forEach("sample", 3, rng -> first.add(rng.nextLong()));
-    Seeds.forEach("sample", 3, rng -> second.add(rng.nextLong()));
+    Seeds.forEach("sample", 24, rng -> first.add(rng.nextLong()));
+    Seeds.forEach("sample", 24, rng -> second.add(rng.nextLong()));
 
     assertThat(first).isEqualTo(second);
     assertThat(Seeds.bytes(new Rng(1), 13)).hasSize(13).isEqualTo(Seeds.bytes(new Rng(1), 13));

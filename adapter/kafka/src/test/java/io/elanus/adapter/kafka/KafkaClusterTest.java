@@ -46,7 +46,6 @@ import org.junit.jupiter.api.io.TempDir;
 /// Runs the WAL against three real brokers that require mutual TLS.
 @Timeout(value = 180, unit = TimeUnit.SECONDS)
 @Tag("full")
-@Tag("long")
 class KafkaClusterTest {
   @TempDir static Path directory = Path.of("unset");
 

@@ -190,7 +190,6 @@ class KafkaWalTest extends PersistentWalBackendContract {
   }
 
   @Test
-  @Tag("long")
   void acknowledgedRecordsSurviveBrokerKill() throws Exception {
     WalLog log = log(1);
     List<String> acknowledged = new ArrayList<>();

@@ -16,6 +16,7 @@ import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TestVectors;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndex;
+import io.elanus.testkit.Scale;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Each data set is split into the indexed rows (`base`) and a few trailing rows that serve as
 /// queries.
 class VectorIndexFormatTest {
+  private static final int ROWS = Scale.small(300, 1500);
   private static final List<BuildParams> INDEX_PARAMS =
       List.of(
           BuildParams.flat(),
@@ -69,7 +71,7 @@ class VectorIndexFormatTest {
 
   private final TestVectors all =
       TestVectors.clustered(/* seed= */ 21, /* count= */ 1530, /* dim= */ 33, /* clusters= */ 20);
-  private final TestVectors base = all.slice(0, 1500);
+  private final TestVectors base = all.slice(0, ROWS);
   private final TestVectors queries = all.slice(1500, 1530);
 
   private byte[] bytesOf(BuildParams buildParams, MetricType metric) throws IOException {
@@ -134,8 +136,8 @@ class VectorIndexFormatTest {
     for (BuildParams buildParams : INDEX_PARAMS) {
       byte[] good = bytesOf(buildParams, MetricType.COSINE);
       MemorySegment header = MemorySegment.ofArray(good);
-      // Flips a bit in each of the first 200 bytes, and in about 400 bytes of the rest.
-      int step = Math.max(1, good.length / 400);
+      // Flips a bit in each of the first 200 bytes, and in up to 400 bytes of the rest.
+      int step = Math.max(1, good.length / Scale.sample(400));
       for (int position = 0; position < good.length; position += position < 200 ? 1 : step) {
         byte[] bad = good.clone();
         bad[position] ^= (byte) (1 << (position & 7));
@@ -237,9 +239,9 @@ class VectorIndexFormatTest {
   @Test
   void rejectsIndexOfDifferentColumn() throws IOException {
     byte[] good = bytesOf(BuildParams.hnsw(/* m= */ 6, /* efConstruction= */ 40), MetricType.L2);
-    Column shorter = base.slice(0, 1499).column();
+    Column shorter = base.slice(0, ROWS - 1).column();
     assertThatExceptionOfType(DbException.class)
         .isThrownBy(() -> open(good, shorter))
-        .withMessageContaining("the column has 1499 rows of 33");
+        .withMessageContaining("the column has %d rows of 33", ROWS - 1);
   }
 }

@@ -161,7 +161,6 @@ class EmbeddingListIndexTest {
   @ParameterizedTest
   @ValueSource(doubles = {0, 0.5})
   @Tag("full")
-  @Tag("long")
   void reachesHighRecall(double spread) {
     Column lists = lists(ROWS, /* max= */ 12, spread);
     Column queries = lists(QUERIES, /* max= */ 5, spread).elements(DataType.FLOAT_VECTOR);
@@ -189,6 +188,7 @@ class EmbeddingListIndexTest {
   }
 
   @Test
+  @Tag("full")
   void honorsRetrievalAnnRatio() {
     Column lists = lists(ROWS, /* max= */ 12, /* spread= */ 0);
     SealedSegment exact = segment(lists);

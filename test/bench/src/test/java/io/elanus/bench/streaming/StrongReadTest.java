@@ -45,7 +45,6 @@ class StrongReadTest {
   /// An on-demand time tick may race with any stage of an append batch.
   @ParameterizedTest
   @EnumSource(BenchStorage.Kind.class)
-  @Tag("long")
   void completesDuringConcurrentWritesWithoutPeriodicTick(BenchStorage.Kind kind) throws Exception {
     AtomicBoolean stopped = new AtomicBoolean();
     Path directory = Files.createDirectory(tempDir.resolve("one"));

@@ -27,7 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
 /// across crashes, and recovers once space is available.
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 @Tag("full")
-@Tag("long")
 class FullDiskIT {
   private static final String NAME = "rows_on_a_small_disk";
   private static final int DISK_MIB = 160;

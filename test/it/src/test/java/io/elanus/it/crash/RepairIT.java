@@ -46,6 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// The collection `main` has three segments of [#ROWS] rows, flushed deletes of the keys below
 /// [#DELETED], and as many unflushed rows as a segment. `other` has one unflushed row.
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
+@Tag("full")
 class RepairIT {
   private static final int ROWS = 300;
   private static final int DELETED = 20;
@@ -128,8 +129,6 @@ class RepairIT {
   }
 
   @Test
-  @Tag("full")
-  @Tag("long")
   void repairLosesOnlyWhatItAnnounces() {
     AtomicInteger rounds = new AtomicInteger();
     Seeds.forEach(
@@ -292,7 +291,6 @@ class RepairIT {
 
   /// With fewer rows or dimensions, AUTOINDEX would be a scan or a graph.
   @Test
-  @Tag("full")
   void damagedDefaultIndexIsRebuiltAndNeverMisleadsASearch() throws Exception {
     Rng rng = new Rng(1);
     List<String> vectors =

@@ -35,6 +35,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,6 +44,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /// Starts servers on stores that do not belong together, and follows the advice that they give.
 @Timeout(120)
+@Tag("full")
 class StoreIdentityIT {
   private static final String FORCE = "elanus.storage.forceStart";
   private static final int ROWS = 10;

@@ -45,6 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Damages the WAL of a server with unflushed writes, and compares what a repair keeps with the
 /// rows before the damaged write.
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
+@Tag("full")
 class WalRepairIT {
   private static final Map<String, String> SETTINGS =
       Map.of(
@@ -188,7 +189,6 @@ class WalRepairIT {
 
   /// The catalog has dropped the partition `p`, so its rows must not return with a lost drop.
   @Test
-  @Tag("full")
   void keepsTheWritesBeforeAnyDamagedRecord() throws Exception {
     copyTemplate(/* wasKilled= */ false);
     List<Frame> frames = frames();
@@ -209,7 +209,6 @@ class WalRepairIT {
   }
 
   @Test
-  @Tag("full")
   void keepsTheWritesBeforeATruncatedOrMissingFile() throws Exception {
     copyTemplate(/* wasKilled= */ true);
     Frame commit = last(Message.CommitTxn.class);
@@ -232,7 +231,6 @@ class WalRepairIT {
   }
 
   @Test
-  @Tag("full")
   void keepsEverythingIfNoWriteCanBeLost() throws Exception {
     copyTemplate(/* wasKilled= */ true);
     flip(frames().getFirst(), /* offset= */ 5);
@@ -246,7 +244,6 @@ class WalRepairIT {
   }
 
   @Test
-  @Tag("full")
   void interruptedRepairKeepsThePrefix() throws Exception {
     copyTemplate(/* wasKilled= */ true);
     Frame frame = first(Message.DropPartition.class);
@@ -263,7 +260,6 @@ class WalRepairIT {
 
   /// A schema change flushes the rows of upserts, but not their deletes.
   @Test
-  @Tag("full")
   void keepsTheDeletesOfFlushedUpsertsAndALostSchemaChange() throws Exception {
     copyTemplate(/* wasKilled= */ false);
     try (Elanus db = Elanus.start(data, SETTINGS);

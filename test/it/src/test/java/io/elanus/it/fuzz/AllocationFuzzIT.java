@@ -155,7 +155,6 @@ class AllocationFuzzIT {
   }
 
   @Test
-  @Tag("long")
   void generatedRequestsOccupyNoMoreHeapThanTheyReserve() throws Exception {
     System.out.println("AllocationFuzzIT: -Delanus.seed=" + SEED);
     int successes = 0;
@@ -169,7 +168,6 @@ class AllocationFuzzIT {
   }
 
   @Test
-  @Tag("long")
   void finishedRequestsLeaveNoMoreHeapThanIsAccountedFor() {
     // Recall is sampled from the first search on that uses the index.
     assertThat(succeeds(Residue.search("").build())).isTrue();

@@ -12,12 +12,14 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests what a running link carries: large writes, imports and restores. `east` is the primary.
 @Timeout(value = 90, unit = TimeUnit.SECONDS)
+@Tag("full")
 class LogStreamIT {
   private final Path files;
   private final Site east;

@@ -27,11 +27,13 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /// Tests adding and removing secondaries, and switchovers. `east` starts as the primary.
 @Timeout(value = 90, unit = TimeUnit.SECONDS)
+@Tag("full")
 class TopologyIT {
   private final Site east = Site.inMemory("east");
   private final Site west = Site.inMemory("west");

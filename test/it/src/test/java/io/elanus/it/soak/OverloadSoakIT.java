@@ -33,7 +33,6 @@ import org.junit.jupiter.api.io.TempDir;
 /// Overloads a server that has a budget of 1 GiB with 32 clients. `-Delanus.soak.seconds` sets the
 /// duration and `-Delanus.seed` the clients' choices. Latency is reported, not asserted.
 @Tag("full")
-@Tag("long")
 class OverloadSoakIT {
   private static final int BUDGET_MB = 1024;
   private static final int CLIENTS = 32;

@@ -11,6 +11,7 @@ import io.elanus.engine.expr.source.ColumnSource;
 import io.elanus.engine.expr.tree.CanonicalFormatter;
 import io.elanus.engine.expr.tree.Expr;
 import io.elanus.engine.expr.tree.FilterFormatter;
+import io.elanus.testkit.Scale;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.Test;
 /// Checks scans and index plans against [NaiveEvaluator] on random filters and rows.
 /// `-Delanus.seed=<seed>` replays one seed, and `-Delanus.rounds=<n>` sets the number of seeds.
 final class FilterProperties {
-  private static final int ROUNDS = 50;
+  private static final int ROUNDS = Scale.sample(50);
 
   @Test
   void agreesWithTheNaiveEvaluator() {
@@ -51,7 +52,7 @@ final class FilterProperties {
   }
 
   private static void forEachSeed(BiConsumer<Rng, String> property) {
-    Long fixed = Boolean.getBoolean("elanus.long") ? null : Long.getLong("elanus.seed");
+    Long fixed = Scale.isLong() ? null : Long.getLong("elanus.seed");
     Rng seeds = new Rng(Long.getLong("elanus.seed", 0x5EED)).split("FilterProperties");
     int rounds = fixed != null ? 1 : Integer.getInteger("elanus.rounds", ROUNDS);
     for (int i = 0; i < rounds; i++) {

@@ -56,6 +56,7 @@ class HostileRecallProperties {
 
   @ParameterizedTest
   @EnumSource(names = {"L2", "COSINE", "IP"})
+  @Tag("full")
   void smallAutoIndex(MetricType metric) {
     HostileVectors data = HostileVectors.mixed(SEED, 8000);
     assertRecall(data, build(IndexType.AUTOINDEX, metric, data), SearchParams.DEFAULT, 0.99);
@@ -64,7 +65,6 @@ class HostileRecallProperties {
   @ParameterizedTest
   @EnumSource(names = {"L2", "COSINE", "IP"})
   @Tag("full")
-  @Tag("long")
   void largeAutoIndex(MetricType metric) {
     HostileVectors data = HostileVectors.mixed(SEED, LARGE_ROWS);
     VectorIndex index = build(IndexType.AUTOINDEX, metric, data);

@@ -9,6 +9,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.IndexParams;
 import io.elanus.engine.index.VectorIndexBuilder;
+import io.elanus.testkit.Scale;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -78,7 +79,6 @@ class QuantizedIndexProperties {
 
   @Test
   @Tag("full")
-  @Tag("long")
   void reachesExpectedRecallWithAndWithoutRefinement() {
     TestVectors all =
         TestVectors.clustered(/* seed= */ 3, /* count= */ 6060, /* dim= */ 32, /* clusters= */ 40);
@@ -130,11 +130,12 @@ class QuantizedIndexProperties {
 
   @Test
   void filtersRangesAndScoresAreExact() {
+    int rows = Scale.small(1000, 6000);
     TestVectors all =
         TestVectors.clustered(/* seed= */ 8, /* count= */ 6010, /* dim= */ 16, /* clusters= */ 30);
-    TestVectors base = all.slice(0, 6000);
+    TestVectors base = all.slice(0, rows);
     TestVectors queries = all.slice(6000, 6010);
-    RowSet filter = TestVectors.randomSet(/* seed= */ 4, 6000, /* fraction= */ 0.5);
+    RowSet filter = TestVectors.randomSet(/* seed= */ 4, rows, /* fraction= */ 0.5);
     SearchParams range = highRecallParams().withRange(8, 4);
     for (IndexCase indexCase : CASES) {
       VectorIndex index = build(indexCase, MetricType.L2, base);

@@ -9,6 +9,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.VectorIndexBuilder;
 import io.elanus.engine.index.vector.flat.FlatIndex;
+import io.elanus.testkit.Scale;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -89,7 +90,7 @@ class VectorIndexProperties {
   void returnsExactScoresInRankOrder() {
     TestVectors all =
         TestVectors.clustered(/* seed= */ 5, /* count= */ 3010, /* dim= */ 20, /* clusters= */ 10);
-    TestVectors base = all.slice(0, 3000);
+    TestVectors base = all.slice(0, Scale.small(600, 3000));
     for (MetricType metric : METRICS) {
       for (BuildParams buildParams : INDEX_PARAMS) {
         VectorIndex index = build(buildParams, metric, base);
@@ -115,14 +116,15 @@ class VectorIndexProperties {
 
   @Test
   void returnsFullResultWithinFilter() {
+    int rows = Scale.small(2500, 20_000);
     TestVectors all =
         TestVectors.clustered(
             /* seed= */ 9, /* count= */ 20_020, /* dim= */ 16, /* clusters= */ 50);
-    TestVectors base = all.slice(0, 20_000);
+    TestVectors base = all.slice(0, rows);
     for (BuildParams buildParams : INDEX_PARAMS) {
       VectorIndex index = build(buildParams, MetricType.L2, base);
       for (double selectivity : new double[] {0, 0.0002, 0.01, 0.2, 0.4, 0.55, 0.7, 0.95}) {
-        RowSet filter = TestVectors.randomSet(/* seed= */ 4, 20_000, selectivity);
+        RowSet filter = TestVectors.randomSet(/* seed= */ 4, rows, selectivity);
         TopK out = new TopK();
         for (float[] query : all.slice(20_000, 20_020).rows) {
           index.search(
@@ -253,7 +255,6 @@ class VectorIndexProperties {
 
   @Test
   @Tag("full")
-  @Tag("long")
   void rangeSearchReturnsTheBestRowsWithinTheBounds() {
     TestVectors all =
         TestVectors.clustered(
@@ -316,10 +317,11 @@ class VectorIndexProperties {
 
   @Test
   void batchSearchMatchesSingleSearches() {
+    int rows = Scale.small(600, 5000);
     TestVectors all =
         TestVectors.clustered(/* seed= */ 8, /* count= */ 5100, /* dim= */ 100, /* clusters= */ 30);
-    TestVectors base = all.slice(0, 5000);
-    RowSet filter = TestVectors.randomSet(/* seed= */ 6, 5000, /* fraction= */ 0.3);
+    TestVectors base = all.slice(0, rows);
+    RowSet filter = TestVectors.randomSet(/* seed= */ 6, rows, /* fraction= */ 0.3);
     Column queries = all.slice(5000, 5100).column();
     for (BuildParams buildParams : INDEX_PARAMS) {
       VectorIndex index = build(buildParams, MetricType.COSINE, base);
@@ -344,6 +346,7 @@ class VectorIndexProperties {
   }
 
   @Test
+  @Tag("full")
   void parallelBuildReachesHighRecall() throws Exception {
     TestVectors all =
         TestVectors.clustered(/* seed= */ 3, /* count= */ 8060, /* dim= */ 24, /* clusters= */ 40);
@@ -368,7 +371,7 @@ class VectorIndexProperties {
   void concurrentSearchesMatchSerialSearches() throws Exception {
     TestVectors all =
         TestVectors.clustered(/* seed= */ 3, /* count= */ 8100, /* dim= */ 24, /* clusters= */ 40);
-    TestVectors base = all.slice(0, 8000);
+    TestVectors base = all.slice(0, Scale.small(1000, 8000));
     for (BuildParams buildParams : INDEX_PARAMS) {
       VectorIndex index = build(buildParams, MetricType.IP, base);
       List<List<Integer>> serial = new ArrayList<>();
@@ -401,6 +404,7 @@ class VectorIndexProperties {
 
   /// Rare values that are a hundred times larger must not degrade the codes of the other rows.
   @Test
+  @Tag("full")
   void autoIndexPreservesRecallWithOutliers() {
     for (MetricType metric : METRICS) {
       for (double fraction : new double[] {0.00002, 0.0005, 0.01}) {

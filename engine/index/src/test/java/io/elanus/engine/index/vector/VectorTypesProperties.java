@@ -10,6 +10,7 @@ import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.VectorIndexBuilder;
 import io.elanus.engine.index.VectorIndexFormat;
 import io.elanus.engine.index.vector.flat.FlatIndex;
+import io.elanus.testkit.Scale;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -68,20 +69,22 @@ class VectorTypesProperties {
 
   @Test
   void exactSearchAgreesWithFloat64ForEveryTypeMetricAndDimension() {
+    int count = Scale.small(150, 700);
     for (DataType type : types()) {
       int[] dims =
           type == DataType.BINARY_VECTOR
               ? new int[] {8, 16, 64, 72, 1000}
               : new int[] {2, 7, 16, 17, 40, 100};
       for (int dim : dims) {
-        Column rows =
-            TypedVectors.withEdgeValues(type, dim, /* rows= */ 700, dim, /* clusters= */ 6);
+        Column rows = TypedVectors.withEdgeValues(type, dim, count, dim, /* clusters= */ 6);
         Column queries =
             TypedVectors.withEdgeValues(type, dim + 1, /* rows= */ 9, dim, /* clusters= */ 6);
         for (MetricType metric : TypedVectors.metrics(type)) {
           for (double selectivity : new double[] {0.02, 0.6, 1}) {
             assertExact(
-                FlatIndex.of(rows, metric), queries, TestVectors.randomSet(dim, 700, selectivity));
+                FlatIndex.of(rows, metric),
+                queries,
+                TestVectors.randomSet(dim, count, selectivity));
           }
         }
       }
@@ -111,7 +114,6 @@ class VectorTypesProperties {
 
   @Test
   @Tag("full")
-  @Tag("long")
   void hnswAndIvfReachHighRecallForEveryType() {
     // With a larger ef, the planner would scan this few rows instead of searching the graph.
     SearchParams params = new SearchParams(/* ef= */ 64, /* nprobe= */ 12, Float.NaN, Float.NaN);
@@ -160,7 +162,7 @@ class VectorTypesProperties {
     for (DataType type : types()) {
       Column rows =
           TypedVectors.clustered(
-              type, /* seed= */ 5, /* rows= */ 900, /* dim= */ 48, /* clusters= */ 9);
+              type, /* seed= */ 5, Scale.small(200, 900), /* dim= */ 48, /* clusters= */ 9);
       for (MetricType metric : TypedVectors.metrics(type)) {
         for (BuildParams buildParams :
             List.of(
@@ -176,7 +178,7 @@ class VectorTypesProperties {
               VectorIndexFormat.open("index", MemorySegment.ofArray(bytes.toByteArray()), rows);
           TopK before = new TopK();
           TopK after = new TopK();
-          for (int q = 0; q < 20; q++) {
+          for (int q = 0; q < rows.rows() / 45; q++) {
             built.search(rows, 40 * q, K, SearchParams.DEFAULT, null, before);
             opened.search(rows, 40 * q, K, SearchParams.DEFAULT, null, after);
             assertThat(TestVectors.rowsOf(after))

@@ -45,6 +45,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -245,6 +246,7 @@ class FunctionBackfillTest {
   }
 
   @Test
+  @Tag("full")
   void heapDoesNotGrowWithTheRowsOfSegment() {
     String text = IntStream.range(0, 1000).mapToObj(Integer::toString).collect(joining(" "));
 

@@ -34,6 +34,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.assertj.core.data.Offset;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Compares grouping search with ranking and grouping every row.
@@ -211,6 +212,7 @@ class GroupSearchProperties {
 
   /// Uses an HNSW index in which 99% of the rows form one group that is nearer than all others.
   @Test
+  @Tag("full")
   void dominantGroupDoesNotHideOthers() {
     Rng rng = new Rng(5);
     List<SegmentFixtures.Row> rows = new ArrayList<>();

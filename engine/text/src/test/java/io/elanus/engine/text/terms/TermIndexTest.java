@@ -9,6 +9,7 @@ import io.elanus.base.column.Columns;
 import io.elanus.base.schema.DataType;
 import io.elanus.engine.text.analyzer.Analyzer;
 import io.elanus.engine.text.analyzer.Analyzers;
+import io.elanus.testkit.Scale;
 import java.lang.foreign.Arena;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -98,7 +99,7 @@ class TermIndexTest {
     Column column = column(texts);
     TermIndex index = new TermIndex(ROWS, /* stored= */ null);
 
-    for (int round = 0; round < 60; round++) {
+    for (int round = 0; round < Scale.sample(60); round++) {
       String query = String.valueOf(text(4)).replace("null", "");
       int minimum = 1 + random.nextInt(3);
       int slop = random.nextInt(4);
@@ -143,7 +144,7 @@ class TermIndexTest {
       block.add(row, String.join(" ", rows.getLast()), ANALYZER);
     }
     block.pack();
-    for (int round = 0; round < 150; round++) {
+    for (int round = 0; round < Scale.sample(150); round++) {
       List<String> phrase = skewedWords(1 + random.nextInt(3));
       int slop = round % 3 == 0 ? random.nextInt(4) : 0;
       long[] expected = new long[TermBlock.ROWS / 64];
@@ -165,7 +166,7 @@ class TermIndexTest {
   /// Synonyms can make positions descend.
   @Test
   void advancingAgreesWithReadingEachOccurrence() {
-    for (int round = 0; round < 300; round++) {
+    for (int round = 0; round < Scale.sample(300); round++) {
       PositionPostings postings = new PositionPostings();
       int maxDistance = 1 + random.nextInt(100);
       for (int row = 0; row < TermBlock.ROWS; row += random.nextInt(maxDistance + 1)) {

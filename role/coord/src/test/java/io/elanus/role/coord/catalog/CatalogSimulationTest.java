@@ -22,6 +22,7 @@ import io.elanus.role.coord.context.CatalogView;
 import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.role.coord.context.FencedStore;
 import io.elanus.role.coord.fixture.CoordinatorFixture;
+import io.elanus.testkit.Scale;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.FileResourceMeta;
@@ -46,7 +47,7 @@ import org.junit.jupiter.api.Test;
 /// Runs seeded, concurrent DDL on a few names under failed appends and crashes. Checks that the
 /// in-memory catalog is consistent and equals the stored one.
 class CatalogSimulationTest {
-  private static final int SEEDS = 40;
+  private static final int SEEDS = Scale.sample(40);
 
   @Test
   void catalogStaysConsistentUnderRandomFaults() {

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Tests what the scrub of a new coordinator inherits.
@@ -82,6 +83,7 @@ class ScrubTakeoverTest {
   }
 
   @Test
+  @Tag("full")
   void storedDamageIsBounded() {
     for (int id = 1; id <= 1010; id++) {
       fixture.flushDeltaLog(id, SHARD_0, /* entries= */ 1, /* minTs= */ id, /* maxTs= */ id);

@@ -36,6 +36,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Tests the jobs that restore a snapshot into a new collection.
@@ -225,6 +226,7 @@ class RestoreTest {
   }
 
   @Test
+  @Tag("full")
   void restoresMoreSegmentsThanOneRecordCanListAcrossARestart() {
     NodeId node = fixture.dataNodes.nodes().getFirst();
     fixture.dataNodes.remove(node);

@@ -39,6 +39,7 @@ import io.elanus.wire.service.QueryCoordService.Shard;
 import io.elanus.wire.service.QueryCoordService.ShardList;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Tests loading, view changes and failure handling with a single replica.
@@ -140,6 +141,7 @@ class QueryCoordTest {
 
   /// A step visits every segment, so one step for each flush or load would take quadratic time.
   @Test
+  @Tag("full")
   void manySegmentsAreHandedOffAndLoadedInFewSteps() {
     int few = 300;
     int many = 1000;

@@ -14,6 +14,7 @@ import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
 import io.elanus.role.coord.context.FencedStore;
 import io.elanus.role.coord.context.Leadership;
 import io.elanus.testkit.ManualClock;
+import io.elanus.testkit.Scale;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.CallContext;
@@ -288,8 +289,9 @@ class TsoTest {
     int all = 1 << HybridTs.LOGICAL_BITS;
     HybridTs last = HybridTs.ZERO;
 
-    // Allocate 20 s of timestamps with a frozen clock, which extends the 3 s window repeatedly.
-    for (int i = 0; i < 20_000; i++) {
+    // Allocate up to 20 s of timestamps with a frozen clock, which extends the 3 s window
+    // repeatedly.
+    for (int i = 0; i < Scale.small(7000, 20_000); i++) {
       HybridTs first = alloc(tso, all);
       assertThat(first.isAfter(last)).isTrue();
       last = first.plus(all - 1L);

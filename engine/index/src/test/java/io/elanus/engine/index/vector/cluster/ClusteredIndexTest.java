@@ -213,6 +213,7 @@ class ClusteredIndexTest {
 
   @ParameterizedTest
   @ValueSource(doubles = {0, 0.02})
+  @Tag("full")
   void findsNeighborsAmongCopiesOfRandomVectors(double noise) {
     SplittableRandom random = new SplittableRandom(1);
     float[][] rows = new float[40_050][32];
@@ -238,6 +239,7 @@ class ClusteredIndexTest {
 
   /// The lists of these rows overlap, so that a longer search finds rows that a shorter one missed.
   @Test
+  @Tag("full")
   void offsetPagesRarelyRepeatHits() {
     SplittableRandom random = new SplittableRandom(1);
     float[][] rows = new float[33_000][32];
@@ -318,7 +320,6 @@ class ClusteredIndexTest {
 
   @Test
   @Tag("full")
-  @Tag("long")
   void parallelBuildOfOrderedPointsFindsItsRows() {
     float[][] points = new float[40_000][];
     Arrays.setAll(points, i -> Arrays.copyOf(new float[] {i, i % 7}, 32));

@@ -35,6 +35,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Tests when a search ends, on segments that are large enough to have parents.
+@Tag("full")
 class ClusteredSearcherTest {
   private static final int ROWS = 70_000;
   private static final int QUERIES = 100;
@@ -72,7 +73,6 @@ class ClusteredSearcherTest {
   }
 
   @Test
-  @Tag("full")
   void reachesEachTargetAndSpendsLessOnLowerOnes() {
     List<Long> scanned = new ArrayList<>();
     for (String target : List.of("0.9", "0.97", "0.99", "1")) {
@@ -88,8 +88,6 @@ class ClusteredSearcherTest {
 
   /// A row is the sum of its source and its subject, which ten rows share. A query has no source.
   @Test
-  @Tag("full")
-  @Tag("long")
   void scansAllListsIfTheRowsClusterBySomethingThatTheQueryLacks() {
     SplittableRandom random = new SplittableRandom(2);
     float[][] parts = new float[200 + ROWS / 10][128];
@@ -136,8 +134,6 @@ class ClusteredSearcherTest {
 
   /// The other rows form clusters, near one of which each query lies.
   @Test
-  @Tag("full")
-  @Tag("long")
   void findsRareLongRowsInRandomDirectionsUnderIp() {
     SplittableRandom random = new SplittableRandom(4);
     float[][] rows = new float[ROWS + QUERIES][64];
@@ -223,8 +219,6 @@ class ClusteredSearcherTest {
   }
 
   @Test
-  @Tag("full")
-  @Tag("long")
   void parallelBuildReachesTheTarget() {
     try (ExecutorService pool = Executors.newFixedThreadPool(3)) {
       Outcome outcome = measure(build(SMOOTH, new BuildContext(1, pool, 4)), SMOOTH, "0.97");

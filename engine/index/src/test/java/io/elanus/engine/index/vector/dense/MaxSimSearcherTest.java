@@ -24,6 +24,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -121,6 +122,7 @@ class MaxSimSearcherTest {
 
   @ParameterizedTest
   @EnumSource(names = {"L2", "COSINE", "IP"})
+  @Tag("full")
   void codesRuleOutMostPassagesDespiteCommonWords(MetricType metric) {
     float[][] words =
         TestVectors.clustered(/* seed= */ 1, 2000, /* dim= */ 192, /* clusters= */ 2000).rows;
@@ -161,6 +163,7 @@ class MaxSimSearcherTest {
   }
 
   @Test
+  @Tag("full")
   void scoresOnlyTheRowsOfNeighborsFromAGraph() {
     Column lists = points();
     VectorIndex index =

@@ -20,6 +20,7 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -119,6 +120,7 @@ class ReproducibleScanTest {
 
   @ParameterizedTest
   @EnumSource(names = {"L2", "COSINE", "IP"})
+  @Tag("full")
   void prunedPagesOfHostileVectorsEqualThoseOfAScan(MetricType metric) {
     DenseIndex index = autoIndex(metric, HostileVectors.mixed(/* seed= */ 1, 6000).column());
 

@@ -19,6 +19,7 @@ import io.elanus.engine.index.vector.SparseParams;
 import io.elanus.engine.index.vector.TestVectors;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndex;
+import io.elanus.testkit.Scale;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -125,7 +126,7 @@ class SparseIndexProperties {
     Column queries =
         SparseTestVectors.random(
             /* seed= */ 2,
-            /* rows= */ 12,
+            Scale.sample(12),
             /* terms= */ 900,
             /* entries= */ 25,
             /* integerValues= */ false);
@@ -173,14 +174,14 @@ class SparseIndexProperties {
       Column rows =
           SparseTestVectors.random(
               /* seed= */ 5,
-              /* rows= */ 40_000,
+              Scale.small(10_000, 40_000),
               /* terms= */ 3000,
               /* entries= */ 40,
               metric == MetricType.BM25);
       Column queries =
           SparseTestVectors.random(
               /* seed= */ 6,
-              /* rows= */ 40,
+              Scale.small(6, 40),
               /* terms= */ 3000,
               /* entries= */ 30,
               /* integerValues= */ false);
