@@ -37,6 +37,7 @@ import org.jspecify.annotations.Nullable;
 /// | `/api/v1/_console/views/*` | cluster-wide state for the [Console] |
 /// | `/api/v1/_cluster/info` | [NodeState] as JSON |
 /// | `/api/v1/_cluster/nodes` | every process, with its problems (rule R-24) |
+/// | `/api/v1/_cluster/pending` | the background work that is running or due |
 /// | `/api/v1/_cluster/{broadcasts,locks,channels}` | DDL diagnostics (rule B-42) |
 ///
 /// The diagnostic paths do not depend on collection state, so they respond even when a DDL
@@ -156,6 +157,7 @@ public final class ManagementHandler implements HttpHandler {
           completed(() -> HttpReply.json(200, WireJson.write(sources.sampledRecalls())));
       case "/api/v1/_cluster/info" -> infoPage.get();
       case "/api/v1/_cluster/nodes" -> json(sources::nodes);
+      case "/api/v1/_cluster/pending" -> limited(() -> view("pending"));
       case "/api/v1/_cluster/broadcasts" -> cluster(Cluster::broadcasts);
       case "/api/v1/_cluster/locks" -> cluster(Cluster::locks);
       case "/api/v1/_cluster/channels" -> cluster(Cluster::channels);

@@ -67,6 +67,7 @@ record ConsoleViews(Coordinator coordinator, Clock clock) {
               .thenApply(all -> all.stream().map(ConsoleViews::summary).toList());
       case "indexes" ->
           UnfinishedIndex.findAll(coordinator, context).thenApply(ConsoleViews::indexJobs);
+      case "pending" -> coordinator.pendingWork();
       case "replication" ->
           coordinator
               .replication()
@@ -80,7 +81,8 @@ record ConsoleViews(Coordinator coordinator, Clock clock) {
                       status.silenceMs(),
                       status.links()));
       default ->
-          throw DbException.invalid("view", "broadcasts, channels, indexes or replication", view);
+          throw DbException.invalid(
+              "view", "broadcasts, channels, indexes, pending or replication", view);
     };
   }
 

@@ -337,6 +337,15 @@ public final class Coordinator implements AutoCloseable {
         });
   }
 
+  /// Describes some of the background work that is running or due in the cluster. The list is empty
+  /// only if all work that follows from earlier requests has finished. Work that only the passing
+  /// of time starts, such as garbage collection, does not count. The check for compactions runs
+  /// early if nothing else is pending.
+  public CompletableFuture<List<String>> pendingWork() {
+    return new PendingWork(channels, broadcaster, dataCoord, queryCoord, importCoord, replicator)
+        .find();
+  }
+
   /// Describes the damaged data that has been found, and timestamps that are ahead of the clock;
   /// empty if there is neither. Does not block.
   public List<String> damage() {

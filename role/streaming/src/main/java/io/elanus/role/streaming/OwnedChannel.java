@@ -166,6 +166,10 @@ final class OwnedChannel {
     return sequencer;
   }
 
+  boolean isFlushing() {
+    return flusher.isBusy();
+  }
+
   AppendAdmission admission() {
     return admission;
   }

@@ -238,7 +238,8 @@ public final class StreamingNode implements StreamingService, WalTail, TailServi
                 new OpenChannel(pchannel, channel.term()),
                 channel.sequencer().lastTick(),
                 channel.sequencer().vchannelCount(),
-                channel.sequencer().appendedBytes())));
+                channel.sequencer().appendedBytes(),
+                channel.isFlushing())));
     return new OpenChannels(open);
   }
 

@@ -191,7 +191,13 @@ public interface StreamingService {
   /// @param lastTick its highest time tick
   /// @param vchannels the number of shards on it
   /// @param appendedBytes the bytes appended since it was opened
-  record ServedChannel(OpenChannel channel, HybridTs lastTick, int vchannels, long appendedBytes) {}
+  /// @param flushing whether a flush or its checkpoint is running or due
+  record ServedChannel(
+      OpenChannel channel,
+      HybridTs lastTick,
+      int vchannels,
+      long appendedBytes,
+      boolean flushing) {}
 
   /// All `channels` that a node serves.
   record OpenChannels(List<ServedChannel> channels) {

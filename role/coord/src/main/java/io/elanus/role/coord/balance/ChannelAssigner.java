@@ -9,7 +9,6 @@ import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.RetryPolicy;
 import io.elanus.base.loop.Scheduler;
 import io.elanus.base.time.ExponentialBackoff;
-import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.RangeResult;
@@ -188,7 +187,7 @@ public final class ChannelAssigner implements AutoCloseable {
 
   /// Polls the owners and returns the status of every channel in name order.
   public CompletableFuture<List<ChannelView>> views() {
-    Map<OpenChannel, HybridTs> ticks = new ConcurrentHashMap<>();
+    Map<OpenChannel, ServedChannel> reports = new ConcurrentHashMap<>();
     List<CompletableFuture<?>> polls = new ArrayList<>();
     for (NodeId node : new TreeSet<>(owners.values())) {
       polls.add(
@@ -197,18 +196,23 @@ public final class ChannelAssigner implements AutoCloseable {
                   node,
                   REPORT_WAIT,
                   (client, context) -> client.openChannels(context, FindOpenChannels.ALL))
-              .thenAccept(open ->
-                  open.channels().forEach(each -> ticks.put(each.channel(), each.lastTick()))));
+              .thenAccept(
+                  open -> open.channels().forEach(each -> reports.put(each.channel(), each))));
     }
     return Futures.allOf(polls)
         .handleAsync(
-            (_, _) -> channels.values().stream().map(channel -> view(channel, ticks)).toList(),
+            (_, _) -> channels.values().stream().map(channel -> view(channel, reports)).toList(),
             loop);
   }
 
-  private ChannelView view(Channel channel, Map<OpenChannel, HybridTs> ticks) {
+  private ChannelView view(Channel channel, Map<OpenChannel, ServedChannel> reports) {
+    ServedChannel report = reports.get(channel.openRequest());
     return new ChannelView(
-        channel.pchannel, owner(channel.pchannel), channel.term, ticks.get(channel.openRequest()));
+        channel.pchannel,
+        owner(channel.pchannel),
+        channel.term,
+        report == null ? null : report.lastTick(),
+        report != null && report.flushing());
   }
 
   // ---- Following the members

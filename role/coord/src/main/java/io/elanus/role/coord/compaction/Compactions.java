@@ -205,6 +205,24 @@ public final class Compactions {
     }
   }
 
+  /// Runs the scheduled check now, and returns the collections whose deletes wait for a flush that
+  /// it has requested.
+  public List<CollectionId> checkNow() {
+    if (checkTimer != null && !closed) {
+      checkTimer.cancel();
+      checkCollections();
+    }
+    return toCheck.stream().filter(this::awaitsFlush).toList();
+  }
+
+  private boolean awaitsFlush(CollectionId id) {
+    CollectionMeta collection = catalog.collection(id);
+    return collection != null
+        && isAutomatic(collection)
+        && new DeleteMatchPlanner(config, segments.of(id), horizon.retainedFrom(collection))
+            .needsFlush();
+  }
+
   /// Checks the collections in `toCheck`. A collection returns there if the passing of time alone
   /// may create work for it.
   private void checkCollections() {

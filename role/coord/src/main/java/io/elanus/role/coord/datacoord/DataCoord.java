@@ -43,6 +43,7 @@ import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.Done;
 import io.micrometer.core.instrument.Gauge;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -211,6 +212,31 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
       scrubber.stop();
     });
     loop.close();
+  }
+
+  /// Describes the unfinished tasks, index replacements and changes of segments. Must be called on
+  /// the data loop.
+  public List<String> pendingWork() {
+    List<String> work = new ArrayList<>(runner.pendingWork());
+    for (CollectionMeta collection : catalog.collections()) {
+      if (catalog.indexes(collection.id()).stream()
+          .anyMatch(index -> index.replacement() != null)) {
+        work.add("replace an index of collection " + collection.id());
+      }
+    }
+    if (segments.isChanging() || loop.hasPendingEvents()) {
+      work.add("update the coordinator's state");
+    }
+    return work;
+  }
+
+  /// Like [#pendingWork], after checking for compactions without the usual delay. Only that check
+  /// can tell whether one is due.
+  public List<String> startDueWork() {
+    List<String> work = new ArrayList<>();
+    compaction.checkNow().forEach(id -> work.add("flush collection " + id + " for a compaction"));
+    work.addAll(pendingWork());
+    return work;
   }
 
   // Catalog events.

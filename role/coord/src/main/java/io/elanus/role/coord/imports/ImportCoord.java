@@ -248,6 +248,22 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     deps.loop().post(() -> runs.values().forEach(ImportRun::close));
   }
 
+  /// Describes the unfinished jobs that do not wait for a client. Must be called on the data loop.
+  public List<String> pendingWork() {
+    return runs.values().stream()
+        .map(ImportRun::job)
+        .filter(job -> !awaitsClient(job))
+        .map(job -> "finish import job " + job.id() + ", which is " + job.phase().text())
+        .toList();
+  }
+
+  /// A secondary does not know the phase of its primary's job.
+  private boolean awaitsClient(ImportJob job) {
+    return job.needsExplicitCommit()
+        && !isDecided(job.id())
+        && (job.replicated() || job.phase() == ImportPhase.UNCOMMITTED);
+  }
+
   // Broadcast callbacks.
 
   /// Registers the ack callbacks of the Import, EndImport and CommitImport messages.

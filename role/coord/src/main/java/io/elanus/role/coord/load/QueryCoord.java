@@ -471,6 +471,16 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     return shard == null || shard.isReady(record);
   }
 
+  /// Describes the shards with an unfinished load, handoff or release. Must be called on the data
+  /// loop.
+  public List<String> pendingWork() {
+    return loads.values().stream()
+        .flatMap(load -> load.shards().stream())
+        .filter(ShardLoad::hasPendingWork)
+        .map(shard -> "load or release segments of shard " + shard.vchannel())
+        .toList();
+  }
+
   /// Returns the QueryNodes in the current views of each loaded collection.
   public CompletableFuture<SortedMap<CollectionId, SortedSet<NodeId>>> servingNodes() {
     return loop.supply(() -> {

@@ -249,6 +249,16 @@ final class ShardLoad {
     return !needsStep() && replicas.stream().noneMatch(replica -> replica.session.isCallInFlight());
   }
 
+  /// Returns whether a load, a release or a change of a view is running or has yet to happen.
+  boolean hasPendingWork() {
+    return load.isReleasing()
+        || !isSettled()
+        || stepTimer != null
+        || loader.distribution.isBusy()
+        || context.inventory.isSurveying()
+        || (!load.isClosed() && !isServiceable());
+  }
+
   /// Reports the shard as loading until the new set of replicas is complete.
   void replicasChanged() {
     replicated.clear();

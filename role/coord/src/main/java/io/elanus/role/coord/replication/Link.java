@@ -249,6 +249,16 @@ final class Link implements LogSession.Owner {
             .toList());
   }
 
+  /// Learns of every append that has been acknowledged so far.
+  CompletableFuture<Void> refresh() {
+    return isActive() ? Futures.allOf(logs, LogFollower::refresh) : Futures.done();
+  }
+
+  /// Returns whether the secondary has confirmed the logs as far as they are known.
+  boolean isCaughtUp() {
+    return health.state() == LinkState.STREAMING && logs.stream().allMatch(LogFollower::isAtEnd);
+  }
+
   private void restoreEpoch() {
     LinkProgress durable = shared.store().of(target);
     beginEpoch(durable.epoch());

@@ -395,6 +395,22 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
         links.values().stream().filter(link -> !link.isGone()).map(Link::status).toList());
   }
 
+  /// Describes the links whose secondary has not confirmed all writes that precede this call.
+  public CompletableFuture<List<String>> pendingWork() {
+    return loop.submit(() -> Futures.allOf(links.values(), Link::refresh))
+        .thenCompose(_ -> loop.supply(this::laggingLinks));
+  }
+
+  private List<String> laggingLinks() {
+
+    return links.values().stream()
+        .filter(link -> !link.isGone() && !link.isCaughtUp())
+        .map(Link::status)
+        .map(link ->
+            "replicate to %s: %s %s".formatted(link.target(), link.state(), link.detail()).strip())
+        .toList();
+  }
+
   private Link requireLink(String target) {
     requirePrimary();
     Link link = links.get(target);

@@ -50,6 +50,10 @@ final class TaskRun<R> extends TaskQueue.Ticket {
     return collection == null ? new DatabaseId(0) : collection.owner().databaseId();
   }
 
+  String description() {
+    return task.description;
+  }
+
   void enqueueWhenDue() {
     backoff = null;
     long delay = attempts.delayNanos(kind, task.attempts);

@@ -70,6 +70,11 @@ public final class TaskRunner {
     attempts.prune();
   }
 
+  /// Describes the tasks that are running, queued or waiting for a retry.
+  public List<String> pendingWork() {
+    return runs.values().stream().flatMap(Set::stream).map(TaskRun::description).toList();
+  }
+
   private List<TaskRun<?>> runsOf(CollectionId id) {
     return List.copyOf(runs.getOrDefault(id, Set.of()));
   }

@@ -143,6 +143,11 @@ public final class SegmentCatalog {
     return Collections.unmodifiableCollection(collections.values());
   }
 
+  /// Returns whether a change is queued or being written.
+  public boolean isChanging() {
+    return !queues.isEmpty();
+  }
+
   /// Queues an atomic change to a collection.
   ///
   /// @param mutation runs on the loop once all earlier changes to the collection are durable, and

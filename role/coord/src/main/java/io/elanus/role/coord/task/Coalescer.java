@@ -37,7 +37,7 @@ public final class Coalescer<K> {
     if (segments <= MAX_IMMEDIATE_SEGMENTS) {
       pass.accept(key);
     } else if (scheduled.add(key)) {
-      loop.schedule(
+      loop.postAfter(
           DELAY_PER_SEGMENT.multipliedBy(segments),
           () -> {
             scheduled.remove(key);

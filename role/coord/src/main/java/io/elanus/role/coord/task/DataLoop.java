@@ -15,6 +15,7 @@ import io.elanus.wire.service.CallContext;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -36,6 +37,7 @@ public final class DataLoop {
   private final Timers timers;
   private final Clock clock;
   private final Executor blocking;
+  private final AtomicInteger pendingEvents = new AtomicInteger();
   private volatile boolean closed;
 
   private DataLoop(Threads threads, Loop loop, Executor blocking) {
@@ -109,7 +111,26 @@ public final class DataLoop {
 
   /// Runs `event` on the loop, retrying while the mailbox is full. Discards it after [#close].
   public void post(Runnable event) {
-    loop.post(event, timers);
+    loop.post(counted(event), timers);
+  }
+
+  /// Like [#post], after `delay`.
+  void postAfter(Duration delay, Runnable event) {
+    scheduler.schedule(delay, counted(event));
+  }
+
+  private Runnable counted(Runnable event) {
+    pendingEvents.incrementAndGet();
+    return () -> {
+      pendingEvents.decrementAndGet();
+      event.run();
+    };
+  }
+
+  /// Returns whether a posted event has yet to run. Between two of its steps, a workflow may exist
+  /// only as such an event.
+  public boolean hasPendingEvents() {
+    return pendingEvents.get() > 0;
   }
 
   /// Runs `task` on the loop after `delay`.

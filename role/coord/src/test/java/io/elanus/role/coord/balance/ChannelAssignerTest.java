@@ -160,7 +160,8 @@ class ChannelAssignerTest {
                   new OpenChannel(pchannel, term),
                   HybridTs.ZERO,
                   /* vchannels= */ 1,
-                  seconds * bytesPerSecond.getOrDefault(pchannel, 0L))));
+                  seconds * bytesPerSecond.getOrDefault(pchannel, 0L),
+                  /* flushing= */ false)));
       return new OpenChannels(channels);
     }
 

@@ -95,6 +95,9 @@ public final class Flusher {
 
   private volatile HybridTs processedTick = HybridTs.ZERO;
 
+  /// Like `processedTick`, but zero while a flush or a checkpoint is in progress.
+  private volatile HybridTs idleTick = HybridTs.ZERO;
+
   // The remaining fields are confined to the loop.
   private final TreeMap<VChannel, ShardFlushState> shards = new TreeMap<>();
 
@@ -251,6 +254,11 @@ public final class Flusher {
     return processedTick;
   }
 
+  /// Returns whether a replay, a flush or a checkpoint is running or due.
+  public boolean isBusy() {
+    return tail.dueTick().isAfter(idleTick);
+  }
+
   /// Stops consuming and discards unflushed data, which the next owner replays from the log. The
   /// future completes when the loop has stopped.
   public CompletableFuture<Void> close() {
@@ -345,6 +353,7 @@ public final class Flusher {
       suspendUntil(checkpointer.saveDue());
       return;
     }
+    idleTick = processedTick;
     if (cursor != null) {
       cursor.resume();
     }
@@ -394,6 +403,7 @@ public final class Flusher {
 
   private void suspendUntil(CompletableFuture<?> work) {
     suspended = true;
+    idleTick = HybridTs.ZERO;
     cachedBytes = cachePending();
     continueAfter(
         work.whenComplete((_, _) -> {

@@ -86,6 +86,7 @@ public final class ChannelTail {
   private @Nullable Throwable closed;
 
   private volatile boolean hasSubscribers;
+  private volatile HybridTs dueTick;
 
   /// Cancelled when the VChannel's DropCollection is published; kept until [#clearDropped].
   private final Map<VChannel, Cancellation> drops = new ConcurrentHashMap<>();
@@ -124,6 +125,7 @@ public final class ChannelTail {
     this.log = log;
     this.end = end;
     this.synced = synced;
+    this.dueTick = synced;
     this.blocking = threads.blocking("streaming/tail/" + log.pchannel());
     this.timers = threads.timers();
     this.config = config;
@@ -187,8 +189,11 @@ public final class ChannelTail {
         freed = evict(0) + (cached ? bytes : 0);
         notifyEvicted(last, entry);
       }
-      collectCursorsToWake(
-          vchannels, urgent || entries.isEmpty() || cachedBytes >= LAZY_WAKE_BYTES, woken);
+      boolean wakesUnfiltered = urgent || entries.isEmpty() || cachedBytes >= LAZY_WAKE_BYTES;
+      if (wakesUnfiltered) {
+        dueTick = tick;
+      }
+      collectCursorsToWake(vchannels, wakesUnfiltered, woken);
     }
     memory.uncache(freed);
     woken.forEach(TailCursor::wake);
@@ -352,6 +357,11 @@ public final class ChannelTail {
   /// Returns whether any filtered cursor is open, that is, any reader other than the flusher.
   public boolean hasSubscribers() {
     return hasSubscribers;
+  }
+
+  /// Returns the tick of the last batch that unfiltered cursors must process without delay.
+  public HybridTs dueTick() {
+    return dueTick;
   }
 
   /// Returns the last confirmed position.
