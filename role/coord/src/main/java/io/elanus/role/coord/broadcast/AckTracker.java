@@ -2,7 +2,9 @@ package io.elanus.role.coord.broadcast;
 
 import io.elanus.base.id.BroadcastId;
 import io.elanus.base.id.MessageId;
+import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.context.FencedStore;
 import io.elanus.wire.message.WalMessage;
@@ -10,6 +12,7 @@ import io.elanus.wire.service.Done;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /// Records which copies of each broadcast are acknowledged (rules B-13, B-31). A *copy* is the
 /// broadcast's message on one of its target VChannels.
@@ -61,15 +64,27 @@ final class AckTracker {
       task = BroadcastTask.replicated(message);
       tasks.add(task);
     }
+    return recordAck(task, message.vchannel(), position, message.timeTick());
+  }
+
+  /// Records an acknowledgement that carries no message, and hence no position or time tick.
+  ///
+  /// @throws IllegalArgumentException if the broadcast does not target `vchannel`
+  CompletableFuture<Done> legacyAck(BroadcastId id, VChannel vchannel) {
+    return recordAck(tasks.get(id), vchannel, MessageId.NONE, HybridTs.ZERO);
+  }
+
+  private CompletableFuture<Done> recordAck(
+      @Nullable BroadcastTask task, VChannel vchannel, MessageId position, HybridTs tick) {
     if (task == null || !(task.header().ackSyncUp() || task.isReplicated())) {
       return confirmTerm();
     }
-    BroadcastTask.Copy copy = task.copy(message.vchannel());
+    BroadcastTask.Copy copy = task.copy(vchannel);
     if (copy.acked) {
       return confirmTerm();
     }
     if (!copy.appended && !position.equals(MessageId.NONE)) {
-      copy.markAppended(position, message.timeTick());
+      copy.markAppended(position, tick);
     }
     copy.ackReceived = true;
     return persist(task, copy);

@@ -5,6 +5,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.BroadcastId;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.MessageId;
+import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Scheduler;
@@ -301,6 +302,16 @@ public final class Broadcaster implements AutoCloseable {
       return CompletableFuture.failedFuture(
           DbException.invalid("acknowledged message has no broadcast header"));
     }
+    return submitAck(() -> acks.ack(header.id(), message, position));
+  }
+
+  /// Acknowledges a copy by broadcast id alone, as Milvus 2.6.0 does for import messages (rule
+  /// B-01). Behaves like [#ack], but cannot create a replicated task or supply a WAL position.
+  public CompletableFuture<Done> legacyAck(CallContext context, BroadcastId id, VChannel vchannel) {
+    return submitAck(() -> acks.legacyAck(id, vchannel));
+  }
+
+  private CompletableFuture<Done> submitAck(Supplier<CompletableFuture<Done>> ack) {
     return submit(() -> {
       // Before recovery the task would look finished, and the acknowledgement would be lost.
       if (stopped || !recovered) {
@@ -310,7 +321,7 @@ public final class Broadcaster implements AutoCloseable {
                 : DbException.withMessagePrefix(ErrorCode.SERVICE_NOT_READY, "broadcaster"));
       }
       try {
-        return acks.ack(header.id(), message, position);
+        return ack.get();
       } catch (RuntimeException e) {
         return CompletableFuture.failedFuture(DbException.invalid(String.valueOf(e.getMessage())));
       }

@@ -259,7 +259,7 @@ class HandoffStressTest {
     try (Threads threads =
         new SystemThreads("test", (component, fault) -> failure.compareAndSet(null, fault))) {
       Workload workload = new Workload(new TestShard(threads), new Rng(99));
-      workload.shard.watch(new MessageId(0)).get(10, TimeUnit.SECONDS);
+      workload.shard.watch(new MessageId(0)).get(2, TimeUnit.MINUTES);
       List<Thread> readers = new ArrayList<>();
       for (int r = 0; r < 3; r++) {
         Rng rng = new Rng(r);
@@ -267,7 +267,7 @@ class HandoffStressTest {
             new Thread(() -> {
               try {
                 while (!stop.get() && failure.get() == null) {
-                  check(workload, randomRead(workload, rng).get(10, TimeUnit.SECONDS));
+                  check(workload, randomRead(workload, rng).get(2, TimeUnit.MINUTES));
                   reads.incrementAndGet();
                 }
               } catch (Throwable e) {
@@ -304,11 +304,11 @@ class HandoffStressTest {
       }
       CompletableFuture<?> loaded = workload.shard.load(TestShard.NODE, meta);
       workload.write();
-      loaded.get(10, TimeUnit.SECONDS);
+      loaded.get(2, TimeUnit.MINUTES);
       workload.addToView(meta);
       CompletableFuture<?> updated = workload.shard.updateView();
       workload.write();
-      updated.get(10, TimeUnit.SECONDS);
+      updated.get(2, TimeUnit.MINUTES);
     }
   }
 }

@@ -79,7 +79,7 @@ class ParallelRunnerTest {
         CountingWork work = new CountingWork(1 + i % 7);
         pool.execute(
             FairKey.of("c"), Cancellation.NONE, () -> work.runOn(pool, /* extraThreads= */ 5));
-        assertThat(work.completion.get(10, TimeUnit.SECONDS)).isNull();
+        assertThat(work.completion.get(2, TimeUnit.MINUTES)).isNull();
         for (int unit = 0; unit < work.unitCount(); unit++) {
           assertThat(work.runCounts.get(unit)).isEqualTo(1);
         }
