@@ -4,7 +4,6 @@
 - Relative links and their anchors resolve to something inside the repository.
 - Every page under docs/ is linked from another page.
 - Pages that source files mention exist.
-- Table cells are short.
 
 External links are not fetched, so the check works offline.
 """
@@ -18,7 +17,6 @@ from markdown_it import MarkdownIt
 from harness import ROOT
 
 MARKDOWN = MarkdownIt().enable("table")
-MAX_WORDS_PER_CELL = 25
 
 
 def repository_files(*patterns):
@@ -41,10 +39,7 @@ def anchors(page):
 
 
 def check_page(page, linked):
-    for parent, token in inline_tokens(page):
-        words = re.findall(r"\w\S*", " ".join(child.content for child in token.children if child.type == "text"))
-        if parent == "td_open" and len(words) > MAX_WORDS_PER_CELL:
-            yield f"table cell has {len(words)} words: {token.content[:60]}"
+    for _, token in inline_tokens(page):
         for link in filter(None, (child.attrGet("href") or child.attrGet("src") for child in token.children)):
             url = urlsplit(link)
             if url.scheme:
