@@ -3,11 +3,14 @@ package io.elanus.base.time;
 /// A hybrid timestamp from the timestamp oracle. It defines the order of events and only
 /// approximates the time of day (rule T-04).
 ///
-/// The top four bits count the *eras*. They are zero until an operator resets timestamps that a
-/// wrong clock has moved ahead, which lets the time go back while the order is kept (rule T-08).
+/// The format is Milvus's: epoch milliseconds in the high 46 bits and a logical counter in the low
+/// 18 bits (rule T-01).
 ///
-/// @param value epoch milliseconds in the high 46 bits and a logical counter in the low 18 bits
-///   (rule T-01), compared as an unsigned number
+/// The exception is an operator's reset of timestamps that a wrong clock has moved ahead (rule
+/// T-08). Each reset increments the *era* in the top four bits, which are otherwise zero, so the
+/// time can go back while the order is kept. [#physicalMs] omits the era.
+///
+/// @param value the encoded timestamp, compared as an unsigned number
 public record HybridTs(long value) implements Comparable<HybridTs> {
   /// The width of the logical counter.
   public static final int LOGICAL_BITS = 18;

@@ -17,8 +17,9 @@
 /// | `runner` | slots, attempts and cancellation of all tasks on DataNodes |
 /// | `imports` | bulk import and snapshot restore jobs |
 ///
-/// At most one coordinator is active. Every metadata write is fenced by its term (rule R-20), and
-/// row data never passes through it (rule R-01).
+/// At most one coordinator is active. Every metadata write is fenced by its term (rule R-20). The
+/// rows of clients' writes and reads never pass through it, but those of replication, backups,
+/// snapshot exports and the scrub do (rule R-01).
 ///
 /// Each PChannel has a term of its own, which fences its StreamingNodes and is unrelated to the
 /// coordinator's. In this module, *transaction* means an atomic write to the metadata store, not a

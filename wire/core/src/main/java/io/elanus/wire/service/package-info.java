@@ -5,7 +5,7 @@
 /// | --- | --- |
 /// | coordinator | [CatalogService], [DataCoordService], [QueryCoordService], [TsoService], [QuotaService], [BroadcastService] |
 /// | StreamingNode | [StreamingService], [DelegatorService], [WalTail] |
-/// | QueryNode | [QueryNodeService] |
+/// | QueryNode | [QueryNodeService], and [DelegatorService] for collections with several replicas |
 /// | DataNode | [DataNodeService] |
 /// | proxy | [ProxyCacheService] |
 ///
