@@ -17,7 +17,7 @@ updates:
     schedule:
       interval: monthly
   - package-ecosystem: pip
-    directory: /test/requirements
+    directories: [/test/harness, /test/requirements]
     schedule:
       interval: monthly
     groups:

@@ -59,7 +59,7 @@ class Cluster:
         counters.write_bytes(bytes(24))
         self._counters = open_counters(counters)
         proxy = [sys.executable, "-m", "harness.bench.slow_store", str(counters), str(args.delay_ms), shutil.which("minio")]
-        store.write_text(f'#!/bin/sh\ncd {shlex.quote(str(Path(__file__).resolve().parent))} && exec {shlex.join(proxy)} "$@"\n')
+        store.write_text(f'#!/bin/sh\nexec {shlex.join(proxy)} "$@"\n')
         store.chmod(0o755)
         self.launcher = stack.enter_context(Server(self.data, args.work / "cluster.log", self._settings(), mode="cluster",
                                                    launcher=args.launcher, environment=os.environ | {"ELANUS_MINIO": str(store)}))

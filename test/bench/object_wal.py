@@ -104,7 +104,7 @@ def measure(shape, options):
         counters, store = work.directory / "counters", work.directory / "slow-minio"
         counters.write_bytes(bytes(24))
         proxy = [sys.executable, "-m", "harness.bench.slow_store", str(counters), str(options.delay_ms), shutil.which("minio")]
-        store.write_text(f'#!/bin/sh\ncd {shlex.quote(str(Path(__file__).resolve().parent))} && exec {shlex.join(proxy)} "$@"\n')
+        store.write_text(f'#!/bin/sh\nexec {shlex.join(proxy)} "$@"\n')
         store.chmod(0o755)
         server = stack.enter_context(Server(work.directory / "data", work.directory / "cluster.log", options.set, mode="cluster",
                                             ports=(19530, 9091), arguments=SHAPES[shape],

@@ -118,7 +118,6 @@ def run_page(page):
 
 
 def main():
-    sys.path.append(str(ROOT / "dist/python"))
     os.environ["ELANUS_LAUNCHER"] = str(ELANUS)
     pages = [Path(name).resolve() for name in sys.argv[1:]]
     guides = [page for page in sorted((ROOT / "docs/guides").glob("*.md"))

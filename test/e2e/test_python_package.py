@@ -10,7 +10,7 @@ import elanus
 import pymilvus
 import pytest
 
-from harness import ELANUS, ROOT, CallFailed, rest
+from harness import ELANUS, CallFailed, rest
 from harness.process import free_port, is_running, wait_for
 from harness.server import standalone
 
@@ -19,7 +19,6 @@ from harness.server import standalone
 def launcher(monkeypatch):
     monkeypatch.setenv("ELANUS_LAUNCHER", str(ELANUS))
     monkeypatch.setenv("JAVA_OPTS", "-javaagent:of-another-program.jar")
-    monkeypatch.setenv("PYTHONPATH", str(ROOT / "dist/python"))
 
 
 def test_a_directory_has_one_server_at_a_time_and_keeps_its_data(tmp_path):

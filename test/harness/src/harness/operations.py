@@ -1,0 +1,46 @@
+"""Steps that the tests of backups, repairs and replication share."""
+import os
+import subprocess
+
+from harness import ELANUS, CallFailed
+from harness.process import wait_for
+
+WEST = "msgChannel.chanNamePrefix.cluster=west"  # A secondary needs another name than its primary.
+
+
+def create(server, name, keys, **database):
+    server.rest("collections/create", collectionName=name, dimension=2, **database)
+    server.rest("entities/insert", collectionName=name, data=[{"id": key, "vector": [1, key]} for key in keys], **database)
+
+
+def await_rows(server, collection):
+    query = {"collectionName": collection, "outputFields": ["id", "version"], "limit": 1000, "consistencyLevel": "Strong"}
+    return wait_for(f"the rows of {collection}", lambda: [server.rest("entities/query", **query)], tolerate=CallFailed)[0]
+
+
+def keys_of(server, name):
+    return sorted(int(row["id"]) for row in await_rows(server, name))
+
+
+def restart(server, *arguments):
+    server.kill()
+    server.start([*server.command, *arguments])
+    server.await_ready()
+
+
+def segments(server):
+    return [directory for directory, _, files in os.walk(server.data / "objects/segments") if "compound" in files]
+
+
+def offline(*arguments, status=0):
+    """Runs a command without the address of a server, and returns its output."""
+    result = subprocess.run([ELANUS, *map(str, arguments)], capture_output=True, text=True, timeout=300)
+    assert result.returncode == status and "\tat " not in result.stderr, result.stdout + result.stderr
+    return result.stdout + result.stderr
+
+
+def refusal(server, *arguments):
+    """Starts a server that must refuse to run, and returns its output."""
+    server.start([*server.command, *arguments])
+    assert server.child.wait(120) == 1, server.output()
+    return server.output()

@@ -1,0 +1,54 @@
+"""Checks that the harness reports failures and leaves no process behind."""
+import sys
+
+import pytest
+
+from harness import CallFailed, Failure
+from harness.process import Process, is_running, wait_for
+
+SCRIPT = """
+import sys
+from harness.process import Process, wait_for
+with Process(["sh", "-c", "echo $$; exec sleep 600"], sys.argv[1]) as process:
+    print(wait_for("output", process.output), end="", flush=True)
+    process.child.wait()
+"""
+
+
+def printed_pid(process):
+    return int(wait_for("a process ID", lambda: process.output().endswith("\n") and process.output()))
+
+
+def test_waiting_tolerates_only_the_named_exceptions():
+    def refuse():
+        raise CallFailed("refused")
+
+    with pytest.raises(CallFailed):
+        wait_for("a call", refuse)
+    with pytest.raises(Failure, match="waited 0 s for a call: refused"):
+        wait_for("a call", refuse, 0, tolerate=CallFailed)
+
+
+def test_an_exit_is_reported_with_the_output_since_the_last_start(tmp_path):
+    process = Process([], tmp_path / "log")
+    for word in "first", "second":
+        process.start(["sh", "-c", f"echo {word}; exit 3"])
+        process.child.wait()
+
+    with pytest.raises(Failure, match="exited with code 3; .* ends with:\nsecond\n$"):
+        process.await_ready()
+
+
+def test_leaving_the_block_kills_the_children(tmp_path):
+    with Process(["sh", "-c", "sleep 600 & echo $!; wait"], tmp_path / "log") as process:
+        child = printed_pid(process)
+        assert is_running(child)
+
+    wait_for("the child to exit", lambda: not is_running(child))
+
+
+def test_a_process_does_not_outlive_a_killed_script(tmp_path):
+    with Process([sys.executable, "-c", SCRIPT, tmp_path / "inner"], tmp_path / "log") as process:
+        child = printed_pid(process)
+
+    wait_for("the child to exit", lambda: not is_running(child))

@@ -1,0 +1,70 @@
+"""Provokes the errors about data directories and their versions, and follows the advice. Runs only if $LONG is set."""
+import shutil
+
+import pytest
+
+from harness.operations import WEST, create, keys_of, offline, refusal, restart
+from harness.server import standalone
+
+pytestmark = pytest.mark.long
+KEYS = [1, 2, 3]
+
+
+def assert_intact(server):
+    restart(server)
+    assert keys_of(server, "notes") == KEYS
+
+
+@pytest.fixture
+def server(tmp_path):
+    with standalone(tmp_path) as started:
+        create(started, "notes", KEYS)
+        started.rest("collections/flush", collectionName="notes")
+        yield started
+
+
+def test_a_directory_in_use_is_accepted_once_its_server_is_stopped(server):
+    commands = ["verify"], ["repair", "--yes"]
+    for command in commands:
+        assert "stop that server" in offline(*command, "--data", server.data, status=1)
+    server.stop()
+    for command in commands:
+        assert "of 0 MB" not in offline(*command, "--data", server.data)
+    assert_intact(server)
+
+
+def test_a_store_that_verify_misses_is_put_back(server, tmp_path):
+    server.stop()
+    for store in server.data / "meta", server.data / "objects":
+        store.rename(tmp_path / "moved")
+        assert "put it back" in offline("verify", "--data", server.data, status=1)
+        (tmp_path / "moved").rename(store)
+        offline("verify", "--data", server.data)
+    assert_intact(server)
+
+
+def test_a_corrupt_format_file_is_restored_from_a_backup(server, tmp_path):
+    server.stop()
+    shutil.copytree(server.data, tmp_path / "backup")
+    (server.data / "FORMAT").write_bytes(b"\xb3\n")
+    assert "restore it from a backup" in refusal(server)
+    shutil.copy(tmp_path / "backup/FORMAT", server.data)
+    assert_intact(server)
+
+
+def test_a_secondary_is_upgraded_first_and_the_version_limit_is_removed(tmp_path):
+    old = "elanus.cluster.maxVersion=3"
+    with standalone(tmp_path / "east", old) as primary, standalone(tmp_path / "west", WEST, old) as secondary:
+        create(primary, "notes", KEYS)
+        primary.run("replication", "add", "--target", secondary.uri)
+        for each in primary, secondary:
+            each.command.remove(f"--set={old}")
+            restart(each)
+        refused = primary.run("upgrade", "--yes", status=1).stderr
+        assert "run 'elanus upgrade' on it first" in refused and "invalid parameter" not in refused
+        for each in secondary, primary:
+            assert "Raised the cluster version from 3 to" in each.run("upgrade", "--yes").stdout
+        assert "Raised" not in primary.run("upgrade", "--yes").stdout
+        primary.kill()
+        assert "without elanus.cluster.maxVersion" in refusal(primary, f"--set={old}")
+        assert_intact(primary)
