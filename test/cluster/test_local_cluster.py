@@ -12,6 +12,7 @@ from harness.process import is_running, wait_for
 from harness.rest import post
 from harness.server import Server
 
+pytestmark = pytest.mark.deadline  # A starved role loses its session.
 TIMEOUT_SECONDS = 300
 
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs the Python and shell examples of the README and the guides: run_examples.py [PAGE...]
 
-Requires pymilvus 3, markdown-it-py, curl, openssl and the ports 19530, 19531, 9091 and 9092.
+Requires pymilvus 3, markdown-it-py, curl, openssl, the stores of `elanus cluster` and the ports 19530, 19531, 9091 and 9092.
 DocumentationIT runs the Java examples.
 
 Each page runs from top to bottom in an empty directory, against a new server with default settings.
@@ -9,7 +9,6 @@ Each page runs from top to bottom in an empty directory, against a new server wi
 - Python blocks share their variables. A shell block fails if a command fails or prints a REST error.
 - A `text` block that directly follows an example is its expected output.
 - A shell block that starts with `bin/elanus standalone` or `bin/elanus cluster` restarts the server with that command.
-- A page with the comment `<!-- examples: long -->` runs only if it is named or $LONG is set.
 - A comment `<!-- example: DIRECTIVE -->` before a block can say `stop the server`, `kill the server`,
   `second server`, `exits with 1`, `save as FILE` or `skip, REASON`. Python and curl examples cannot be skipped.
 """
@@ -44,6 +43,8 @@ class PageServer(Process):
 
     def restart(self, command):
         self.stop()
+        # The optimizing compilers of all the roles would compete for a few cores.
+        self.options["env"] = os.environ | ({} if command.startswith(START) else {"JAVA_OPTS": "-XX:TieredStopAtLevel=1"})
         self.start(["bash", "-c", "exec " + command])
         self.await_ready()
 
@@ -120,9 +121,7 @@ def run_page(page):
 def main():
     os.environ["ELANUS_LAUNCHER"] = str(ELANUS)
     pages = [Path(name).resolve() for name in sys.argv[1:]]
-    guides = [page for page in sorted((ROOT / "docs/guides").glob("*.md"))
-              if os.environ.get("LONG") or "<!-- examples: long -->" not in page.read_text()]
-    pages = pages or [ROOT / "README.md", *guides]
+    pages = pages or [ROOT / "README.md", *sorted((ROOT / "docs/guides").glob("*.md"))]
     if len(pages) == 1:
         run_page(pages[0])
     else:

@@ -482,7 +482,7 @@ def test_actions_need_the_privileges_of_the_user(page, cinema):
     assert cinema.rest("collections/list") == [FILMS]
 
 
-@pytest.mark.parametrize(("client_mode", "mode"), [(2, 1), (2, 2), *([(1, 0)] if LONG else [])])
+@pytest.mark.parametrize(("client_mode", "mode"), [(2, 1), (2, 2), (1, 0)])
 def test_the_management_port_is_no_way_around_tls(browser, tmp_path, client_mode, mode):
     pem, key = tmp_path / "self.pem", tmp_path / "self.key"
     subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=test", "-addext",
@@ -510,7 +510,6 @@ def test_the_management_port_is_no_way_around_tls(browser, tmp_path, client_mode
             assert send(page, "databases/list", {}) == {"code": 0, "data": ["default"]}
 
 
-@pytest.mark.long
 def test_empty_server_then_replication_then_many_collections(page, server, tmp_path):
     visit(page, server, "collections")
     expect(page.get_by_text("elanus import FILE")).to_be_visible()

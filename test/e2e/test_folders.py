@@ -4,8 +4,6 @@ import json
 import os
 import subprocess
 
-import pytest
-
 from harness.documents import pdf, write_docx
 
 
@@ -84,7 +82,6 @@ def test_sync_keeps_the_rows_of_a_document_whose_parser_times_out(server, tmp_pa
     assert result.returncode == 1 and "c.pdf needs more time to parse" in result.stderr
 
 
-@pytest.mark.long
 def test_a_hostile_document_costs_only_itself(server, tmp_path):
     write(tmp_path, {".secret": "password", "a.html": "<p a b c d>" * 3_000_000, "b.pdf": pdf("Kite")[:60], "c.ipynb": "[" * 100_000,
                      "d.txt.gz": gzip.compress(b"a\n" * 20_000_000), "e.txt.gz": gzip.compress(b"cut")[:-4],

@@ -53,7 +53,6 @@ def test_parquet_and_append(server, tmp_path):
     assert "no field for the column 'N'" in server.run("import", more, "--collection", "parts", "--append", status=1).stderr
 
 
-@pytest.mark.long
 def test_invalid_rows_are_skipped_on_request_and_a_collection_is_replaced(server, tmp_path):
     file = tmp_path / "a.csv"
     file.write_text("id,text,day\n1,Rain jackets,2025-08-16\n,No key,\n3,A lamp for reading,\n3,Repeated,\n4,Boots,soon\n")
@@ -97,7 +96,6 @@ def test_parquet_values_are_kept_or_rejected(server, tmp_path):
     assert server.rows("typed", ["count(*)"]) == [{"count(*)": 1}]
 
 
-@pytest.mark.long
 def test_append_replaces_a_row_of_another_partition(server, tmp_path):
     server.rest("collections/create", collectionName="split", dimension=2)
     server.rest("partitions/create", collectionName="split", partitionName="old")
@@ -135,7 +133,6 @@ def test_a_table_needs_no_options_but_for_the_model(server, tmp_path):
     assert {"key": "elanus.insert.onConflict", "value": "replace"} in properties
 
 
-@pytest.mark.long
 def test_several_columns_are_searched_and_long_texts_are_split(server, tmp_path):
     file, filler = tmp_path / "films.csv", "Nothing happens for a while. " * 3000
     extra = range(10)
@@ -238,7 +235,6 @@ def test_bad_row_is_located_and_nothing_is_imported(server, tmp_path, name, last
     assert not [each for each in server.rest("collections/list_dropped") if each["collectionName"].startswith("bad")]
 
 
-@pytest.mark.long
 def test_a_large_file_needs_a_small_heap_and_a_killed_import_leaves_no_collection(server, tmp_path):
     file, rng, rows = tmp_path / "large.jsonl", numpy.random.default_rng(0), 0
     vectors = [json.dumps(rng.random(64).round(6).tolist()) for _ in range(1009)]

@@ -72,7 +72,6 @@ class Proxy(http.server.BaseHTTPRequestHandler):
         self.wfile.write(content)
 
 
-@pytest.mark.long
 def test_a_model_comes_through_a_proxy_from_a_mirror_once_per_user(tmp_path):
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Proxy) as proxy:
         threading.Thread(target=proxy.serve_forever, daemon=True).start()
@@ -96,7 +95,6 @@ def test_a_dry_run_installs_nothing(server, tmp_path):
     assert not any("a/dry" in path for _, path in Hub.requests)
 
 
-@pytest.mark.long
 def test_an_exported_schema_installs_its_model_only_with_consent(tmp_path, server):
     shutil.copytree(MODELS / "embedder", tmp_path / "models/a/tiny")
     (tmp_path / "a.txt").write_text("text")

@@ -72,7 +72,6 @@ def test_only_the_owner_can_use_the_server(tmp_path):
         assert server.rest("collections/list") == ["notes"]
 
 
-@pytest.mark.long
 def test_the_server_does_not_follow_a_stored_replication_topology(tmp_path):
     environment = {**os.environ, "JAVA_OPTS": ""}
     with standalone(tmp_path / "west", "msgChannel.chanNamePrefix.cluster=west", environment=environment) as secondary:
@@ -95,7 +94,6 @@ def test_a_temporary_directory_is_deleted_also_after_a_failed_start(tmp_path, mo
 
 
 @pytest.mark.parametrize("variable", ["LC_ALL=C", "LANG=", "LANG=xx_YY.UTF-8", "LC_TIME=xx_YY.UTF-8"])
-@pytest.mark.long
 def test_a_directory_name_needs_no_working_locale(tmp_path, monkeypatch, variable):
     monkeypatch.setenv(*variable.split("="))
     with elanus.Server(tmp_path / "données"):

@@ -46,7 +46,6 @@ def create_with_model(client, name, schema, provider):
     client.create_collection(name, schema=schema, index_params=client.prepare_index_params("v", metric_type="L2"))
 
 
-@pytest.mark.long
 def test_an_export_uses_its_provider_only_with_consent(server, provider, tmp_path):
     client = MilvusClient(server.uri)
     schema = client.create_schema().add_field("id", DataType.INT64, is_primary=True).add_field("text", DataType.VARCHAR, max_length=100)
@@ -95,7 +94,6 @@ def test_a_folder_equals_a_fresh_import_and_other_rows_stay(server, tmp_path):
     assert len(server.rows("notes")) == 5
 
 
-@pytest.mark.long
 def test_a_table_without_keys_is_matched_by_content(server, tmp_path):
     file = tmp_path / "birds.csv"
     file.write_text("name,count\nKite,1\nOwl,2\nOwl,2\nSwift,3\n")
@@ -122,7 +120,6 @@ def test_long_texts_are_reported_wherever_they_are(server, provider, tmp_path):
 
 
 @pytest.mark.parametrize("is_dynamic", [False, True])
-@pytest.mark.long
 def test_only_changed_texts_are_embedded_also_after_a_kill(server, provider, tmp_path, is_dynamic):
     def write():
         file.write_text("".join(json.dumps(row) + "\n" for row in rows))

@@ -158,7 +158,6 @@ def test_migration_preserves_everything(source, tmp_path):
         assert "elanus.migration" not in str(target.rest("collections/describe", collectionName="copy")["properties"])
 
 
-@pytest.mark.long
 def test_copies_keep_the_order_of_a_keys_rows_in_all_partitions(source, server, tmp_path):
     partitions = ["a", "b", "c", "d"]
     source.rest("collections/create", collectionName="ordered", dimension=2, params={"shardsNum": 2})
@@ -187,7 +186,6 @@ def test_copies_keep_the_order_of_a_keys_rows_in_all_partitions(source, server, 
             assert {int(row["id"]): int(row["value"]) for row in found} == expected, (name, chosen)
 
 
-@pytest.mark.long
 def test_migration_reports_what_it_cannot_copy(source, server):
     source.rest("databases/create", dbName="odd")
     for name in "taken", "released", "duplicates":
@@ -214,7 +212,6 @@ def test_migration_reports_what_it_cannot_copy(source, server):
     assert "no collection other" in server.run(*command, "--collection", "other", status=1).stderr
 
 
-@pytest.mark.long
 def test_migration_drops_the_rows_that_expire_meanwhile(source, server):
     client = MilvusClient(source.uri)
     schema = client.create_schema().add_field("id", DataType.INT64, is_primary=True).add_field("vector", DataType.FLOAT_VECTOR, dim=2)

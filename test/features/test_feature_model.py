@@ -12,13 +12,12 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from harness import LONG, CallFailed, Failure
+from harness import LONG, SEED, CallFailed, Failure
 from harness.feature_model import Embedder, ModeledCollection
 from harness.process import wait_for
 from harness.server import COMMAND_TIMEOUT_SECONDS, standalone
 
-FIRST_SEED = int(os.environ.get("SEED", 1))
-SEEDS = range(FIRST_SEED, FIRST_SEED + int(os.environ.get("SEEDS", 7 * int(os.environ.get("ROUNDS", 1)) if LONG else 2)))
+SEEDS = range(SEED, SEED + int(os.environ.get("SEEDS", 7 * int(os.environ.get("ROUNDS", 1)) if LONG else 2)))
 GROUP_SIZE = 50
 STEPS_PER_ROUND = 7
 HOLD_SECONDS = 3  # How long a command may wait for held imports before they continue.

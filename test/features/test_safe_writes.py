@@ -12,12 +12,11 @@ import numpy as np
 import pytest
 from pymilvus import AnnSearchRequest, DataType, Function, FunctionType, MilvusClient, MilvusException, RRFRanker
 
-from harness import CallFailed, rest
+from harness import LONG, CallFailed, rest
 from harness.network import lossy_proxy
 from harness.process import wait_for
-from harness.server import standalone
+from harness.server import simd_environment, standalone
 
-LONG = bool(os.environ.get("LONG"))
 ON_CONFLICT, VERSION_FIELD, VERSION_RULE = "elanus.insert.onConflict", "elanus.upsert.versionField", "elanus.upsert.versionRule"
 REQUEST_IDS, HISTORY = "elanus.write.idempotentRequestIds", "elanus.history.seconds"
 ROOT = "root:Milvus"
@@ -29,7 +28,7 @@ NAMES = (f"c{i}" for i in itertools.count())
 def server(tmp_path_factory):
     settings = ["streaming.walRecovery.persistInterval=1s", "elanus.model.allowedEndpoints=http://127.0.0.1:*",
                 "elanus.backfill.rowsPerSecond=100000", f"elanus.model.folder={MODELS}"]
-    with standalone(tmp_path_factory.mktemp("server"), *settings, token=ROOT) as running:
+    with standalone(tmp_path_factory.mktemp("server"), *settings, token=ROOT, environment=simd_environment()) as running:
         yield running
 
 
@@ -351,6 +350,7 @@ def test_a_history_rejects_invented_iterator_pages_but_not_open_iterators(client
         assert sorted(row["id"] for page in itertools.takewhile(len, iter(pages.next, None)) for row in page) == list(range(1, 9))
 
 
+@pytest.mark.deadline
 def test_an_iterator_page_from_before_the_collection_does_not_hold_back_compactions(server, client):
     name = create(client, shards=1)
     client.insert(name, rows((1, 1), (2, 2)))
@@ -360,7 +360,6 @@ def test_an_iterator_page_from_before_the_collection_does_not_hold_back_compacti
     wait_for("the purge", lambda: client.compact(name) and [each.num_rows for each in client.list_persistent_segments(name)] == [1], 10)
 
 
-@pytest.mark.long
 def test_an_index_is_replaced_under_searches_and_writes_despite_a_crash(server, client):
     def replace(field="v", **params):
         server.rest("indexes/create", collectionName=name, indexParams=[{"fieldName": field, "params": {"elanus.replace": True, **params}}])
@@ -430,7 +429,6 @@ def test_additions_to_a_schema_can_be_retried(server, provider):
             server.rest(f"collections/{route}", "another key", collectionName=name, **body)
 
 
-@pytest.mark.long
 def test_an_incomplete_backfill_is_reported_until_its_cause_is_removed(server, client, provider):
     name, schema = next(NAMES), client.create_schema()
     schema.add_field("id", DataType.INT64, is_primary=True)
@@ -446,7 +444,7 @@ def test_an_incomplete_backfill_is_reported_until_its_cause_is_removed(server, c
     with pytest.raises(CallFailed, match="backfill"):
         rest.call(server.uri, "entities/search", {"collectionName": name, "annsField": "new", "ids": [3]},
                   {"Authorization": f"Bearer {ROOT}", "Request-Timeout": "2"})
-    wait_for("the failure", lambda: client.describe_index(name, "new")["state"] == "Failed", 120)
+    wait_for("the failure", lambda: client.describe_index(name, "new")["state"] == "Failed")
 
     client.delete(name, ids=[2])
     server.rest("collections/flush", collectionName=name)
@@ -456,7 +454,6 @@ def test_an_incomplete_backfill_is_reported_until_its_cause_is_removed(server, c
     client.drop_collection_function(name, "f")
 
 
-@pytest.mark.long
 def test_a_backfill_resumes_after_a_restore(tmp_path, provider):
     (remote, may_backfill), endpoints = provider, "elanus.model.allowedEndpoints=http://127.0.0.1:*"
     with standalone(tmp_path / "source", endpoints) as source:
@@ -477,7 +474,6 @@ def test_a_backfill_resumes_after_a_restore(tmp_path, provider):
         wait_for("the backfill", lambda: client.describe_index("notes", "new")["state"] == "Finished", 30)
 
 
-@pytest.mark.long
 def test_a_model_is_changed_under_searches_and_writes_despite_a_crash(server, client, provider):
     """If $LONG is set, the new model is MiniLM in the directory $MODELS."""
     def finds_itself(field, key, **options):

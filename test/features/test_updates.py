@@ -3,7 +3,6 @@ import datetime
 import http.server
 import itertools
 import json
-import os
 import threading
 
 import pytest
@@ -12,7 +11,6 @@ from harness import CallFailed, rest
 from harness.process import wait_for
 from harness.server import standalone
 
-LONG = bool(os.environ.get("LONG"))
 OWN_OUTPUTS = {"collection.function.allowInsertNonBM25FunctionOutputs": "true"}
 NAMES = (f"c{i}" for i in itertools.count())
 
@@ -234,7 +232,6 @@ def test_dropping_a_function_embeds_the_rows_that_a_removed_ttl_brought_back(ser
     wait_for("the compacted segment", lambda: notes.values("new") == {key: [4, 1] for key in range(20)})
 
 
-@pytest.mark.long
 def test_a_function_is_not_dropped_while_a_secondary_may_be_backfilling(model, tmp_path):
     endpoints = "elanus.model.allowedEndpoints=http://127.0.0.1:*"
     with standalone(tmp_path / "east", endpoints) as east, standalone(tmp_path / "west", "msgChannel.chanNamePrefix.cluster=west") as west:
@@ -289,9 +286,8 @@ def test_only_readers_see_the_details_of_stored_errors(server, model):
     notes.add_embedding(model)
     calls = {"jobs/import/describe": {"jobId": job["jobId"]}, "jobs/import/list": named,
              "collections/get_compaction_state": notes.compact()}
-    if LONG:  # An index fails after the backoff of several compactions.
-        wait_for("the failure", lambda: notes.index_state() == "Failed", 120)
-        calls["indexes/describe"] = named | {"indexName": "new"}
+    wait_for("the failure", lambda: notes.index_state() == "Failed")  # After the backoff of several compactions.
+    calls["indexes/describe"] = named | {"indexName": "new"}
 
     for route, body in calls.items():
         assert "secret" not in call(route, **body) and "failed; the server's log" in call(route, **body)

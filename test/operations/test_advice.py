@@ -1,7 +1,4 @@
-"""Provokes the errors of verification, repair, backup and undrop that the other tests and the runbooks do not, and follows their advice.
-
-These tests restart servers many times, and run only if $LONG is set.
-"""
+"""Provokes the errors of verification, repair, backup and undrop that the other tests and the runbooks do not, and follows their advice."""
 import contextlib
 import http.server
 import json
@@ -16,14 +13,12 @@ import time
 import pytest
 from pymilvus import MilvusClient
 
-from harness import ELANUS, CallFailed, rest
+from harness import ELANUS, SEED, CallFailed, rest
 from harness.backups import add_bulk
 from harness.network import lossy_proxy
 from harness.operations import WEST, create, keys_of, offline, refusal, restart, segments
 from harness.process import wait_for
 from harness.server import standalone
-
-pytestmark = pytest.mark.long
 
 
 def flushed_segment(server, name):
@@ -235,7 +230,7 @@ def test_a_repair_that_is_killed_can_be_run_again(tmp_path):
             damage(file)
         shutil.rmtree(server.data / "wal")
         server.data.rename(tmp_path / "damaged")
-        rng, kills = random.Random(os.environ.get("SEED", 1)), 0
+        rng, kills = random.Random(SEED), 0
         for _ in range(4):
             shutil.copytree(tmp_path / "damaged", server.data)
             with subprocess.Popen([ELANUS, "repair", "--data", server.data, "--yes"], stdout=subprocess.DEVNULL) as command:

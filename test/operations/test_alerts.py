@@ -1,7 +1,7 @@
 """Causes the fault behind each shipped alert in real processes, and has promtool evaluate the rule on their metrics.
 
 The expressions are unchanged, but need to hold only for three scrapes. Requires promtool, libfaketime, OpenSSL, a JDK and user
-namespaces. The slow scenarios need a network namespace and what matrix.py requires, and run only if this file is run as a script.
+namespaces. The scenario of a cluster also requires what test/scripts/chaos.py does.
 """
 import contextlib
 import json
@@ -20,8 +20,8 @@ from harness import ROOT, CallFailed, rest
 from harness.cluster import TWO_OF_EACH, Cluster, blocked_loop, debug_option
 from harness.network import Namespaces
 from harness.operations import WEST, create, segments
-from harness.process import free_port, wait_for
-from harness.server import standalone
+from harness.process import BOUND_TO_PARENT, free_port, wait_for
+from harness.server import simd_environment, standalone
 from harness.tls import self_signed
 
 RULES = {rule["alert"]: rule for group in yaml.safe_load((ROOT / "deploy/monitoring/alerts.yaml").read_text())["groups"]
@@ -29,10 +29,10 @@ RULES = {rule["alert"]: rule for group in yaml.safe_load((ROOT / "deploy/monitor
 SCENARIOS = {}
 
 
-def scenario(*alerts, is_slow=False):
+def scenario(*alerts, marks=()):
     """Registers a generator that yields once its processes are healthy, then causes a fault, and may yield again between scrapes."""
     def register(function):
-        SCENARIOS[function] = [f"Elanus{alert}" for alert in alerts], is_slow
+        SCENARIOS[function] = [f"Elanus{alert}" for alert in alerts], marks
         return function
 
     return register
@@ -82,10 +82,14 @@ def test_every_alert_has_a_scenario():
 
 def pytest_generate_tests(metafunc):
     if "play" in metafunc.fixturenames:
-        metafunc.parametrize("play", [each for each, (_, is_slow) in SCENARIOS.items() if Namespaces.is_isolated() or not is_slow])
+        metafunc.parametrize("play", [pytest.param(each, marks=marks) for each, (_, marks) in SCENARIOS.items()])
 
 
-def test_alerts_fire_only_after_their_fault(play, tmp_path):
+def test_alerts_fire_only_after_their_fault(play, tmp_path, request):
+    if play is sick_cluster and not Namespaces.is_isolated():
+        subprocess.run([*BOUND_TO_PARENT, *Namespaces.isolated([sys.executable, "-m", "pytest", request.node.nodeid])],
+                       cwd=ROOT, check=True)
+        return
     alerts = SCENARIOS[play][0]
     with Site(tmp_path) as site:
         steps, silent = play(site), list(alerts)
@@ -96,8 +100,9 @@ def test_alerts_fire_only_after_their_fault(play, tmp_path):
         deadline = time.monotonic() + 300
         while silent:
             assert time.monotonic() < deadline, f"{silent} did not fire on {site.scrapes[-1]}"
-            next(steps, None)
-            time.sleep(0.2)
+            # Each evaluation starts promtool, so a scenario that only waits for a threshold is scraped less often.
+            has_ended = next(steps, "end") == "end"
+            time.sleep(1 if has_ended and len(site.scrapes) > 10 else 0.2)
             site.scrape(alerts)
             silent = [alert for alert in silent if not site.fires(alert)]
 
@@ -176,7 +181,7 @@ def poor_index(site):
     def vectors(count):
         return [[rng.random() for _ in range(32)] for _ in range(count)]
 
-    rng, server = random.Random(1), site.standalone("elanus.recall.timeShare=1", "elanus.recall.initialEffort=64")
+    rng, server = random.Random(1), site.standalone("elanus.recall.timeShare=1", "elanus.recall.initialEffort=64", **simd_environment())
     indexes = {"good": {"indexType": "AUTOINDEX"}, "poor": {"indexType": "IVF_FLAT", "params": {"nlist": 64}}}
     fields = [{"fieldName": name, "dataType": "FloatVector", "elementTypeParams": {"dim": 32}} for name in indexes]
     server.rest("collections/create", collectionName="notes", indexParams=[{"fieldName": name, "metricType": "L2"} | index
@@ -192,7 +197,7 @@ def poor_index(site):
         yield
 
 
-@scenario("IndexFailed", "TasksFailing", "FlushFailing", is_slow=True)
+@scenario("IndexFailed", "TasksFailing", "FlushFailing")
 def unwritable_objects(site):
     server = site.standalone()
     yield
@@ -282,7 +287,7 @@ def small_budget(site):
         server.rest("collections/alter_properties", collectionName=name, properties={"note": "x" * 200_000})
 
 
-@scenario("ReplicationStalled", "ReplicationLagging", is_slow=True)
+@scenario("ReplicationStalled", "ReplicationLagging")
 def lost_secondary(site):
     server = site.standalone()
     with standalone(site.directory / "west", WEST) as secondary:
@@ -291,7 +296,7 @@ def lost_secondary(site):
     create(server, "notes", [1])
 
 
-@scenario("ShardLagging", "BroadcastRetrying", is_slow=True)
+@scenario("ShardLagging", "BroadcastRetrying")
 def blocked_channel(site):
     port = free_port()
     server = site.standalone("rootCoord.dmlChannelNum=1", JAVA_OPTS=debug_option(port))
@@ -303,7 +308,8 @@ def blocked_channel(site):
         rest.call(server.uri, "partitions/create", {"collectionName": "notes", "partitionName": "late"}, timeout=10)
 
 
-@scenario("HealthProblem", "ProcessWithdrawn", "ProcessFlapping", "DiskAlmostFull", "NoActiveCoordinator", is_slow=True)
+@scenario("HealthProblem", "ProcessWithdrawn", "ProcessFlapping", "DiskAlmostFull", "NoActiveCoordinator",
+          marks=[pytest.mark.long, pytest.mark.deadline])
 def sick_cluster(site):
     cluster = site.enter_context(Cluster(Namespaces(), TWO_OF_EACH, store_replicas=1))
     querynode = give_small_disk(cluster.of("querynode")[0])
@@ -323,9 +329,3 @@ def sick_cluster(site):
             yield
     for coordinator in cluster.of("coordinator"):
         coordinator.kill()
-
-
-if __name__ == "__main__":
-    Namespaces.isolate_this_process()
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-    sys.exit(pytest.main([__file__, *sys.argv[1:]]))

@@ -13,7 +13,8 @@ from harness.network import Loopback
 from harness.process import wait_for
 from harness.server import Server, standalone
 
-KINDS = [("standalone", []), ("cluster", []), ("cluster", ["--nodes", "3"])]
+# No call of the workload may fail, but some do if a starved role of a cluster loses its session.
+KINDS = [("standalone", []), *(pytest.param("cluster", arguments, marks=pytest.mark.deadline) for arguments in ([], ["--nodes", "3"]))]
 
 
 def bulk_rows(server):
@@ -21,7 +22,6 @@ def bulk_rows(server):
 
 
 @pytest.mark.parametrize("kind, arguments", KINDS)
-@pytest.mark.long
 def test_a_backup_under_load_equals_the_model_after_kills_of_either_end(tmp_path, kind, arguments):
     there, back = tmp_path / "there", tmp_path / "back"
     with standalone(tmp_path / "first") as first:
@@ -60,7 +60,6 @@ def test_a_backup_under_load_equals_the_model_after_kills_of_either_end(tmp_path
         assert "is not empty" in error and "--collection" in error
 
 
-@pytest.mark.long
 def test_a_second_backup_copies_what_is_new_or_damaged(tmp_path):
     location = tmp_path / "backups"
     with standalone(tmp_path / "source") as source, standalone(tmp_path / "target") as target:
@@ -102,7 +101,6 @@ def test_a_second_backup_copies_what_is_new_or_damaged(tmp_path):
         assert not list(location.rglob("compound"))
 
 
-@pytest.mark.long
 def test_a_backup_of_a_secondary_in_s3_has_the_databases_and_the_users(tmp_path):
     s3 = Member("s3", "s3", Loopback().add_host(), tmp_path)
     configure_s3(s3, "secret-key")
@@ -136,7 +134,6 @@ def test_a_backup_of_a_secondary_in_s3_has_the_databases_and_the_users(tmp_path)
         assert int(primary.rest("collections/get_stats", collectionName="notes")["rowCount"]) == 1
 
 
-@pytest.mark.long
 def test_a_resync_keeps_the_old_data_until_the_new_is_complete(tmp_path):
     with standalone(tmp_path / "east") as primary, standalone(tmp_path / "west", "msgChannel.chanNamePrefix.cluster=west") as target:
         kept = target.data / "objects/.quarantine/resync"

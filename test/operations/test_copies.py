@@ -139,7 +139,6 @@ def test_a_restored_row_keeps_its_age(source):
     assert editions(source, copy) == {}
 
 
-@pytest.mark.long
 def test_a_snapshot_from_after_a_reset_of_the_timestamps_keeps_its_older_rows(source, tmp_path):
     name = with_versions(source)
     source.rest("collections/alter_properties", collectionName=name, properties={"collection.ttl.seconds": "3600"})
@@ -159,7 +158,6 @@ def test_a_snapshot_from_after_a_reset_of_the_timestamps_keeps_its_older_rows(so
         assert editions(empty, restore(empty, export_snapshot(empty, copy))) == editions(source, name) | {0: 10}
 
 
-@pytest.mark.long
 def test_an_export_and_a_migration_keep_the_newest_row_of_a_key(source, tmp_path):
     name = with_versions(source)
     source.run("export", name, "--output", tmp_path / "rows.parquet")
@@ -170,7 +168,6 @@ def test_an_export_and_a_migration_keep_the_newest_row_of_a_key(source, tmp_path
         assert contents(target, name) == contents(source, name)
 
 
-@pytest.mark.long
 def test_one_collection_is_restored_into_a_primary_that_is_in_use(source, tmp_path):
     def assert_no_uploads():
         assert not [file for file in (east.data / "objects/.staging").rglob("*") if file.is_file()]
@@ -225,7 +222,6 @@ def test_a_restore_serves_no_incomplete_rows_and_fills_no_new_partition(source):
     assert seen.result() == {1: 1}
 
 
-@pytest.mark.long
 def test_no_copy_omits_an_unfinished_import(source, tmp_path):
     name = create(source)
     job = start_import(source, name, 1, [1])
@@ -240,7 +236,6 @@ def test_no_copy_omits_an_unfinished_import(source, tmp_path):
     assert editions(source, restore(source, export_snapshot(source, name))) == {1: 1}
 
 
-@pytest.mark.long
 def test_no_copy_omits_an_unfinished_restore_even_after_a_crash(tmp_path):
     with standalone(tmp_path / "east") as east, standalone(tmp_path / "west", WEST) as west:
         name = with_versions(east)
@@ -277,7 +272,6 @@ def test_no_copy_omits_an_unfinished_restore_even_after_a_crash(tmp_path):
         east.run("replication", "verify")
 
 
-@pytest.mark.long
 def test_a_restore_keeps_the_passwords_of_the_target_and_names_missing_models(tmp_path):
     def accepts(server, token):
         server.token = token

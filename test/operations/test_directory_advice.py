@@ -1,4 +1,4 @@
-"""Provokes the errors about data directories and their versions, and follows the advice. Runs only if $LONG is set."""
+"""Provokes the errors about data directories and their versions, and follows the advice."""
 import shutil
 
 import pytest
@@ -6,7 +6,6 @@ import pytest
 from harness.operations import WEST, create, keys_of, offline, refusal, restart
 from harness.server import standalone
 
-pytestmark = pytest.mark.long
 KEYS = [1, 2, 3]
 
 

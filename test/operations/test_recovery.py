@@ -11,7 +11,7 @@ import pytest
 from harness import CallFailed, rest
 from harness.operations import WEST, create, keys_of, restart, segments
 from harness.process import wait_for
-from harness.server import standalone
+from harness.server import simd_environment, standalone
 
 
 def dropped(server):
@@ -65,7 +65,6 @@ def test_dropped_collections_are_purged_when_old_many_or_in_the_way(tmp_path, se
         wait_for("the purge", lambda: dropped(server) == kept and len(segments(server)) == len(kept))
 
 
-@pytest.mark.long
 def test_secondaries_are_upgraded_first_and_follow_an_undrop(tmp_path):
     old = "elanus.cluster.maxVersion=3"
     with standalone(tmp_path / "east", old) as primary, standalone(tmp_path / "west", WEST, old) as secondary:
@@ -95,7 +94,7 @@ def test_secondaries_are_upgraded_first_and_follow_an_undrop(tmp_path):
         assert primary.child.wait() == 1 and "start a newer release" in primary.output()
 
 
-@pytest.mark.parametrize("vector_type", ["FloatVector", "Float16Vector", "BFloat16Vector"] if os.environ.get("LONG") else ["FloatVector"])
+@pytest.mark.parametrize("vector_type", ["FloatVector", "Float16Vector", "BFloat16Vector"])
 def test_a_segment_that_becomes_unreadable_under_searches_is_quarantined_and_repaired(tmp_path, vector_type):
     def vectors(count):
         return [[rng.randrange(100) for _ in range(100)] for _ in range(count)]
@@ -105,7 +104,7 @@ def test_a_segment_that_becomes_unreadable_under_searches_is_quarantined_and_rep
 
     rng = random.Random(1)
     queries = vectors(8)
-    with standalone(tmp_path) as server:
+    with standalone(tmp_path, environment=simd_environment()) as server:
         fields = [{"fieldName": "id", "dataType": "Int64", "isPrimary": True},
                   {"fieldName": "vector", "dataType": vector_type, "elementTypeParams": {"dim": 100}}]
         server.rest("collections/create", collectionName="notes", schema={"fields": fields},
@@ -188,7 +187,6 @@ def test_files_that_are_overwritten_after_their_first_use_are_verified_again(tmp
         wait_for("the quarantine", is_quarantined)
 
 
-@pytest.mark.long
 def test_indexes_that_become_unreadable_under_searches_are_rebuilt(tmp_path):
     def vectors(kind, count):
         if kind.startswith("SPARSE"):
@@ -200,7 +198,7 @@ def test_indexes_that_become_unreadable_under_searches_are_rebuilt(tmp_path):
 
     rng = random.Random(1)
     queries = {kind: vectors(kind, 10) for kind in ("HNSW", "IVF_SQ8", "AUTOINDEX", "SPARSE_INVERTED_INDEX")}
-    with standalone(tmp_path) as server:
+    with standalone(tmp_path, environment=simd_environment()) as server:
         for kind in queries:
             vector = ({"dataType": "SparseFloatVector"} if kind.startswith("SPARSE")
                       else {"dataType": "FloatVector", "elementTypeParams": {"dim": 64}})
@@ -225,7 +223,6 @@ def test_indexes_that_become_unreadable_under_searches_are_rebuilt(tmp_path):
             assert len(wait_for(kind, functools.partial(search, kind), tolerate=CallFailed)) == 10
 
 
-@pytest.mark.long
 def test_rows_that_reach_a_secondary_late_expire_with_those_of_the_primary(tmp_path):
     def set_ttl(server, seconds):
         server.rest("collections/alter_properties", collectionName="notes", properties={"collection.ttl.seconds": seconds})

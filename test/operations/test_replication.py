@@ -1,16 +1,15 @@
 """A short run of replication_chaos.py. Requires pytest and pymilvus. $ELANUS names the launcher, and $SEED the seed."""
-import os
 import subprocess
 import sys
 
-from harness import ROOT
+from harness import ROOT, SEED
 
 TIMEOUT_SECONDS = 900
 
 
 def test_faults_switchovers_and_promotion():
     """One scenario, because each start takes seconds. Five rounds include every kind of fault."""
-    command = [sys.executable, ROOT / "test/scripts/replication_chaos.py", "--seed=" + os.environ.get("SEED", "1"), "--rounds=5",
+    command = [sys.executable, ROOT / "test/scripts/replication_chaos.py", f"--seed={SEED}", "--rounds=5",
                "--switchovers=2", "--promotions=1", "--verbose"]
     result = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=TIMEOUT_SECONDS)
     assert result.returncode == 0, result.stdout

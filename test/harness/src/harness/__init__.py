@@ -7,6 +7,7 @@ ROOT = Path(__file__).resolve().parents[4]
 _launcher = os.environ.get("ELANUS", str(ROOT / "bin/elanus"))
 ELANUS = os.path.realpath(shutil.which(_launcher) or _launcher)  # Resolved once, so that a run uses one build throughout.
 LONG = bool(os.environ.get("LONG"))  # Selects the full sizes.
+SEED = int(os.environ.get("SEED") or 1)  # Fixed, unless a long run or the repetition of one chooses another.
 
 
 class Failure(Exception):

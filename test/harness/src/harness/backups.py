@@ -7,7 +7,7 @@ import subprocess
 import threading
 import time
 
-from harness import CallFailed
+from harness import SEED, CallFailed
 from harness.client import Client
 from harness.operations import await_rows
 from harness.process import wait_for
@@ -49,7 +49,7 @@ class Workload:
         assert not self.errors
 
     def repeat(self, step, number):
-        client, rng = client_of(self.server), random.Random(f"{os.environ.get('SEED', 1)}/{number}")
+        client, rng = client_of(self.server), random.Random(f"{SEED}/{number}")
         try:
             while not self.stopping.is_set():
                 step(client, rng)

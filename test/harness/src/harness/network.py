@@ -48,11 +48,16 @@ class Namespaces:
         return os.environ.get("ISOLATED_PID") == str(os.getpid())
 
     @staticmethod
+    def isolated(command):
+        """Returns a command that runs `command` in a new network namespace."""
+        as_root = [] if os.geteuid() == 0 else ["--map-root-user"]
+        return ["unshare", "--net", *as_root, "sh", "-c", 'export ISOLATED_PID=$$ && exec "$@"', "sh", *command]
+
+    @staticmethod
     def isolate_this_process():
         """Restarts the script in a new network namespace, unless that has happened."""
         if not Namespaces.is_isolated():
-            as_root = [] if os.geteuid() == 0 else ["--map-root-user"]
-            os.execvpe("unshare", ["unshare", "--net", *as_root, *sys.orig_argv], os.environ | {"ISOLATED_PID": str(os.getpid())})
+            os.execvp("unshare", Namespaces.isolated(sys.orig_argv))
 
     def __init__(self):
         assert self.is_isolated(), "call isolate_this_process first"

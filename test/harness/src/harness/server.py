@@ -2,6 +2,7 @@
 import contextlib
 import json
 import os
+import re
 import signal
 import subprocess
 from pathlib import Path
@@ -99,6 +100,11 @@ class Server(Process):
 
     def json(self, *arguments, **options):
         return json.loads(self.run(*arguments, "--json", **options).stdout)
+
+
+def simd_environment():
+    """Returns the environment for a server that must use the SIMD kernels, even if $JAVA_OPTS turns off the compiler that they need."""
+    return os.environ | {"JAVA_OPTS": re.sub(r"-XX:TieredStopAtLevel=\d", "", os.environ.get("JAVA_OPTS", ""))}
 
 
 def standalone(directory, *settings, **options):
