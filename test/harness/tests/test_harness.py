@@ -1,10 +1,11 @@
 """Checks that the harness reports failures and leaves no process behind."""
+import subprocess
 import sys
 
 import pytest
 
 from harness import CallFailed, Failure
-from harness.process import Process, is_running, wait_for
+from harness.process import Process, free_port, is_running, wait_for
 
 SCRIPT = """
 import sys
@@ -27,6 +28,14 @@ def test_waiting_tolerates_only_the_named_exceptions():
         wait_for("a call", refuse)
     with pytest.raises(Failure, match="waited 0 s for a call: refused"):
         wait_for("a call", refuse, 0, tolerate=CallFailed)
+
+
+def test_concurrent_processes_get_different_ports():
+    ours = {free_port() for _ in range(400)}
+    script = "from harness.process import free_port; print(*(free_port() for _ in range(400)))"
+    theirs = set(map(int, subprocess.check_output([sys.executable, "-c", script]).split()))
+
+    assert len(ours | theirs) == 800
 
 
 def test_an_exit_is_reported_with_the_output_since_the_last_start(tmp_path):

@@ -1,7 +1,7 @@
 """Child processes, their ports, and waiting for them."""
 import contextlib
 import os
-import secrets
+import random
 import shlex
 import shutil
 import signal
@@ -17,7 +17,8 @@ from harness import Failure
 # A command prefix that has Linux kill a child when the thread that started it ends, so that nothing outlives a killed test.
 BOUND_TO_PARENT = [_setpriv, "--pdeathsig", "KILL"] if (_setpriv := shutil.which("setpriv")) else []
 STARTUP_SECONDS = 300
-_taken_ports = set()
+PORT_BLOCKS = range(11_000, 19_000, 50)  # Chromium refuses port 10080.
+_reservations, _unused_ports, _ports_lock = [], [], threading.Lock()
 
 
 def wait_for(what, condition, seconds=180, *, interval=0.05, tolerate=()):
@@ -34,14 +35,28 @@ def wait_for(what, condition, seconds=180, *, interval=0.05, tolerate=()):
         time.sleep(interval)
 
 
+def _reserve_ports():
+    """Returns a block of TCP ports that no other user of the harness gets until this process exits.
+
+    The reservation is the UDP port with the first of their numbers.
+    """
+    reservation = socket.socket(type=socket.SOCK_DGRAM)
+    for first in random.SystemRandom().sample(PORT_BLOCKS, len(PORT_BLOCKS)):
+        with contextlib.suppress(OSError):
+            reservation.bind(("127.0.0.1", first))
+            _reservations.append(reservation)
+            return range(first, first + PORT_BLOCKS.step)
+    raise Failure("all ports for tests are reserved")
+
+
 def free_port():
-    """Returns a port below the ephemeral range, so that no outgoing connection takes it while its server is down."""
-    while True:
-        port = 11_000 + secrets.randbelow(8000)  # Not seeded. Chromium refuses port 10080.
-        if port not in _taken_ports:
+    """Returns a port that stays free while its server is down: it is below the ephemeral range, and no concurrent test gets it."""
+    with _ports_lock:
+        while True:
+            if not _unused_ports:
+                _unused_ports.extend(_reserve_ports())
             with contextlib.suppress(OSError), socket.socket() as probe:
-                probe.bind(("127.0.0.1", port))
-                _taken_ports.add(port)
+                probe.bind(("127.0.0.1", port := _unused_ports.pop()))
                 return port
 
 
