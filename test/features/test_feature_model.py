@@ -14,7 +14,7 @@ import pytest
 
 from harness import LONG, SEED, CallFailed, Failure
 from harness.feature_model import Embedder, ModeledCollection
-from harness.process import wait_for
+from harness.operations import await_replication
 from harness.server import COMMAND_TIMEOUT_SECONDS, standalone
 
 SEEDS = range(SEED, SEED + int(os.environ.get("SEEDS", 7 * int(os.environ.get("ROUNDS", 1)) if LONG else 2)))
@@ -121,7 +121,8 @@ class Group:
         """Copies the server to the secondary, follows its writes, and detaches the secondary."""
         self.copy_during_jobs(self.server, "replication", *command, "--target", self.secondary.uri, "--token", TOKEN)
         self.each(lambda collection: collection.steps(STEPS_PER_ROUND))
-        wait_for("equal clusters", lambda: self.server.run("replication", "verify", "--token", TOKEN), 30, tolerate=Failure)
+        await_replication(self.server, self.secondary)
+        self.server.run("replication", "verify", "--token", TOKEN)
         self.server.run("replication", "remove", "--target", self.secondary.name, "--token", TOKEN)
         self.each(lambda collection: collection.await_backfill(self.secondary))
         self.each(lambda collection: collection.verify_copy(self.secondary))

@@ -283,7 +283,8 @@ def test_reads_of_the_past_equal_a_model(server, client):
 
     def compact():
         job = client.compact(name)
-        wait_for("the compaction", lambda: client.get_compaction_state(job) == "Completed")
+        server.await_idle()
+        assert client.get_compaction_state(job) == "Completed"
 
     name, rng, model, states = create(client, {HISTORY: 3600}), random.Random(1), {}, []
     connection = client._get_connection()  # MilvusClient does not return the timestamps of writes.
@@ -318,7 +319,8 @@ def test_reads_of_the_past_equal_a_model(server, client):
     assert {int(hit["id"]) for hit in hits} == set(expected)
     server.rest("jobs/snapshot/create", collectionName=name, snapshotName="past", asOf=timestamp)
     job = client.restore_snapshot("past", name, "restored")
-    wait_for("the restore", lambda: "Completed" in str(client.get_restore_snapshot_state(job)))
+    server.await_idle()
+    assert "Completed" in str(client.get_restore_snapshot_state(job))
     client.load_collection("restored")
     assert stored(client, "restored") == expected
 
@@ -471,7 +473,8 @@ def test_a_backfill_resumes_after_a_restore(tmp_path, provider):
     with standalone(tmp_path / "target", endpoints) as target:
         target.run("restore", "--from", tmp_path / "backup")
         client = MilvusClient(target.uri)
-        wait_for("the backfill", lambda: client.describe_index("notes", "new")["state"] == "Finished", 30)
+        target.await_idle()
+        assert client.describe_index("notes", "new")["state"] == "Finished"
 
 
 def test_a_model_is_changed_under_searches_and_writes_despite_a_crash(server, client, provider):

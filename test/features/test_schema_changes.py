@@ -92,7 +92,8 @@ def files_of_gone(server, client, name):
 def test_dropped_fields_leave_the_disk_without_a_manual_compaction(server, client, state):
     name = create(client, with_struct=True)
     write(client, name, range(1100), gone=MARKER, parts=[{"label": MARKER}])
-    wait_for("the segment, its index and its terms", lambda: len(files_of_gone(server, client, name)) == 3)
+    server.await_idle()
+    assert len(files_of_gone(server, client, name)) == 3
     if state == "released":
         client.release_collection(name)
     elif state == "closed":
@@ -131,6 +132,7 @@ def test_segments_of_all_versions_merge_without_changing_a_value(server, client,
     before = read()
 
     compact(client, name, **kind)
+    server.await_idle()  # The reads below must use the merged segment.
 
     assert len(client.list_persistent_segments(name)) == 1
     wait_for("the removal", lambda: not files_of_gone(server, client, name))

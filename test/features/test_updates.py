@@ -84,6 +84,10 @@ class Collection:
     def index_state(self):
         return self("indexes/describe", indexName="new")[0]["indexState"]
 
+    def await_backfill(self):
+        self.server.await_idle()
+        assert self.index_state() == "Finished"
+
     def compact(self, **options):
         """Returns a finished job. While an automatic compaction has the segments, none starts."""
         def start():
@@ -185,7 +189,7 @@ def test_a_backfill_embeds_no_deleted_replaced_or_expired_row(server, model):
     notes("collections/flush")
     notes("entities/delete", filter="id == 4")
     notes.add_embedding(model)
-    wait_for("the backfill", lambda: notes.index_state() == "Finished")
+    notes.await_backfill()
     assert sorted(model.texts) == ["kept", "new"]
 
     for options in {}, {"isClustering": True}:
@@ -224,12 +228,13 @@ def test_dropping_a_function_embeds_the_rows_that_a_removed_ttl_brought_back(ser
     notes("entities/insert", data=[{"id": key, "text": "text", "until": None if key else expiry.isoformat()} for key in range(20)])
     notes("collections/flush")
     notes.add_embedding(model)
-    wait_for("the backfill", lambda: notes.index_state() == "Finished")
+    notes.await_backfill()
     notes("collections/drop_properties", propertyKeys=["ttl_field", "elanus.history.seconds"])
     assert notes.values("new")[0] is None
 
     notes("collections/drop_function", functionName="new")
-    wait_for("the compacted segment", lambda: notes.values("new") == {key: [4, 1] for key in range(20)})
+    server.await_idle()
+    assert notes.values("new") == {key: [4, 1] for key in range(20)}
 
 
 def test_a_function_is_not_dropped_while_a_secondary_may_be_backfilling(model, tmp_path):
@@ -240,7 +245,7 @@ def test_a_function_is_not_dropped_while_a_secondary_may_be_backfilling(model, t
         east.run("replication", "add", "--target", west.uri)
         notes.add_embedding(model)
         notes("collections/flush")
-        wait_for("the backfill", lambda: notes.index_state() == "Finished")
+        notes.await_backfill()
         with pytest.raises(CallFailed, match="while there are secondaries"):
             notes("collections/drop_function", functionName="new")
         notes("collections/drop_function_field", functionName="new")

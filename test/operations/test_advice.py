@@ -16,15 +16,15 @@ from pymilvus import MilvusClient
 from harness import ELANUS, SEED, CallFailed, rest
 from harness.backups import add_bulk
 from harness.network import lossy_proxy
-from harness.operations import WEST, create, keys_of, offline, refusal, restart, segments
+from harness.operations import WEST, create, flush, keys_of, offline, refusal, restart, segments
 from harness.process import wait_for
 from harness.server import standalone
 
 
 def flushed_segment(server, name):
-    server.rest("collections/flush", collectionName=name)
+    flush(server, name)
     collection = server.rest("collections/describe", collectionName=name)["collectionID"]
-    return wait_for("the flush", lambda: next(server.data.glob(f"objects/segments/{collection}/*/*/manifest"), None)).with_name("compound")
+    return next(server.data.glob(f"objects/segments/{collection}/*/*/compound"))
 
 
 def damage(file):
@@ -67,8 +67,7 @@ def test_advice_on_repeating_the_deletes_of_a_lost_delta_log(tmp_path):
         create(server, "notes", [1, 2])
         flushed_segment(server, "notes")
         server.rest("entities/delete", collectionName="notes", filter="id > 1")
-        server.rest("collections/flush", collectionName="notes")
-        server.run("backup", "--to", tmp_path / "backup")  # Waits for the checkpoint.
+        flush(server, "notes")
         damage(next(server.data.glob("objects/deltas/*/*/*")))
         assert "Release and load" in server.run("repair", "--yes").stdout
         for route in "release", "load":
@@ -173,8 +172,8 @@ def test_a_repair_revives_the_inputs_of_a_compaction_whose_output_never_loaded(t
         create(server, "notes", [1])
         first_inputs.append(flushed_segment(server, "notes"))
         server.rest("entities/insert", collectionName="notes", data=[{"id": 2, "vector": [1, 2]}])
-        server.rest("collections/flush", collectionName="notes")
-        wait_for("the handoff", lambda: sealed_count() == 2)
+        flush(server, "notes")
+        assert sealed_count() == 2
         inputs = set(segments(server))
         threading.Thread(target=client.compact, args=["notes"]).start()
         output = wait_for("the output", lambda: set(segments(server)) - inputs, interval=0).pop()
@@ -212,7 +211,7 @@ def test_a_file_in_the_place_of_another_is_damage(tmp_path, kind):
         for key in 1, 2:
             server.rest("entities/insert", collectionName="notes", data=[{"id": 10 + key, "vector": [1, 0]}])
             server.rest("entities/delete", collectionName="notes", filter=f"id == {key}")
-            server.run("backup", "--to", tmp_path / "backup")  # Waits for the flush.
+            flush(server, "notes")
         server.stop()
         first, second = sorted(server.data.glob(f"objects/{kind}/*/*/*"))
         shutil.copytree(second, first, dirs_exist_ok=True) if first.is_dir() else shutil.copy(second, first)

@@ -19,7 +19,7 @@ import yaml
 from harness import ROOT, CallFailed, rest
 from harness.cluster import TWO_OF_EACH, Cluster, blocked_loop, debug_option
 from harness.network import Namespaces
-from harness.operations import WEST, create, segments
+from harness.operations import WEST, create, flush, segments
 from harness.process import BOUND_TO_PARENT, free_port, wait_for
 from harness.server import simd_environment, standalone
 from harness.tls import self_signed
@@ -107,11 +107,6 @@ def test_alerts_fire_only_after_their_fault(play, tmp_path, request):
             silent = [alert for alert in silent if not site.fires(alert)]
 
 
-def flush(server, name="notes"):
-    server.rest("collections/flush", collectionName=name)
-    wait_for("the flush", lambda: segments(server))
-
-
 def obstruct(directory):
     shutil.rmtree(directory, ignore_errors=True)
     directory.write_text("not a directory")
@@ -152,11 +147,12 @@ def full_disk_and_crash(site):
 def truncated_segment(site):
     server = site.standalone()
     create(server, "notes", range(40))
-    flush(server)
+    flush(server, "notes")
     server.stop()
     server.start()
     server.await_ready()
-    wait_for("the load", lambda: server.rows("notes"), tolerate=CallFailed)
+    server.await_idle()
+    assert server.rows("notes")
     yield
     os.truncate(f"{min(segments(server))}/compound", 200)
     while True:
@@ -189,7 +185,7 @@ def poor_index(site):
                 schema={"fields": [{"fieldName": "id", "dataType": "Int64", "isPrimary": True}, *fields]})
     server.rest("collections/alter_properties", collectionName="notes", properties={"elanus.search.recall": "0.97"})
     server.rest("entities/insert", collectionName="notes", data=[{"id": i, "good": v, "poor": v} for i, v in enumerate(vectors(6000))])
-    flush(server)
+    flush(server, "notes")
     yield
     while True:
         field = "poor" if server.metric("elanus_proxy_search_effort") == [64] else "good"
@@ -204,7 +200,7 @@ def unwritable_objects(site):
     obstruct(server.data / "objects/indexes")
     for name in "abcdefg":  # Such a build is not repeated.
         create(server, name, range(2000))
-        flush(server, name)
+        server.rest("collections/flush", collectionName=name)
     create(server, "later", [1])
     obstruct(server.data / f"objects/segments/{server.rest('collections/describe', collectionName='later')['collectionID']}")
     while True:

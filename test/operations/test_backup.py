@@ -10,6 +10,7 @@ from harness import CallFailed
 from harness.backups import Workload, add_bulk, client_of, interrupt
 from harness.cluster import PORT, Member, configure_s3
 from harness.network import Loopback
+from harness.operations import await_replication
 from harness.process import wait_for
 from harness.server import Server, standalone
 
@@ -117,16 +118,18 @@ def test_a_backup_of_a_secondary_in_s3_has_the_databases_and_the_users(tmp_path)
         primary.rest("roles/grant_privilege_v2", **notes, roleName="readers", privilege="Query")
         primary.rest("users/grant_role", userName="reader", roleName="readers")
         primary.rest("entities/insert", **notes, data=[{"id": 1, "vector": [1, 0]}])
-        wait_for("the replication", lambda: secondary.rest("entities/query", **notes, filter="id == 1"), tolerate=CallFailed)
-        wait_for("the role", lambda: "readers" in secondary.rest("users/describe", userName="reader"), tolerate=CallFailed)
+        await_replication(primary, secondary)
+        assert secondary.rest("entities/query", **notes, filter="id == 1")
+        assert "readers" in secondary.rest("users/describe", userName="reader")
 
         primary.run("backup", "--to", tmp_path / "denied", status=1, ELANUS_TOKEN="reader:Secret12")
         secondary.run("backup", "--to", "s3://backups/daily", **aws)
         target.run("restore", "--from", "s3://backups/daily", **aws)
 
         assert target.rest("collections/list") == []
+        target.await_idle()
         target.token = "reader:Secret12"
-        assert len(wait_for("the row", lambda: target.rest("entities/query", **notes, filter="id == 1"), tolerate=CallFailed)) == 1
+        assert len(target.rest("entities/query", **notes, filter="id == 1")) == 1
 
         single = ["restore", "--from", "s3://backups/daily", "--collection", "shop.notes", "--as", "default.notes"]
         primary.run(*single, status=1, ELANUS_TOKEN="reader:Secret12", **aws)

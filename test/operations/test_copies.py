@@ -10,7 +10,7 @@ import pytest
 from pymilvus import DataType, Function, FunctionType, MilvusClient
 
 from harness import CallFailed
-from harness.operations import WEST
+from harness.operations import WEST, await_replication
 from harness.process import wait_for
 from harness.server import standalone
 
@@ -122,7 +122,8 @@ def test_a_restored_snapshot_keeps_the_order_of_versions(source):
         source.rest("entities/delete", collectionName=each, partitionName="a", filter="id == 4")
         source.rest("collections/flush", collectionName=each)
     job = source.rest("collections/compact", collectionName=copy)["compactionID"]
-    wait_for("the compaction", lambda: MilvusClient(source.uri).get_compaction_state(int(job)) == "Completed")
+    source.await_idle()
+    assert MilvusClient(source.uri).get_compaction_state(int(job)) == "Completed"
     assert contents(source, copy) == contents(source, name)
     assert contents(source, restore(source, export_snapshot(source, copy))) == contents(source, name)
 
@@ -192,7 +193,8 @@ def test_one_collection_is_restored_into_a_primary_that_is_in_use(source, tmp_pa
         assert east.rest("users/list") == ["root"]
         east.rest("collections/load", collectionName=name)
         assert contents(east, name) == contents(source, name)
-        wait_for("the copy", lambda: contents(west, name) == contents(source, name))
+        await_replication(east, west)
+        assert contents(west, name) == contents(source, name)
 
         for file in (tmp_path / "backup").rglob("compound"):
             file.write_bytes(file.read_bytes()[:-1])
@@ -258,7 +260,8 @@ def test_no_copy_omits_an_unfinished_restore_even_after_a_crash(tmp_path):
                 held.finish()
         assert joining.returncode == 0
         assert contents(east, held.name) == contents(east, name) == contents(west, name)
-        wait_for("the copy", lambda: contents(west, held.name) == contents(east, name))
+        await_replication(east, west)
+        assert contents(west, held.name) == contents(east, name)
 
         # With a secondary, a restore commits through the log.
         held = HeldRestore(east, name)
@@ -268,7 +271,8 @@ def test_no_copy_omits_an_unfinished_restore_even_after_a_crash(tmp_path):
             east.rest("collections/flush", collectionName=each)
         held.finish()
         assert contents(east, held.name) == contents(east, name)
-        wait_for("the copy", lambda: contents(west, held.name) == contents(east, name))
+        await_replication(east, west)
+        assert contents(west, held.name) == contents(east, name)
         east.run("replication", "verify")
 
 

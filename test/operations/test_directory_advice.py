@@ -3,7 +3,7 @@ import shutil
 
 import pytest
 
-from harness.operations import WEST, create, keys_of, offline, refusal, restart
+from harness.operations import WEST, create, flush, keys_of, offline, refusal, restart
 from harness.server import standalone
 
 KEYS = [1, 2, 3]
@@ -18,7 +18,7 @@ def assert_intact(server):
 def server(tmp_path):
     with standalone(tmp_path) as started:
         create(started, "notes", KEYS)
-        started.rest("collections/flush", collectionName="notes")
+        flush(started, "notes")
         yield started
 
 

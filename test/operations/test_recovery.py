@@ -1,6 +1,5 @@
 """Undrop, quarantine, expiry and cluster versions on real servers. Each test follows the advice of the errors that it provokes."""
 import contextlib
-import functools
 import os
 import random
 import struct
@@ -9,7 +8,7 @@ import time
 import pytest
 
 from harness import CallFailed, rest
-from harness.operations import WEST, create, keys_of, restart, segments
+from harness.operations import WEST, await_replication, create, flush, keys_of, restart, segments
 from harness.process import wait_for
 from harness.server import simd_environment, standalone
 
@@ -48,7 +47,8 @@ def test_a_dropped_collection_frees_its_name_quota_database_and_grants(tmp_path)
         server.run("undrop", first, "--as", "default.notes")
         server.rest("collections/load", collectionName="notes")
         assert keys_of(server, "notes") == [1, 3]
-        wait_for("the flushes", lambda: len(segments(server)) == 2)
+        server.await_idle()
+        assert len(segments(server)) == 2
         server.run("undrop", second, "--purge")
         wait_for("the purge", lambda: len(segments(server)) == 1)
 
@@ -60,7 +60,8 @@ def test_dropped_collections_are_purged_when_old_many_or_in_the_way(tmp_path, se
         for name in "ab":
             create(server, name, [1])
             server.rest("collections/drop", collectionName=name)
-        wait_for("the flushes", lambda: len(segments(server)) == 2)
+        server.await_idle()
+        assert len(segments(server)) == 2
         restart(server, f"--set={setting}", "--set=dataCoord.gc.dropTolerance=1h")
         wait_for("the purge", lambda: dropped(server) == kept and len(segments(server)) == len(kept))
 
@@ -86,8 +87,9 @@ def test_secondaries_are_upgraded_first_and_follow_an_undrop(tmp_path):
         primary.rest("collections/undrop", collectionID=first["collectionID"])
         primary.rest("collections/purge", collectionID=second["collectionID"])
         primary.rest("collections/load", collectionName="notes")
+        await_replication(primary, secondary)
         assert keys_of(secondary, "notes") == [1, 2]
-        wait_for("the purge", lambda: dropped(secondary) == [])
+        assert dropped(secondary) == []
 
         primary.kill()
         primary.start([*primary.command, f"--set={old}"])
@@ -104,7 +106,7 @@ def test_a_segment_that_becomes_unreadable_under_searches_is_quarantined_and_rep
 
     rng = random.Random(1)
     queries = vectors(8)
-    with standalone(tmp_path, environment=simd_environment()) as server:
+    with standalone(tmp_path, "dataCoord.compaction.enableAutoCompaction=false", environment=simd_environment()) as server:
         fields = [{"fieldName": "id", "dataType": "Int64", "isPrimary": True},
                   {"fieldName": "vector", "dataType": vector_type, "elementTypeParams": {"dim": 100}}]
         server.rest("collections/create", collectionName="notes", schema={"fields": fields},
@@ -115,7 +117,8 @@ def test_a_segment_that_becomes_unreadable_under_searches_is_quarantined_and_rep
             server.rest("collections/flush", collectionName="notes")
         server.stop()
         restart(server)
-        wait_for("the load", search, tolerate=CallFailed)
+        server.await_idle()
+        assert search()
         for _ in range(500):  # Only compiled kernels are at risk.
             search()
 
@@ -136,9 +139,10 @@ def test_a_segment_that_becomes_unreadable_under_searches_is_quarantined_and_rep
 def test_a_truncation_within_a_page_does_not_shorten_reads(tmp_path):
     with standalone(tmp_path) as server:
         create(server, "notes", range(40))
-        server.rest("collections/flush", collectionName="notes")
+        flush(server, "notes")
         server.stop()
         restart(server)
+        server.await_idle()
         assert len(keys_of(server, "notes")) == 40
         os.truncate(f"{min(segments(server))}/compound", 200)
         with pytest.raises(CallFailed, match="quarantined"):
@@ -171,10 +175,12 @@ def test_files_that_are_overwritten_after_their_first_use_are_verified_again(tmp
         server.rest("entities/insert", collectionName="notes", data=[{"id": key, "vector": [1, key]} for key in range(6000)])
         server.rest("collections/flush", collectionName="notes")
         directory = server.data / "objects/indexes"
-        wait_for("the indexes", lambda: sum(file.is_file() for file in directory.rglob("*")) == 2)
+        server.await_idle()
+        assert sum(file.is_file() for file in directory.rglob("*")) == 2
         server.stop()
         restart(server)
-        assert wait_for("the load", nearest, tolerate=CallFailed) == [0, 1, 2]
+        server.await_idle()
+        assert nearest() == [0, 1, 2]
 
         compound = f"{min(segments(server))}/compound"
         os.utime(compound)
@@ -207,7 +213,7 @@ def test_indexes_that_become_unreadable_under_searches_are_rebuilt(tmp_path):
                         indexParams=[{"fieldName": "vector", "indexType": kind, "metricType": "IP"}])
             server.rest("entities/insert", collectionName=kind, data=[{"id": i, "vector": v} for i, v in enumerate(vectors(kind, 6000))])
             server.rest("collections/flush", collectionName=kind)
-        wait_for("the indexes", lambda: sum(file.is_file() for file in (server.data / "objects/indexes").rglob("*")) >= len(queries))
+        server.await_idle()
         for kind in list(queries) * 1000:
             search(kind)
 
@@ -219,8 +225,9 @@ def test_indexes_that_become_unreadable_under_searches_are_rebuilt(tmp_path):
             with contextlib.suppress(CallFailed):
                 assert len(search(kind)) == 10
         server.run("verify")
+        server.await_idle()
         for kind in queries:
-            assert len(wait_for(kind, functools.partial(search, kind), tolerate=CallFailed)) == 10
+            assert len(search(kind)) == 10
 
 
 def test_rows_that_reach_a_secondary_late_expire_with_those_of_the_primary(tmp_path):
@@ -233,7 +240,8 @@ def test_rows_that_reach_a_secondary_late_expire_with_those_of_the_primary(tmp_p
     def await_ttl(seconds):
         set_ttl(primary, seconds)
         expected = {"key": "collection.ttl.seconds", "value": str(seconds)}
-        wait_for("the TTL", lambda: expected in secondary.rest("collections/describe", collectionName="notes")["properties"])
+        await_replication(primary, secondary)
+        assert expected in secondary.rest("collections/describe", collectionName="notes")["properties"]
 
     (tmp_path / "rows.json").write_text('[{"id": 3, "vector": [1, 3]}]')
     with (standalone(tmp_path / "primary", f"elanus.import.folder={tmp_path}") as primary,
@@ -249,14 +257,16 @@ def test_rows_that_reach_a_secondary_late_expire_with_those_of_the_primary(tmp_p
             wait_for("the rows to age", lambda: since_the_writes() > 9)
             secondary.start()
             secondary.await_ready()
-            wait_for("the rows", lambda: keys_of(secondary, "notes") == [1, 3])
+            await_replication(primary, secondary)
+            assert keys_of(secondary, "notes") == [1, 3]
             secondary.run("backup", "--to", tmp_path / "backup")
             await_ttl(since_the_writes())
             assert keys_of(secondary, "notes") == []
 
             restored.run("restore", "--from", tmp_path / "backup")
             restored.rest("collections/compact", collectionName="notes")
-            wait_for("the compaction", lambda: len(segments(restored)) > 2)
+            restored.await_idle()
+            assert len(segments(restored)) > 2
             restart(restored)
             assert keys_of(restored, "notes") == [1, 3]
             set_ttl(restored, since_the_writes())
@@ -270,10 +280,11 @@ def test_a_delete_is_not_lost_while_a_segment_is_briefly_damaged(tmp_path):
     with standalone(tmp_path, "dataCoord.compaction.enableAutoCompaction=false") as server:
         create(server, "notes", range(6000))
         server.rest("partitions/create", collectionName="notes", partitionName="empty")
-        server.rest("collections/flush", collectionName="notes")
+        flush(server, "notes")
         server.stop()
         restart(server)
-        wait_for("the load", get, tolerate=CallFailed)
+        server.await_idle()
+        assert get()
         with open(f"{min(segments(server))}/compound", "r+b") as file:
             intact = file.read()
             os.pwrite(file.fileno(), intact.replace(struct.pack("<3q", 2999, 3000, 3001), bytes(24)), 0)

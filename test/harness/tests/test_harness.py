@@ -5,6 +5,8 @@ import sys
 import pytest
 
 from harness import CallFailed, Failure
+from harness.client import Client
+from harness.operations import create, segments
 from harness.process import Process, free_port, is_running, wait_for
 
 SCRIPT = """
@@ -28,6 +30,19 @@ def test_waiting_tolerates_only_the_named_exceptions():
         wait_for("a call", refuse)
     with pytest.raises(Failure, match="waited 0 s for a call: refused"):
         wait_for("a call", refuse, 0, tolerate=CallFailed)
+
+
+def test_the_wait_for_background_work_names_what_is_pending(server):
+    create(server, "notes", [1])
+    server.put_object("segments", b"not a directory")
+    Client(f"127.0.0.1:{server.port}", 60).flush("notes")  # Unlike the REST call, this does not wait for the segment.
+    wait_for("a failed flush", lambda: any(server.metric("elanus_streamingnode_flush_retry_total")))
+    with pytest.raises(Failure, match="background work.*flush"):
+        server.await_idle(seconds=0)
+
+    (server.data / "objects/segments").unlink()
+    server.await_idle()
+    assert len(segments(server)) == 1
 
 
 def test_concurrent_processes_get_different_ports():

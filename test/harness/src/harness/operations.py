@@ -13,7 +13,19 @@ def create(server, name, keys, **database):
     server.rest("entities/insert", collectionName=name, data=[{"id": key, "vector": [1, key]} for key in keys], **database)
 
 
+def flush(server, name):
+    """Flushes a collection, and waits for the index builds, compactions and handoffs that follow."""
+    server.rest("collections/flush", collectionName=name)
+    server.await_idle()
+
+
+def await_replication(primary, secondary):
+    primary.await_idle()
+    secondary.await_idle()
+
+
 def await_rows(server, collection):
+    """Unlike `await_idle`, this also ends on a server that has damaged files or a broken link."""
     query = {"collectionName": collection, "outputFields": ["id", "version"], "limit": 1000, "consistencyLevel": "Strong"}
     return wait_for(f"the rows of {collection}", lambda: [server.rest("entities/query", **query)], tolerate=CallFailed)[0]
 

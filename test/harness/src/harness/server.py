@@ -5,9 +5,11 @@ import os
 import re
 import signal
 import subprocess
+import urllib.error
+import urllib.request
 from pathlib import Path
 
-from harness import ELANUS, Failure, rest
+from harness import ELANUS, CallFailed, Failure, rest
 from harness.process import Process, free_port, is_running, wait_for
 
 READY = "elanus ready"
@@ -66,6 +68,27 @@ class Server(Process):
 
     def rows(self, collection, fields=("*",)):
         return self.rest("entities/query", collectionName=collection, outputFields=fields, consistencyLevel="Strong")
+
+    def await_idle(self, **polling):
+        """Waits until no flush, index build, compaction, import, load, handoff or outgoing replication is pending.
+
+        A compaction that is due starts at once. Growing segments do not count, nor does work that only time starts, such as garbage
+        collection. Work that keeps failing stays pending. Wait for a primary before its secondary. `polling` are options of wait_for.
+        """
+        def is_idle():
+            self.require_alive()
+            try:
+                with rest.HTTP.open(request, timeout=self.call_timeout) as response:
+                    pending = json.load(response)
+            except urllib.error.HTTPError as error:
+                raise (CallFailed if error.code >= 500 else Failure)(f"{request.full_url}: {error}") from None
+            if pending != []:
+                raise CallFailed(pending)
+            return True
+
+        headers = {"Authorization": f"Bearer {self.token}"} if self.token else {}
+        request = urllib.request.Request(f"{self.management_uri}/api/v1/_cluster/pending", headers=headers)
+        wait_for(f"the background work of {self.name}", is_idle, tolerate=(CallFailed, OSError), **polling)
 
     def await_import(self, job, **polling):
         """Returns the final description of an import job, given the data of `jobs/import/create`."""
