@@ -1,4 +1,5 @@
-# Runs .ci/run for every change, and .ci/run --long every night or on request. Other jobs run the deployment files.
+# Runs .ci/run for every change, and .ci/run --long every night or on request. Other jobs run the README's commands on
+# other platforms, and the deployment files.
 name: CI
 on:
   push:
@@ -36,17 +37,17 @@ jobs:
       - name: Install the prerequisites
         run: |
           apt-get update -qq
-          apt-get install -y -qq --no-install-recommends bzip2 maven python3-venv unzip
+          apt-get install -y -qq --no-install-recommends bzip2 python3-venv unzip
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-java@v5
+      # No JDK 25 is installed, so this job also tests its download.
+      - uses: actions/cache@v4
         with:
-          distribution: temurin
-          java-version: "25"
-          cache: maven
+          path: ~/.m2/repository
+          key: maven-${{ hashFiles('**/pom.xml') }}
       - uses: actions/setup-node@v5
         with:
           node-version: "22"
@@ -59,7 +60,50 @@ jobs:
         uses: actions/upload-artifact@v4
         with:
           name: test-reports
-          path: "**/target/*-reports"
+          path: |
+            **/target/*-reports
+            target/ci/logs
+
+  platforms:
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - {runner: ubuntu-24.04-arm, java: "25"}
+          - {runner: macos-15, java: "25"}
+          - {runner: macos-15-intel, java: "25"}
+          # The newest JDK.
+          - {runner: ubuntu-24.04, java: "27"}
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: ${{ matrix.java }}
+          cache: maven
+      - name: The README's commands
+        run: ELANUS_JAVA_HOME=$JAVA_HOME .ci/run readme start
+      - name: The SIMD kernels and the indexes
+        run: ELANUS_JAVA_HOME=$JAVA_HOME ./mvnw -B -ntp -Pfull -pl engine/index -am test
+
+  downloads:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - name: Compare the pinned digests with the makers' sites
+        shell: bash
+        run: |
+          grep '^[a-z]' dist/downloads.txt | while read -r _ _ digest addresses; do
+            curl -sSfL --retry 3 "${addresses##* }" | "sha$((${#digest} * 4))sum" | grep "$digest"
+          done
 
   compose:
     runs-on: ubuntu-24.04
@@ -69,7 +113,10 @@ jobs:
         with:
           persist-credentials: false
       - name: Build the image, start both profiles, import and search
-        run: pipx run --spec "$(grep '^pytest==' test/requirements/pymilvus-3.txt)" pytest test/containers/test_compose.py
+        run: |
+          python3 -m venv "$RUNNER_TEMP/venv"
+          "$RUNNER_TEMP/venv/bin/pip" install -c test/requirements/pymilvus-3.txt pytest -e test/harness
+          "$RUNNER_TEMP/venv/bin/pytest" test/containers/test_compose.py
 
   chart:
     runs-on: ubuntu-24.04
@@ -81,9 +128,11 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           environment-name: chart
-          create-args: etcd kubernetes-client=1.34 kubernetes-helm kubernetes-server=1.34 pytest
+          create-args: etcd kubernetes-client=1.34 kubernetes-helm kubernetes-server=1.34 pip pytest
       - name: Install and upgrade each profile
-        run: micromamba run -n chart pytest test/containers/test_kubernetes.py
+        run: |
+          micromamba run -n chart pip install -e test/harness
+          micromamba run -n chart pytest test/containers/test_kubernetes.py
 
   advisories:
     if: github.event_name == 'pull_request'

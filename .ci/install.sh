@@ -1,0 +1,69 @@
+# shellcheck shell=bash disable=SC2154
+# Installs what the stages of .ci/run need, unless it is installed. Debian packages go into the system, and everything else
+# into target/ci, where later runs find it. Needs Python 3.11, npm, Go, micromamba, curl and OpenSSL.
+
+need() { command -v "$1" >/dev/null || fail "$1 is missing: ${2:-install it}"; }
+
+prepare_environment() {
+  export PATH=$PATH:$work/bin:$work/conda/bin
+  unset PYTHONDONTWRITEBYTECODE # Each Python process would compile pandas and pymilvus again.
+}
+
+install_services() {
+  local packages=() sudo=
+  need openssl
+  command -v "${ELANUS_ETCD:-etcd}" >/dev/null || packages+=(etcd-server)
+  command -v "${ELANUS_ETCDCTL:-etcdctl}" >/dev/null || packages+=(etcd-client)
+  command -v haproxy >/dev/null || packages+=(haproxy)
+  { command -v ip && command -v nft; } >/dev/null || packages+=(iproute2 nftables)
+  compgen -G "/usr/lib/*/faketime/libfaketimeMT.so.1" >/dev/null || packages+=(libfaketime)
+  [ -n "${JAVA_17_HOME:-}" ] || compgen -G "/usr/lib/jvm/*17*/bin/javac" >/dev/null || packages+=(openjdk-17-jdk-headless)
+  command -v mvn >/dev/null || packages+=(maven) # For the projects that are built as their users would, on JDK 17.
+  command -v promtool >/dev/null || packages+=(prometheus)
+  command -v chromium >/dev/null || packages+=(chromium)
+  if [ ${#packages[@]} != 0 ]; then
+    need apt-get "install ${packages[*]} another way"
+    [ "$EUID" = 0 ] || sudo="sudo -n"
+    $sudo apt-get update -qq || fail "cannot install packages; run: sudo apt-get install ${packages[*]}"
+    $sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${packages[@]}" >/dev/null
+  fi
+  if ! command -v "${ELANUS_VERSITYGW:-versitygw}" >/dev/null; then
+    need go "install it, or versitygw another way"
+    # Go caches the compilation, so only the first run on a machine is slow.
+    GOBIN=$work/bin go install github.com/versity/versitygw/cmd/versitygw@v1.8.0
+  fi
+}
+
+install_validators() {
+  if ! { command -v actionlint && command -v helm && command -v docker-compose; } >/dev/null; then
+    need micromamba "install it, or actionlint, helm and docker-compose another way"
+    micromamba create -q -y -p "$work/conda" -c conda-forge actionlint kubernetes-helm docker-compose
+  fi
+}
+
+# Creates the environments target/ci/NAME with the harness and exactly the packages of test/requirements/NAME.txt.
+install_python() {
+  local name
+  need python3
+  for name in "$@"; do
+    if cmp -s "test/requirements/$name.txt" "$work/$name/installed.txt"; then continue; fi
+    python3 -m venv --clear "$work/$name"
+    "$work/$name/bin/pip" install -q --no-compile --disable-pip-version-check --no-deps -r "test/requirements/$name.txt" -e test/harness
+    # Its tests would be skipped if a dependency were missing.
+    if [[ $name == pymilvus-* ]]; then "$work/$name/bin/python" -c "import pymilvus.bulk_writer"; fi
+    cp "test/requirements/$name.txt" "$work/$name/installed.txt"
+  done
+}
+
+# For the tests of a model that runs in the server; 90 MB.
+install_model() {
+  local file
+  if verify_model >/dev/null 2>&1; then return; fi
+  for file in tokenizer.json onnx/model.onnx; do
+    curl -sSfL --retry 3 --create-dirs --max-time 300 -o "$work/models/MiniLM/$file" \
+      "${HF_ENDPOINT:-https://huggingface.co}/Xenova/all-MiniLM-L6-v2/resolve/main/$file"
+  done
+  verify_model
+}
+
+verify_model() { (cd "$work/models/MiniLM" && sha256sum --quiet -c) <test/clients/python/model.sha256; }

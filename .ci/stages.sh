@@ -1,0 +1,214 @@
+# shellcheck shell=bash disable=SC2154
+# The stages of .ci/run. Each runs in a subshell, and depends on no other. The line that starts with ## is its help text.
+
+# Builds the server and trains its AOT cache if necessary, so that no test has to wait for that.
+prepare_server() {
+  install_services
+  bin/elanus version
+}
+
+run_python() {
+  install_python "pymilvus-$1"
+  "$work/pymilvus-$1/bin/python" "${@:2}"
+}
+
+run_pytest() { run_python "$1" -m pytest -q --durations=20 "${@:2}"; }
+
+# Few processes of the tests live long enough for the optimizing compiler to pay off. Tests whose results depend on the
+# SIMD kernels turn it on again.
+use_quick_compiler() { export JAVA_OPTS=-XX:TieredStopAtLevel=1; }
+
+use_lowest_priority() { renice -n 19 -p "$BASHPID" >/dev/null; }
+
+# Runs Maven with the arguments after the first, which names the log.
+run_java_tests() {
+  local log=$work/logs/$1-maven.log code=0
+  ./mvnw "${maven_options[@]}" "${@:2}" >"$log" 2>&1 || { code=$?; tail -n 60 "$log"; }
+  python3 .ci/maven_report.py "$log"
+  return "$code"
+}
+
+# Starts an empty standalone server on the default ports, with the given options.
+start_server() {
+  export URI=http://127.0.0.1:19530
+  rm -rf "$work/data"
+  : >"$work/logs/server.log"
+  bin/elanus standalone --data "$work/data" "$@" >>"$work/logs/server.log" 2>&1 &
+  server=$!
+  trap 'kill "$server" 2>/dev/null; wait' EXIT
+  local deadline=$((SECONDS + 1200)) # The first start includes a build.
+  until grep -q "elanus ready" "$work/logs/server.log"; do
+    { kill -0 "$server" && ((SECONDS < deadline)); } || fail "$(cat "$work/logs/server.log")"
+    sleep 0.2
+  done
+}
+
+stop_server() {
+  local code=0
+  trap - EXIT
+  kill "$server"
+  wait "$server" || code=$?
+  [ "$code" = 0 ] || [ "$code" = 143 ] || fail "the server stopped with $code"
+}
+
+## The README's test command, without any preparation
+stage_readme() {
+  grep -qx bin/run-tests README.md || fail "the README has another test command"
+  unset JAVA_HOME
+  bin/run-tests
+}
+
+## The README's start command, its AOT cache, and a search with curl
+stage_start() {
+  unset JAVA_HOME
+  JAVA_OPTS=-Xlog:class+load:file=target/ci/logs/classes.log::filecount=0 start_server
+  examples/curl/quickstart.sh "$URI" | grep helicopter
+  stop_server
+  grep "io.elanus.dist.Main source: shared objects file" "$work/logs/classes.log" ||
+    fail "the server did not use its AOT cache: $(cat dist/target/training.log)"
+}
+
+## The services and clients of all stages, so that parallel ones need not install them
+stage_install() {
+  install_services
+  install_validators
+  install_python checks pymilvus-2 pymilvus-3 milvus milvus-cli
+  install_model
+}
+
+## Python lint, links in the pages, workflows, Java format and size limits
+stage_lint() {
+  use_lowest_priority
+  install_validators
+  install_python checks
+  "$work/checks/bin/ruff" check --no-cache
+  "$work/checks/bin/python" test/docs/check_pages.py
+  actionlint .github/workflows/*.yml
+  ./mvnw -B -q -Panalysis -pl '!bom' spotless:check checkstyle:check@sizes
+}
+
+## Compiler warnings, doclint, Error Prone, NullAway, forbidden APIs and banned dependencies
+stage_analysis() {
+  use_lowest_priority
+  # In a copy, because only what is compiled is analyzed, and because running tests use the classes of this checkout.
+  copy=$(mktemp -d)
+  trap 'rm -rf "$copy"' EXIT
+  git ls-files -z --cached --others --exclude-standard | tar -c --null --ignore-failed-read -T - | tar -x -C "$copy"
+  cd "$copy"
+  ./mvnw -B -ntp -Panalysis test-compile | grep -E '^\[(ERROR|WARNING)\]|BUILD '
+}
+
+## All Java tests at their full size, with the simulations and mutations; shading
+stage_java() {
+  prepare_server
+  run_java_tests java --fail-at-end verify
+}
+
+## pymilvus, milvus-cli, LangChain4j, Spring AI and the Node.js SDK
+stage_clients() {
+  prepare_server
+  install_model
+  export IMPORT_FOLDER=$work/import MODEL=MiniLM
+  rm -rf "$IMPORT_FOLDER"
+  mkdir "$IMPORT_FOLDER"
+  start_server --set 'elanus.model.allowedEndpoints=http://127.0.0.1:*' \
+    --set elanus.import.folder="$IMPORT_FOLDER" --set elanus.model.folder="$work/models"
+
+  for version in 2 3; do
+    say "pymilvus $version"
+    run_python "$version" examples/python/quickstart.py "$URI" >"$work/logs/quickstart.log"
+    grep helicopter "$work/logs/quickstart.log"
+    grep claustrophobia "$work/logs/quickstart.log"
+    run_pytest "$version" test/clients/python
+  done
+
+  say "milvus-cli"
+  install_python milvus-cli
+  PATH=$work/milvus-cli/bin:$PATH python -m pytest -q test/clients/cli
+
+  say "LangChain4j and Spring AI"
+  mvn -B -q -f test/clients/java/pom.xml test
+
+  say "Node.js SDK"
+  need npm
+  cp -r test/clients/node "$work"
+  (cd "$work/node" && npm install --loglevel=error --no-audit --no-fund && node smoke.mjs 127.0.0.1:19530)
+  stop_server
+}
+
+## The examples in the README and the guides
+stage_examples() {
+  prepare_server
+  run_python 3 test/docs/run_examples.py
+}
+
+## The command line, the web console and monitoring
+stage_commands() {
+  prepare_server
+  [ -n "$LONG" ] || use_quick_compiler # The large imports are compute-bound.
+  run_pytest 2 -m 'not deadline' test/e2e --ignore=test/e2e/test_release.py
+}
+
+## Exports, safe writes, schema changes and features in combination; the harness and the deployment files
+stage_features() {
+  prepare_server
+  install_validators
+  if [ -n "$LONG" ]; then install_model; export MODELS=$work/models; else use_quick_compiler; fi
+  run_pytest 3 -m 'not deadline' test/harness test/deploy test/features
+}
+
+## Backups, recovery, replication and alerts
+stage_operations() {
+  prepare_server
+  use_quick_compiler
+  run_pytest 3 -m 'not deadline' test/operations
+}
+
+## The Java and Python tests that depend on real deadlines, one at a time
+stage_deadlines() {
+  prepare_server
+  install_python milvus
+  # Naming the classes saves a JVM for each module that has none.
+  classes=$(git grep -l --untracked '^ *@Tag("deadline")' -- '*.java' | sed 's|.*/||' | paste -sd , -)
+  run_java_tests deadlines -T1 -DforkCount=1 -Dtest.tags=deadline -Dtest="$classes" test
+  use_quick_compiler
+  run_pytest 3 -m deadline test/cluster test/features test/operations
+  MILVUS_SERVER=$work/milvus/bin/milvus-server run_pytest 2 -m deadline test/e2e
+}
+
+## Long: a rolling upgrade from the preceding cluster version, and a rollback
+stage_upgrade() {
+  local previous_commit=72f11d8fa56e9d21749f9b64808d1e546fc6eb32
+  prepare_server
+  previous=$(mktemp -d)
+  trap 'rm -rf "$previous"' EXIT
+  git archive "$previous_commit" | tar -x -C "$previous"
+  ELANUS_JAVA_HOME=$(bin/elanus java-home) # That launcher does not find a downloaded JDK.
+  export ELANUS_JAVA_HOME
+  "$previous/bin/elanus" version
+  run_python 3 test/scripts/rolling_restart.py --seed "${SEED:-1}" --previous "$previous/bin/elanus"
+}
+
+## Long: clusters under load with lost responses, sick processes and outages
+stage_faults() {
+  local seed=${SEED:-1}
+  prepare_server
+  run_python 3 test/scripts/lost_responses.py --seed "$seed" --writes 15000
+  run_python 3 test/scripts/matrix.py --seed "$seed" --seconds 20 \
+    coordinator-both-roles streamingnode-to-kafka streamingnode-blocked-sequencer querynode-from-streamingnode proxy-to-streamingnode
+  run_python 3 test/scripts/outages.py --seed "$seed" --seconds 20 etcd-killed
+  run_python 3 test/scripts/nodes.py --seed "$seed" --limit 15 kill-leader stop-other both_s3-leader stop-etcd
+}
+
+## Long, or if the packaging differs from commit $CI_BASE: external projects that embed the shaded artifacts
+stage_outside() {
+  ./mvnw -B -q -Dmaven.test.skip -pl embedded/languages,embedded/spring-boot -am package
+  test/outside/run.sh -Dmaven.main.skip -Dprotoc.skip
+}
+
+## Long, or if the packaging differs from commit $CI_BASE: the wheels, the archive and the Java 17 artifact
+stage_release() {
+  install_services
+  dist/release.sh --quick
+  RELEASE=$PWD/dist/target/release run_pytest 2 test/e2e/test_release.py
+}
