@@ -35,7 +35,7 @@ build() {
   source_checksum >"$pending"
   (cd "$home" && exec_maven -B -Dmaven.test.skip -pl dist -am package) >"$log" 2>&1 &
   pid=$!
-  trap 'kill "$pid" 2>/dev/null; exit 130' INT TERM
+  trap 'kill "$pid" 2>/dev/null || true; exit 130' INT TERM
   while [ -t 2 ] && kill -0 "$pid" 2>/dev/null; do
     step=$(sed -n 's/^\[INFO\] Building \(.*[^ ]\) [^ ]* *\[\(.*\)\]$/\2 \1/p' "$log" | tail -1)
     printf '\r\033[Kelanus: building %s' "$step" >&2

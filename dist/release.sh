@@ -4,6 +4,7 @@
 #   --archive-only  omits the wheels and all Maven artifacts
 # Both reuse the existing build if it is current. The last line of the output is the path of the archive.
 set -euo pipefail
+unset CDPATH
 cd "$(dirname "$0")/.."
 say() { echo "release: $1" >&2; }
 case "$*" in '' | --quick | --archive-only) ;; *) say "usage: dist/release.sh [--quick | --archive-only]"; exit 2 ;; esac

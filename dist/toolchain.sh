@@ -20,7 +20,7 @@ lock() {
     perl -MFcntl=:flock -e 'flock(STDOUT, LOCK_EX | LOCK_NB) or warn("elanus: $ARGV[0]\n") && flock(STDOUT, LOCK_EX) or exit 1' "$1" >&9
   else
     fail "flock or perl is required to lock the build; install util-linux"
-  fi
+  fi || fail "cannot lock a file; the checkout and $tools must be on file systems that support locks"
 }
 
 platform() {
@@ -133,7 +133,11 @@ trust_system_certificates() {
     if [ -f "$bundle" ] && [ -r "$bundle" ] && [ -w "${store%/*}" ]; then
       checksum=$(cksum <"$bundle")
       if [ -f "$store.cksum" ] && [ "$(<"$store.cksum")" = "$checksum" ]; then return; fi
-      if (use_unicode_locale; "$jdk/bin/java" "$home/dist/TrustStore.java" <"$bundle" >&2); then echo "$checksum" >"$store.cksum"; fi
+      (
+        umask 022 # Nobody else may add a certificate authority.
+        use_unicode_locale
+        if "$jdk/bin/java" "$home/dist/TrustStore.java" <"$bundle" >&2; then echo "$checksum" >"$store.cksum"; fi
+      )
       return
     fi
   done

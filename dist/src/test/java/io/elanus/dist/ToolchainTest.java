@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
 import java.util.HashMap;
 import java.util.HexFormat;
@@ -103,6 +104,36 @@ class ToolchainTest {
     installJdk("home/.jdks/supported", "95");
     environment.put("ELANUS_JAVA_HOME", newer.toString());
     assertThat(run("bin/elanus", "java-home").output()).isEqualTo(newer + "\n");
+  }
+
+  @Test
+  void resolvesRelativeJavaHome() throws Exception {
+    Path jdk = installJdk("relative", "95");
+    environment.put("JAVA_HOME", "relative");
+
+    assertThat(run("bin/elanus", "java-home").output()).isEqualTo(jdk + "\n");
+  }
+
+  /// `python -m venv .` creates such a directory, for example.
+  @Test
+  void recognizesCheckoutWithLibDirectory() throws Exception {
+    write("lib/unrelated", "");
+
+    assertRecovers();
+  }
+
+  @Test
+  void othersCannotWriteTrustStoreWhateverTheUmask() throws Exception {
+    Path store = installJdk(TOOLS + "/jdk", "95").resolve("lib/security/jssecacerts");
+    Files.createDirectories(store.getParent());
+    write(TOOLS + "/jdk/bin/java", "#!/bin/sh\ncat >'" + store + "'");
+    write("bundle.pem", "");
+    environment.put("CURL_CA_BUNDLE", "bundle.pem");
+
+    run("sh", "-c", "umask 0; bin/elanus java-home");
+
+    assertThat(Files.getPosixFilePermissions(store))
+        .isEqualTo(PosixFilePermissions.fromString("rw-r--r--"));
   }
 
   @Test
@@ -240,6 +271,20 @@ class ToolchainTest {
 
     assertThat(result.output()).contains(verdict).endsWith(totals + ", 0 skipped\n");
     assertThat(result.status()).isEqualTo(status);
+  }
+
+  @Test
+  void terminatingTestCommandEndsMaven() throws Exception {
+    installMaven(
+        "3.9.0", "echo 'Tests run: 1, Failures: 0, Errors: 0, Skipped: 0'; exec sleep 150");
+    Process command = start("bin/run-tests");
+    assertThat(command.inputReader(UTF_8).lines().anyMatch(line -> line.endsWith(" ok"))).isTrue();
+
+    command.destroy();
+
+    // A surviving Maven would hold the build lock for longer than this test's timeout.
+    installMaven("3.9.0", "");
+    assertThat(start("bin/elanus", "locked-maven").waitFor()).isZero();
   }
 
   private void assertFails(String message) throws Exception {
