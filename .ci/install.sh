@@ -5,7 +5,8 @@
 need() { command -v "$1" >/dev/null || fail "$1 is missing: ${2:-install it}"; }
 
 prepare_environment() {
-  export PATH=$PATH:$work/bin:$work/conda/bin
+  # Debian installs haproxy and nft in /usr/sbin, which only root has on its path.
+  export PATH=$PATH:/usr/sbin:$work/bin:$work/conda/bin
   unset PYTHONDONTWRITEBYTECODE # Each Python process would compile pandas and pymilvus again.
 }
 

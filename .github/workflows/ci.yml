@@ -46,7 +46,7 @@ jobs:
       # No JDK 25 is installed, so this job also tests its download.
       - uses: actions/cache@v4
         with:
-          path: ~/.m2/repository
+          path: /root/.m2/repository # Java ignores $HOME, which the runner changes in a container.
           key: maven-${{ hashFiles('**/pom.xml') }}
       - uses: actions/setup-node@v5
         with:
