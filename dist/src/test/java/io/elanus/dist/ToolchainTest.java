@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -60,7 +61,9 @@ class ToolchainTest {
     installMaven("3.6.3", "");
     installJdk("site/jdk", "95.0.1");
     write("site/maven/bin/mvn", "#!/bin/sh\necho \"" + DOWNLOADED + "$JAVA_HOME: $*\"");
-    site = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0, "/", this::serve);
+    site =
+        HttpServer.create(
+            new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", this::serve);
     site.start();
     write("dist/downloads.txt", pin("jdk", "any", "SHA-256") + pin("maven", "any", "SHA-512"));
   }
