@@ -282,10 +282,15 @@
         </plugins>
       </build>
     </profile>
-    <!-- A test named with -Dtest runs whatever its tier. -->
+    <!-- A test named with -Dtest or -Dit.test runs whatever its tier. -->
     <profile>
       <id>named-test</id>
       <activation><property><name>test</name></property></activation>
+      <properties><test.tags/></properties>
+    </profile>
+    <profile>
+      <id>named-integration-test</id>
+      <activation><property><name>it.test</name></property></activation>
       <properties><test.tags/></properties>
     </profile>
     <!-- On JDK 25 or newer, javac runs inside Maven. Otherwise it is forked from a toolchain. -->

@@ -161,7 +161,7 @@ stage_features() {
 stage_operations() {
   prepare_server
   use_quick_compiler
-  run_pytest 3 -m 'not deadline' test/operations
+  run_pytest 3 -m 'not deadline' test/operations test/cluster
 }
 
 ## The Java and Python tests that depend on real deadlines, one at a time

@@ -66,7 +66,7 @@ train() {
   local log=$home/dist/target/training.log
   say "training the JVM's startup cache (about half a minute)"
   ELANUS_BUILDING=1 "$home/bin/elanus" train </dev/null >"$log" 2>&1 || {
-    [ $? -lt 128 ] || fail "the training was interrupted"
+    case $? in 129 | 130 | 143) fail "the training was interrupted" ;; esac # SIGHUP, SIGINT or SIGTERM
     say "continuing without the startup cache, see $log"
   }
   mkdir -p "$app/aot"

@@ -4,7 +4,7 @@
 # Arguments are passed to the Elanus build: -Dmaven.main.skip -Dprotoc.skip reuses what is already packaged.
 # OUTSIDE_REPOSITORY names a Maven repository to use instead, which saves the downloads of repeated runs.
 set -euo pipefail
-home=$(cd "$(dirname "$0")/../.." && pwd)
+home=$(CDPATH='' cd "$(dirname "$0")/../.." && pwd)
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
