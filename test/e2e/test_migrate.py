@@ -70,7 +70,8 @@ def test_migration_resumes_after_a_kill_and_every_row_is_equal(milvus, server, t
         return next(json.loads(each["value"])["rows"] for each in properties if each["key"] == "elanus.migration")
 
     with Process(server.client_command("migrate", "--from", milvus), tmp_path / "log") as process:
-        wait_for("half of the rows", lambda: checkpoint() >= 0.4 * ROWS or not process.is_alive())
+        # Checkpoints are a second apart, so the small size may have only one.
+        wait_for("a checkpoint", lambda: checkpoint() >= (0.4 * ROWS if LONG else 1) or not process.is_alive())
     assert 0 < checkpoint() < ROWS, process.output()
 
     resumed = server.run("migrate", "--from", milvus, "--json")

@@ -28,7 +28,7 @@ NAMES = (f"c{i}" for i in itertools.count())
 def server(tmp_path_factory):
     settings = ["streaming.walRecovery.persistInterval=1s", "elanus.model.allowedEndpoints=http://127.0.0.1:*",
                 "elanus.backfill.rowsPerSecond=100000", f"elanus.model.folder={MODELS}"]
-    with standalone(tmp_path_factory.mktemp("server"), *settings, token=ROOT, environment=simd_environment()) as running:
+    with standalone(tmp_path_factory.mktemp("server"), *settings, token=ROOT) as running:
         yield running
 
 
@@ -362,7 +362,13 @@ def test_an_iterator_page_from_before_the_collection_does_not_hold_back_compacti
     wait_for("the purge", lambda: client.compact(name) and [each.num_rows for each in client.list_persistent_segments(name)] == [1], 10)
 
 
-def test_an_index_is_replaced_under_searches_and_writes_despite_a_crash(server, client):
+@pytest.fixture
+def simd_server(tmp_path):
+    with standalone(tmp_path, "streaming.walRecovery.persistInterval=1s", token=ROOT, environment=simd_environment()) as running:
+        yield running
+
+
+def test_an_index_is_replaced_under_searches_and_writes_despite_a_crash(simd_server):
     def replace(field="v", **params):
         server.rest("indexes/create", collectionName=name, indexParams=[{"fieldName": field, "params": {"elanus.replace": True, **params}}])
 
@@ -377,6 +383,7 @@ def test_an_index_is_replaced_under_searches_and_writes_despite_a_crash(server, 
             assert time.monotonic() < deadline, index
             time.sleep(0.05)
 
+    server, client = simd_server, MilvusClient(simd_server.uri, token=ROOT)
     name, count = create(client, {"collection.autocompaction.enabled": "false"}, dim=16), 300_000 if LONG else 18_000
     queries, vectors = np.split(np.random.default_rng(1).random((20 + count, 16), dtype="f"), [20])
     nearest = [np.argsort(((vectors - query) ** 2).sum(axis=1))[:10] for query in queries]

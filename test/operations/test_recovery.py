@@ -7,7 +7,7 @@ import time
 
 import pytest
 
-from harness import CallFailed, rest
+from harness import LONG, CallFailed, rest
 from harness.operations import WEST, await_replication, create, flush, keys_of, restart, segments
 from harness.process import wait_for
 from harness.server import simd_environment, standalone
@@ -214,7 +214,7 @@ def test_indexes_that_become_unreadable_under_searches_are_rebuilt(tmp_path):
             server.rest("entities/insert", collectionName=kind, data=[{"id": i, "vector": v} for i, v in enumerate(vectors(kind, 6000))])
             server.rest("collections/flush", collectionName=kind)
         server.await_idle()
-        for kind in list(queries) * 1000:
+        for kind in list(queries) * (1000 if LONG else 300):  # Only compiled kernels are at risk.
             search(kind)
 
         indexes = [file for file in (server.data / "objects/indexes").rglob("*") if file.is_file()]
