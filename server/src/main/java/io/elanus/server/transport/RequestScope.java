@@ -38,7 +38,8 @@ final class RequestScope {
 
   private static final int MAX_ANONYMOUS_IDLE_CHECKS = 2;
 
-  /// After its deadline, a transfer must move this much between checks, and end within a few.
+  /// After its deadline, a transfer must move this much between checks, and only a few checks may
+  /// find it waiting for the client. A busy server can take longer to serialize a large response.
   private static final int MIN_OVERDUE_BYTES = 2 << 20;
 
   private static final int MAX_OVERDUE_CHECKS = 6;
@@ -59,6 +60,11 @@ final class RequestScope {
 
     /// Closes the stream or connection of a client that is too slow.
     void abort();
+
+    /// Returns false if the transfer currently waits for the server to produce more data.
+    default boolean isWaitingForClient() {
+      return true;
+    }
   }
 
   private final ClientConnection connection;
@@ -289,7 +295,8 @@ final class RequestScope {
   /// server itself may have used up the time, or the response may report the timeout.
   private void abortIfOverdue() {
     if (transfer != null
-        && (sampleProgress(transfer) < MIN_OVERDUE_BYTES || ++overdueChecks > MAX_OVERDUE_CHECKS)) {
+        && (sampleProgress(transfer) < MIN_OVERDUE_BYTES
+            || (carrier.isWaitingForClient() && ++overdueChecks > MAX_OVERDUE_CHECKS))) {
       carrier.abort();
     }
   }

@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -426,6 +427,62 @@ class HttpConnectionTest {
     assertThat(connection.isOpen()).isTrue();
     port.elapse(connection, 1);
     assertThat(connection.isOpen()).isFalse();
+  }
+
+  /// Responds with 80 chunks of 512 KiB. At one per second, that is above the minimum rate, but
+  /// ends 50 seconds after the deadline.
+  private static void respondInChunks(FakePort port, Runnable beforeChunk) {
+    Iterator<byte[]> chunks =
+        Stream.generate(
+                () -> {
+                  beforeChunk.run();
+                  return new byte[512 << 10];
+                })
+            .limit(80)
+            .iterator();
+    port.responses
+        .getLast()
+        .complete(new HttpReply(200, "text/plain", Map.of(), new byte[1], chunks));
+  }
+
+  @Test
+  void overdueResponseIsCompletedIfOnlyTheServerIsSlow() {
+    FakePort port = new FakePort();
+    EmbeddedChannel connection = port.connect();
+    sendHeaders(connection, 0);
+    respondInChunks(
+        port,
+        () -> {
+          port.clock.advance(Duration.ofSeconds(1));
+          connection.advanceTimeBy(1, TimeUnit.SECONDS);
+        });
+
+    boolean isComplete = false;
+    while (connection.isOpen() && !isComplete) {
+      isComplete = readOutput(connection).endsWith("\r\n0\r\n\r\n");
+    }
+
+    assertThat(isComplete).isTrue();
+  }
+
+  @Test
+  void overdueResponseIsAbortedIfTheClientIsSlow() {
+    FakePort port = new FakePort();
+    EmbeddedChannel connection = port.connect();
+    ClientConnectionTest.stopReading(connection);
+    sendHeaders(connection, 0);
+    respondInChunks(port, () -> {});
+
+    int seconds = 0;
+    for (; connection.isOpen() && seconds < 100; seconds++) {
+      for (int slice = 0; slice < 4; slice++) {
+        connection.pipeline().firstContext().flush();
+        readOutput(connection);
+      }
+      port.elapse(connection, 1);
+    }
+
+    assertThat(seconds).isEqualTo(61);
   }
 
   @Test

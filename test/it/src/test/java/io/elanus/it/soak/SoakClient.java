@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import io.elanus.base.error.ErrorCode;
-import io.elanus.base.time.Deadline;
-import io.elanus.base.time.SystemClock;
 import io.elanus.wire.proto.common.Status;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
@@ -114,25 +112,12 @@ final class SoakClient implements AutoCloseable {
             .build();
     try (InputStream in = http.send(request, HttpResponse.BodyHandlers.ofInputStream()).body()) {
       String start = new String(in.readNBytes(1024), UTF_8);
-      skipRest(in);
+      in.transferTo(OutputStream.nullOutputStream());
       int code = number(CODE, start);
       if (code != 0) {
         throw new Rejected(code, route + " " + start);
       }
       return start;
-    }
-  }
-
-  /// An overloaded server disconnects a client that takes several seconds to read a response.
-  private static void skipRest(InputStream response) throws IOException {
-    Deadline slow = Deadline.after(SystemClock.INSTANCE, Duration.ofSeconds(4));
-    try {
-      response.transferTo(OutputStream.nullOutputStream());
-    } catch (IOException e) {
-      if (slow.hasPassed(SystemClock.INSTANCE)) {
-        throw new Rejected(ErrorCode.DEADLINE_EXCEEDED.number(), e.toString());
-      }
-      throw e;
     }
   }
 
