@@ -7,13 +7,14 @@ import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /// Creates Kafka clients with the settings that the WAL's guarantees depend on.
 ///
-/// Immutable.
-final class KafkaClientFactory {
+/// Immutable. Tests extend it to inject faults.
+class KafkaClientFactory {
   /// Bounds how long a writer that crashed while opening a log can block committed reads.
   private static final int TRANSACTION_TIMEOUT_MS = 10_000;
 
@@ -77,7 +78,7 @@ final class KafkaClientFactory {
 
   /// Creates the producer that opens a log. Initializing it fences the previous such producer of
   /// `pchannel`.
-  KafkaProducer<byte[], byte[]> transactionalProducer(PChannel pchannel) {
+  Producer<byte[], byte[]> transactionalProducer(PChannel pchannel) {
     Map<String, Object> settings = producerSettings();
     settings.put("transactional.id", "elanus-" + pchannel.name());
     settings.put("batch.size", 1 << 10);

@@ -13,7 +13,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.KafkaException;
@@ -64,7 +64,7 @@ final class KafkaLogOpener {
   Opened open(long term, MessageId highWater) {
     try {
       topics.ensure(pchannel, highWater);
-      try (KafkaProducer<byte[], byte[]> producer = clients.transactionalProducer(pchannel)) {
+      try (Producer<byte[], byte[]> producer = clients.transactionalProducer(pchannel)) {
         producer.initTransactions();
         return commitEpoch(producer, term);
       }
@@ -91,7 +91,7 @@ final class KafkaLogOpener {
 
   /// Writes the new epoch's marker and the epoch list in one Kafka transaction. Must follow
   /// `initTransactions`, after which no earlier opener can commit, so the list read here is final.
-  private Opened commitEpoch(KafkaProducer<byte[], byte[]> producer, long term)
+  private Opened commitEpoch(Producer<byte[], byte[]> producer, long term)
       throws InterruptedException, ExecutionException, TimeoutException {
     List<WriterEpoch> epochs = new ArrayList<>(readEpochs());
     rejectStaleTerm(epochs, term);

@@ -60,10 +60,14 @@ public final class KafkaWal implements WalBackend {
   ///
   /// @throws DbException PARAMETER_INVALID if the TLS settings conflict or name an unusable file
   public KafkaWal(KafkaConfig config, Threads threads) {
+    this(config, threads, new KafkaClientFactory(config));
+  }
+
+  KafkaWal(KafkaConfig config, Threads threads, KafkaClientFactory clients) {
     this.config = config;
     this.limits = new SizeLimits(config);
     this.threads = threads;
-    this.clients = new KafkaClientFactory(config);
+    this.clients = clients;
     this.consumers = new ConsumerPool(clients, config.requestTimeout());
   }
 

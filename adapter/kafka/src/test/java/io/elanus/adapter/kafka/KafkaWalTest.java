@@ -152,6 +152,19 @@ class KafkaWalTest extends PersistentWalBackendContract {
   }
 
   @Test
+  void keepsAcknowledgedRecordsIfCommitsOvertakeSends() {
+    await(append(log(1), "a"));
+    KafkaConfig config = config(/* maxRecordMb= */ 104);
+    try (WalBackend racing =
+        new KafkaWal(
+            config, Objects.requireNonNull(systemThreads), new OvertakingCommits(config))) {
+      await(append(await(racing.open(channel(0), 2, WalOpenOptions.DEFAULT)), "b"));
+    }
+
+    assertThat(readAll(log(3), MessageId.NONE)).containsExactly("a", "b");
+  }
+
+  @Test
   void neverReadsLateRecordsOfFencedWriter() {
     WalLog old = log(1);
     await(append(old, "a"));
