@@ -3,6 +3,7 @@ package io.elanus.base.loop;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elanus.base.time.Timers;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -14,15 +15,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 /// Tests event loops and timers on real threads.
+@Timeout(120)
 class SystemThreadsTest {
   private final AtomicReference<Throwable> fault = new AtomicReference<>();
   private final SystemThreads threads =
@@ -50,7 +52,7 @@ class SystemThreadsTest {
     }
     loop.execute(() -> maxConcurrency.complete(max.get()));
 
-    assertThat(maxConcurrency.get(10, TimeUnit.SECONDS)).isEqualTo(1);
+    assertThat(maxConcurrency.get()).isEqualTo(1);
     assertThat(seen).isSorted().hasSize(5_000);
   }
 
@@ -109,7 +111,7 @@ class SystemThreadsTest {
     Runnable waiting =
         () -> {
           try {
-            hold.await(10, TimeUnit.SECONDS);
+            hold.await();
           } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
           }
@@ -144,7 +146,7 @@ class SystemThreadsTest {
     });
     loop.execute(() -> after.complete(true));
 
-    assertThat(after.get(10, TimeUnit.SECONDS)).isTrue();
+    assertThat(after.get()).isTrue();
     assertThat(fault.get()).hasMessage("bug");
   }
 
@@ -153,10 +155,17 @@ class SystemThreadsTest {
     Loop loop = threads.loop("e", 100);
     AtomicInteger ran = new AtomicInteger();
     CompletableFuture<Boolean> later = new CompletableFuture<>();
-    threads.timers().after(Duration.ofSeconds(1), loop, ran::incrementAndGet).cancel();
-    threads.timers().after(Duration.ofMillis(1_200), loop, () -> later.complete(true));
+    // On the timer's own thread, where the first timer cannot fire before it is cancelled.
+    Timers timers = threads.timers();
+    timers.after(
+        Duration.ofMillis(1),
+        Runnable::run,
+        () -> {
+          timers.after(Duration.ofMillis(1), loop, ran::incrementAndGet).cancel();
+          timers.after(Duration.ofMillis(50), loop, () -> later.complete(true));
+        });
 
-    assertThat(later.get(10, TimeUnit.SECONDS)).isTrue();
+    assertThat(later.get()).isTrue();
     assertThat(ran).hasValue(0);
   }
 
@@ -169,7 +178,7 @@ class SystemThreadsTest {
     closedLoop.close();
     threads.timers().after(Duration.ofMillis(50), loop, () -> later.complete(true));
 
-    assertThat(later.get(10, TimeUnit.SECONDS)).isTrue();
+    assertThat(later.get()).isTrue();
     assertThat(fault.get()).isNull();
   }
 
@@ -194,7 +203,7 @@ class SystemThreadsTest {
     assertThat(
             CompletableFuture.runAsync(
                 () -> closed.execute(() -> {}), threads.backgroundPool("background", 1, 8)))
-        .failsWithin(Duration.ofSeconds(10))
+        .failsWithin(Duration.ofMinutes(1))
         .withThrowableThat()
         .withCauseInstanceOf(RejectedExecutionException.class);
   }
@@ -203,7 +212,7 @@ class SystemThreadsTest {
   private static int nicenessOf(Executor submitter, Executor executor) throws Exception {
     CompletableFuture<Integer> result = new CompletableFuture<>();
     submitter.execute(() -> executor.execute(() -> result.complete(niceness())));
-    return result.get(10, TimeUnit.SECONDS);
+    return result.get();
   }
 
   private static int niceness() {

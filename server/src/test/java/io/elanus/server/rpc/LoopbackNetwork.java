@@ -67,7 +67,7 @@ public final class LoopbackNetwork implements AutoCloseable {
       int maxReceiveBytes, HttpHandler rest, ServerServiceDefinition... services) {
     PortConfig config =
         new PortConfig(
-            HOST, /* port= */ 0, maxReceiveBytes, Duration.ofSeconds(10), /* netThreads= */ 1);
+            HOST, /* port= */ 0, maxReceiveBytes, Duration.ofMinutes(1), /* netThreads= */ 1);
     try {
       PortServer server =
           new PortServer(

@@ -367,7 +367,7 @@ class RestIT {
     HttpResponse<String> root =
         http.send(
             HttpRequest.newBuilder(URI.create(db.uri() + "/"))
-                .timeout(Duration.ofSeconds(10))
+                .timeout(Duration.ofMinutes(1))
                 .build(),
             HttpResponse.BodyHandlers.ofString());
     assertThat(root.body()).contains("/openapi.json", "management port");

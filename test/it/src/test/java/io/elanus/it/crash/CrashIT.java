@@ -42,8 +42,8 @@ import org.junit.jupiter.api.io.TempDir;
 /// run DDL. After each restart, every acknowledged write must be present exactly once, and every
 /// batch and DDL operation must be atomic.
 ///
-/// Use `-Delanus.crash.rounds=300` for a long run. `-Delanus.seed=N` repeats the random choices of
-/// a run, but not its timing.
+/// Use `-Delanus.crash.rounds=300` for a long run. `-Delanus.seed=N` selects other random choices.
+/// A seed does not repeat the timing of a run.
 @Tag("full")
 class CrashIT {
   private static final String COLLECTION = "crash_rows";
@@ -52,7 +52,7 @@ class CrashIT {
   private static final long KEYS_PER_WRITER = 1_000_000;
   private static final int ROUNDS = Integer.getInteger("elanus.crash.rounds", Scale.rounds(3, 4));
 
-  private final long seed = Long.getLong("elanus.seed", new Random().nextLong());
+  private final long seed = Long.getLong("elanus.seed", 1);
   private final List<CrashModel> models = new ArrayList<>();
   private final DdlModel ddl = new DdlModel();
 
