@@ -197,7 +197,12 @@ public final class TestThreads implements Threads {
 
   /// Runs one task, or returns false if none is queued.
   public boolean step() {
-    TaskQueue next = choose();
+    return step(/* prefix= */ "");
+  }
+
+  /// Like [#step()], among the executors whose name starts with `prefix`.
+  public boolean step(String prefix) {
+    TaskQueue next = choose(prefix);
     if (next == null) {
       return false;
     }
@@ -207,12 +212,12 @@ public final class TestThreads implements Threads {
 
   /// Returns the queue with the oldest task or, with a seed, a random non-empty queue. Returns null
   /// if all are empty.
-  private synchronized @Nullable TaskQueue choose() {
+  private synchronized @Nullable TaskQueue choose(String prefix) {
     List<TaskQueue> ready = new ArrayList<>();
     TaskQueue oldest = null;
     for (TaskQueue source : sources) {
       Task head = source.queue.peekFirst();
-      if (head == null) {
+      if (head == null || !source.name.startsWith(prefix)) {
         continue;
       }
       ready.add(source);
