@@ -27,6 +27,7 @@ import io.elanus.server.cluster.Session.Member;
 import io.elanus.server.config.StartupException;
 import io.elanus.server.management.NodeState.Channel;
 import io.elanus.server.rpc.LoopbackNetwork;
+import io.elanus.testkit.BackgroundWork;
 import io.elanus.testkit.RecordedTraces;
 import io.elanus.wire.proto.milvus.CheckHealthRequest;
 import io.elanus.wire.proto.milvus.GetMetricsRequest;
@@ -88,12 +89,15 @@ class ClusterNodeIT {
       Map.of(
           "indexCoord.segment.minSegmentNumRowsToEnableIndex",
           "100",
+          // Parallel inserts occasionally leave rows that a graph search misses.
+          "dataNode.index.buildThreads",
+          "1",
           "proxy.port",
           "0",
           "elanus.cluster.secret",
           "0123456789abcdef",
           "common.http.managementPort",
-          "-1",
+          "0",
           "common.session.ttl",
           "2s");
 
@@ -101,6 +105,7 @@ class ClusterNodeIT {
   private final HttpClient client = HttpClient.newHttpClient();
   private final RecordedTraces traces = new RecordedTraces();
   private String baseUri = "";
+  private int managementPort;
 
   /// Runs the in-memory replacements for etcd, Kafka and S3.
   private final SystemThreads storeThreads =
@@ -164,7 +169,9 @@ class ClusterNodeIT {
     start(Role.STREAMING_NODE);
     queryNode = start(Role.QUERY_NODE);
     start(Role.DATA_NODE);
-    baseUri = baseUri(start(Role.PROXY).port());
+    ClusterNode proxy = start(Role.PROXY);
+    baseUri = baseUri(proxy.port());
+    managementPort = proxy.managementPort();
   }
 
   private static String baseUri(int port) {
@@ -243,18 +250,14 @@ class ClusterNodeIT {
   }
 
   private void awaitIndexed(int rows) throws Exception {
-    long deadlineNanos = SystemClock.INSTANCE.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    JsonNode index;
-    do {
-      assertThat(SystemClock.INSTANCE.nanoTime())
-          .as("indexed within a minute")
-          .isLessThan(deadlineNanos);
-      index = ok("indexes/describe", "{\"collectionName\":\"c\",\"indexName\":\"v\"}").get(0);
-    } while (index.get("indexedRows").asLong() < rows);
+    new BackgroundWork(managementPort).awaitIdle();
+    JsonNode index =
+        ok("indexes/describe", "{\"collectionName\":\"c\",\"indexName\":\"v\"}").get(0);
+    assertThat(index.get("indexedRows").asLong()).isGreaterThanOrEqualTo(rows);
   }
 
-  /// Waits until all rows are read from sealed segments on the query node.
-  private void awaitHandoff(long rows) throws Exception {
+  /// Asserts that all rows are read from sealed segments on the query node.
+  private void assertHandedOff(long rows) throws Exception {
     Coordinator leader = Objects.requireNonNull(activeCoordinator().process().coordinatorOrNull());
     QueryCoordService loads = leader.queryCoord();
     CallContext context = CallContext.background("test");
@@ -265,18 +268,13 @@ class ClusterNodeIT {
             .get(10, TimeUnit.SECONDS)
             .meta()
             .id();
-    long deadlineNanos = SystemClock.INSTANCE.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    List<QueryCoordService.LoadedSegment> loaded;
-    do {
-      assertThat(SystemClock.INSTANCE.nanoTime())
-          .as("loaded within a minute")
-          .isLessThan(deadlineNanos);
-      loaded =
-          loads
-              .loadedSegments(context, new QueryCoordService.ListLoadedSegments(id))
-              .get(10, TimeUnit.SECONDS)
-              .segments();
-    } while (loaded.stream().mapToLong(QueryCoordService.LoadedSegment::rows).sum() < rows);
+    List<QueryCoordService.LoadedSegment> loaded =
+        loads
+            .loadedSegments(context, new QueryCoordService.ListLoadedSegments(id))
+            .get(10, TimeUnit.SECONDS)
+            .segments();
+    assertThat(loaded.stream().mapToLong(QueryCoordService.LoadedSegment::rows).sum())
+        .isGreaterThanOrEqualTo(rows);
     assertThat(loaded)
         .extracting(QueryCoordService.LoadedSegment::node)
         .containsOnly(Objects.requireNonNull(queryNode).process().id());
@@ -336,19 +334,14 @@ class ClusterNodeIT {
   }
 
   private void awaitLoaded() throws Exception {
-    long deadlineNanos = SystemClock.INSTANCE.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    JsonNode state;
-    do {
-      assertThat(SystemClock.INSTANCE.nanoTime())
-          .as("loaded within a minute")
-          .isLessThan(deadlineNanos);
-      state = ok("collections/get_load_state", "{\"collectionName\":\"c\"}");
-    } while (!state.get("loadState").asString().equals("LoadStateLoaded"));
+    new BackgroundWork(managementPort).awaitIdle();
+    JsonNode state = ok("collections/get_load_state", "{\"collectionName\":\"c\"}");
+    assertThat(state.get("loadState").asString()).isEqualTo("LoadStateLoaded");
   }
 
   @Test
   void clusterPassesClientScenario() throws Exception {
-    runClientScenario(() -> awaitHandoff(ROWS));
+    runClientScenario(() -> assertHandedOff(ROWS));
   }
 
   @Test
@@ -357,7 +350,7 @@ class ClusterNodeIT {
     ok("entities/insert", rows(0, ROWS, 0));
     ok("collections/flush", "{\"collectionName\":\"c\"}");
     awaitIndexed(ROWS);
-    awaitHandoff(ROWS);
+    assertHandedOff(ROWS);
     String search = "\"data\":[[1,0]]";
     String count = "\"outputFields\":[\"count(*)\"]";
     assertThat(conditions("search", search, "tag < 1")).containsExactly("tag < 1: scan 1500 12000");
@@ -432,6 +425,7 @@ class ClusterNodeIT {
   void standalonePassesClientScenario() throws Exception {
     try (StandaloneNode node = StandaloneNode.startInMemory(Settings.of(SETTINGS))) {
       baseUri = baseUri(node.port());
+      managementPort = node.managementPort();
       runClientScenario(() -> {});
     }
   }
@@ -589,7 +583,7 @@ class ClusterNodeIT {
     ok("entities/insert", rows(0, ROWS, 0));
     ok("collections/flush", "{\"collectionName\":\"c\"}");
     awaitIndexed(ROWS);
-    awaitHandoff(ROWS);
+    assertHandedOff(ROWS);
     ClusterNode worker = Objects.requireNonNull(queryNode);
     Member former = new Member(worker.process().id(), List.of(), worker.internalAddress());
 

@@ -6,7 +6,8 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.elanus.it.support.RestClient;
 import io.elanus.it.support.SdkCalls;
-import io.elanus.server.embedded.ElanusExtension;
+import io.elanus.server.embedded.Elanus;
+import io.elanus.testkit.BackgroundWork;
 import io.milvus.v2.client.MilvusClientV2;
 import io.milvus.v2.common.CompactionState;
 import io.milvus.v2.common.ConsistencyLevel;
@@ -31,19 +32,20 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Tests ARRAY fields through the Java SDK and REST, in growing, sealed and compacted segments.
 @Timeout(value = 240, unit = TimeUnit.SECONDS)
 class ArrayIT {
-  @RegisterExtension static final ElanusExtension db = new ElanusExtension();
+  private static final BackgroundWork background = BackgroundWork.onFreePort();
+
+  @AutoClose private static final Elanus db = Elanus.inMemory(background.settings(Map.of()));
 
   /// The element type of each ARRAY field, by field name.
   private static final Map<String, DataType> ELEMENTS =
@@ -120,6 +122,7 @@ class ArrayIT {
 
   private static void flush(String name) {
     client.flush(FlushReq.builder().collectionNames(List.of(name)).build());
+    background.awaitIdle();
   }
 
   private static List<Map<String, Object>> query(String name, String filter, String... fields) {
@@ -198,12 +201,12 @@ class ArrayIT {
 
     long job =
         client.compact(CompactReq.builder().collectionName("arrays").build()).getCompactionID();
-    while (client
-            .getCompactionState(GetCompactionStateReq.builder().compactionID(job).build())
-            .getState()
-        != CompactionState.Completed) {
-      new CompletableFuture<Void>().completeOnTimeout(null, 50, TimeUnit.MILLISECONDS).join();
-    }
+    background.awaitIdle();
+    assertThat(
+            client
+                .getCompactionState(GetCompactionStateReq.builder().compactionID(job).build())
+                .getState())
+        .isEqualTo(CompactionState.Completed);
     assertRows("arrays");
   }
 

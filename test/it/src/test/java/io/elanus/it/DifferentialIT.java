@@ -18,6 +18,7 @@ import io.elanus.engine.expr.eval.RandomFilters;
 import io.elanus.engine.expr.tree.Expr;
 import io.elanus.it.support.RestClient;
 import io.elanus.server.embedded.Elanus;
+import io.elanus.testkit.BackgroundWork;
 import io.elanus.testkit.Seeds;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -27,7 +28,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -49,6 +49,8 @@ class DifferentialIT {
 
   @TempDir Path directory;
 
+  private static final BackgroundWork background = BackgroundWork.onFreePort();
+
   /// A stored row: its index in the generated table and its nullable vector.
   private record Row(int index, double @Nullable [] vector) {}
 
@@ -67,10 +69,12 @@ class DifferentialIT {
       fixture.write();
       fixture.compare("as written");
       rest.postOk("collections/flush", "{'collectionName':'c'}");
+      background.awaitIdle();
       fixture.compare("flushed");
       fixture.index();
       fixture.compare("indexed");
       rest.compact("c");
+      background.awaitIdle();
       fixture.compare("compacted");
     }
     try (Elanus db = start(data);
@@ -85,11 +89,12 @@ class DifferentialIT {
     try {
       return Elanus.start(
           data,
-          Map.of(
-              "indexCoord.segment.minSegmentNumRowsToEnableIndex",
-              "0",
-              "quotaAndLimits.flushRate.enabled",
-              "false"));
+          background.settings(
+              Map.of(
+                  "indexCoord.segment.minSegmentNumRowsToEnableIndex",
+                  "0",
+                  "quotaAndLimits.flushRate.enabled",
+                  "false")));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -311,20 +316,19 @@ class DifferentialIT {
         indexes.add(index);
         rest.postOk("indexes/create", requestWith("indexParams", indexes));
       }
+      background.awaitIdle();
       for (FieldSchema field : table.schema().fields()) {
         if (field.type().isInteger()) {
-          awaitPlan(field.name());
+          assertUsesIndex(field.name());
         }
       }
     }
 
-    private void awaitPlan(String field) {
+    private void assertUsesIndex(String field) {
       JsonObject query = requestWith("filter", new JsonPrimitive(field + " == 100"));
       query.addProperty("explain", true);
       String plan = "\"filter.plan\":\"" + field + ":";
-      while (!rest.post("entities/query", query).toString().contains(plan)) {
-        new CompletableFuture<Void>().completeOnTimeout(null, 20, TimeUnit.MILLISECONDS).join();
-      }
+      assertThat(rest.post("entities/query", query).toString()).contains(plan);
     }
 
     /// Compares queries and searches under random filters with the model. `state` only labels

@@ -7,6 +7,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.elanus.it.support.RestClient;
 import io.elanus.it.support.ServerProcess;
+import io.elanus.testkit.BackgroundWork;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,8 +36,14 @@ class DropFieldIT {
 
   @TempDir Path directory = Path.of("unset");
 
+  private final BackgroundWork background = BackgroundWork.onFreePort();
+
   private ServerProcess start() throws Exception {
-    return ServerProcess.start(directory, List.of("--enable-native-access=ALL-UNNAMED"));
+    return ServerProcess.start(
+        directory,
+        List.of(
+            "--enable-native-access=ALL-UNNAMED",
+            "-Dset.common.http.managementPort=" + background.managementPort()));
   }
 
   private static JsonObject request(String members) {
@@ -115,8 +122,10 @@ class DropFieldIT {
         RestClient rest = new RestClient(server.uri())) {
       assertOnlyNewValues(rest);
       rest.postOk("collections/flush", request(""));
+      background.awaitIdle();
       assertOnlyNewValues(rest);
       rest.compact("c");
+      background.awaitIdle();
       assertOnlyNewValues(rest);
       rest.postOk("collections/release", request(""));
       rest.postOk("collections/load", request(""));

@@ -7,6 +7,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.elanus.it.support.RestClient;
 import io.elanus.it.support.ServerProcess;
+import io.elanus.testkit.BackgroundWork;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -41,8 +42,14 @@ class FunctionFieldIT {
 
   @TempDir Path directory = Path.of("unset");
 
+  private final BackgroundWork background = BackgroundWork.onFreePort();
+
   private ServerProcess start() throws Exception {
-    return ServerProcess.start(directory, List.of("--enable-native-access=ALL-UNNAMED"));
+    return ServerProcess.start(
+        directory,
+        List.of(
+            "--enable-native-access=ALL-UNNAMED",
+            "-Dset.common.http.managementPort=" + background.managementPort()));
   }
 
   private static JsonObject request(String collection, String members) {
@@ -129,8 +136,10 @@ class FunctionFieldIT {
         RestClient rest = new RestClient(server.uri())) {
       assertSameResults(rest, 3);
       forBoth(rest, "collections/flush", "");
+      background.awaitIdle();
       assertSameResults(rest, 3);
       NAMES.forEach(rest::compact);
+      background.awaitIdle();
       assertSameResults(rest, 3);
       forBoth(rest, "collections/release", "");
       forBoth(rest, "collections/load", "");

@@ -6,6 +6,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.elanus.server.embedded.Elanus;
+import io.elanus.testkit.BackgroundWork;
 import io.elanus.testkit.Scale;
 import io.elanus.wire.proto.common.ImportState;
 import io.elanus.wire.proto.milvus.GetImportStateRequest;
@@ -27,7 +28,6 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -46,6 +46,8 @@ class ImportIT {
 
   private final HttpClient http = HttpClient.newHttpClient();
 
+  private final BackgroundWork background = BackgroundWork.onFreePort();
+
   @AfterEach
   void close() {
     http.close();
@@ -55,13 +57,14 @@ class ImportIT {
   /// misses.
   private Elanus start() {
     return Elanus.inMemory(
-        Map.of(
-            "elanus.import.folder",
-            directory.toString(),
-            "dataNode.index.buildThreads",
-            "1",
-            "quotaAndLimits.flushRate.enabled",
-            "false"));
+        background.settings(
+            Map.of(
+                "elanus.import.folder",
+                directory.toString(),
+                "dataNode.index.buildThreads",
+                "1",
+                "quotaAndLimits.flushRate.enabled",
+                "false")));
   }
 
   private JsonObject post(Elanus db, String route, String key, String body) throws Exception {
@@ -95,19 +98,8 @@ class ImportIT {
   }
 
   private JsonObject awaitJob(Elanus db, String job) throws Exception {
-    while (true) {
-      JsonObject found =
-          ok(db, "jobs/import/describe", "{'jobId':'" + job + "'}").getAsJsonObject("data");
-      if (!found.get("state").getAsString().matches("Pending|Importing")) {
-        return found;
-      }
-      pause();
-    }
-  }
-
-  /// Waits between polls, so that polling does not starve the job of CPU.
-  private static void pause() {
-    new CompletableFuture<Void>().completeOnTimeout(null, 50, TimeUnit.MILLISECONDS).join();
+    background.awaitIdle();
+    return ok(db, "jobs/import/describe", "{'jobId':'" + job + "'}").getAsJsonObject("data");
   }
 
   /// Writes `rows.jsonl`, in which row `i` has the id `i`, the vector `(i, i % 7)` and the dynamic
@@ -234,16 +226,9 @@ class ImportIT {
         .import_(ImportRequest.newBuilder().setCollectionName("a").addFiles(file).build());
   }
 
-  private static GetImportStateResponse awaitJob(ManagedChannel channel, long job) {
-    while (true) {
-      GetImportStateResponse state =
-          MilvusServiceGrpc.newBlockingStub(channel)
-              .getImportState(GetImportStateRequest.newBuilder().setTask(job).build());
-      if (state.getState() != ImportState.ImportPending
-          && state.getState() != ImportState.ImportStarted) {
-        return state;
-      }
-      pause();
-    }
+  private GetImportStateResponse awaitJob(ManagedChannel channel, long job) {
+    background.awaitIdle();
+    return MilvusServiceGrpc.newBlockingStub(channel)
+        .getImportState(GetImportStateRequest.newBuilder().setTask(job).build());
   }
 }

@@ -10,6 +10,7 @@ import io.elanus.base.memory.MemoryPool;
 import io.elanus.base.memory.MemoryUse;
 import io.elanus.it.support.SdkCalls;
 import io.elanus.server.node.StandaloneNode;
+import io.elanus.testkit.BackgroundWork;
 import io.milvus.v2.client.MilvusClientV2;
 import io.milvus.v2.exception.MilvusClientException;
 import io.milvus.v2.service.collection.request.AlterCollectionFieldReq;
@@ -132,10 +133,12 @@ class MmapAndWarmupIT {
         SdkCalls.CloseableClient connection = SdkCalls.open(node.uri())) {
       MilvusClientV2 client = connection.client();
       fill(client);
-      await(node, "mapped", bytes -> bytes > 0);
+      new BackgroundWork(node.managementPort()).awaitIdle();
+      assertThat(metric(node, "mapped")).isPositive();
       for (boolean isMapped : new boolean[] {false, true}) {
         for (String warmup : List.of("sync", "async", "disable")) {
           release(client);
+          // The last read may unpin its segments after the release.
           await(node, "mapped", bytes -> bytes == 0);
           await(node, "held", bytes -> bytes == 0);
           setLoadProperties(client, isMapped, warmup);
@@ -198,7 +201,8 @@ class MmapAndWarmupIT {
       load(connection.client());
 
       assertThat(SdkCalls.count(connection.client(), NAME, "")).isEqualTo(segments);
-      await(node, "held", bytes -> bytes > 0);
+      new BackgroundWork(node.managementPort()).awaitIdle();
+      assertThat(metric(node, "held")).isPositive();
       assertThat(gauge(node, "elanus_memory_mappings_limit")).isEqualTo(4);
       assertThat(gauge(node, "elanus_memory_mappings")).isBetween(2L, 3L);
     }
@@ -211,6 +215,7 @@ class MmapAndWarmupIT {
         SdkCalls.CloseableClient connection = SdkCalls.open(node.uri())) {
       MilvusClientV2 client = connection.client();
       fill(client);
+      new BackgroundWork(node.managementPort()).awaitIdle();
       release(client);
       client.alterCollectionField(
           AlterCollectionFieldReq.builder()

@@ -7,7 +7,8 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import io.elanus.base.random.Rng;
 import io.elanus.it.support.RestClient;
-import io.elanus.server.embedded.ElanusExtension;
+import io.elanus.server.embedded.Elanus;
+import io.elanus.testkit.BackgroundWork;
 import io.elanus.testkit.Scale;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -21,9 +22,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Compares sorting and aggregating queries on three shards with a list of rows.
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
@@ -31,7 +32,9 @@ class QueryAggregationIT {
   private static final Gson GSON = new Gson();
   private static final int KEYS = 6000;
 
-  @RegisterExtension static final ElanusExtension db = new ElanusExtension();
+  private static final BackgroundWork background = BackgroundWork.onFreePort();
+
+  @AutoClose private static final Elanus db = Elanus.inMemory(background.settings(Map.of()));
 
   private final RestClient rest = new RestClient(db.uri());
   private final Rng rng = new Rng(1);
@@ -109,10 +112,13 @@ class QueryAggregationIT {
     compare("unflushed");
     rest.postOk("collections/flush", "{'collectionName':'c'}");
     change();
+    background.awaitIdle();
     compare("partly flushed");
     rest.postOk("collections/flush", "{'collectionName':'c'}");
+    background.awaitIdle();
     compare("flushed");
     rest.compact("c");
+    background.awaitIdle();
     compare("compacted");
   }
 

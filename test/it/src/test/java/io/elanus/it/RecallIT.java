@@ -10,6 +10,7 @@ import com.google.gson.JsonParser;
 import io.elanus.base.config.Settings;
 import io.elanus.it.support.RestClient;
 import io.elanus.server.node.StandaloneNode;
+import io.elanus.testkit.BackgroundWork;
 import java.net.URI;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -58,7 +59,7 @@ class RecallIT {
             "proxy.port", "0", "common.http.managementPort", "0", "elanus.recall.timeShare", "1");
     try (StandaloneNode node = StandaloneNode.start(directory, Settings.of(settings));
         RestClient rest = new RestClient(node.uri())) {
-      fill(rest);
+      fill(rest, new BackgroundWork(node.managementPort()));
 
       JsonObject calculated = search(rest, "'limit':10", ",'enable_recall_calculation':true");
       List<Double> expected = trueRecalls(calculated);
@@ -87,7 +88,7 @@ class RecallIT {
     }
   }
 
-  private void fill(RestClient rest) {
+  private void fill(RestClient rest, BackgroundWork background) {
     rest.postOk(
         "collections/create",
         """
@@ -107,14 +108,12 @@ class RecallIT {
         "{'collectionName':'poor','indexParams':[{'fieldName':'v','indexName':'v','metricType':'L2',"
             + "'indexType':'IVF_FLAT','params':{'nlist':24}}]}");
     rest.postOk("collections/load", "{'collectionName':'poor'}");
-    rest.awaitLoaded("poor");
+    background.awaitIdle();
     // A range search, which is not sampled.
     String explained =
         "{'collectionName':'poor','data':[%s],'explain':true,%s}"
             .formatted(GSON.toJson(queries[0]), "'searchParams':{'params':{'radius':1}}");
-    while (!rest.post("entities/search", explained).toString().contains("IVF_FLAT")) {
-      Thread.onSpinWait(); // The load does not wait for the index.
-    }
+    assertThat(rest.post("entities/search", explained).toString()).contains("IVF_FLAT");
   }
 
   private JsonObject search(RestClient rest, String window, String params) {

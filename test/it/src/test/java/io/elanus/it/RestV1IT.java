@@ -3,12 +3,14 @@ package io.elanus.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.server.embedded.Elanus;
+import io.elanus.testkit.BackgroundWork;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -17,7 +19,8 @@ import org.junit.jupiter.api.Timeout;
 /// Tests the legacy REST v1 API, which reports success with code 200.
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class RestV1IT {
-  private final Elanus db = Elanus.inMemory();
+  private final BackgroundWork background = BackgroundWork.onFreePort();
+  private final Elanus db = Elanus.inMemory(background.settings(Map.of()));
   private final HttpClient http = HttpClient.newHttpClient();
 
   @AfterEach
@@ -55,9 +58,9 @@ class RestV1IT {
         .startsWith("{\"code\":200")
         .contains("\"metricType\":\"L2\"", "\"autoId\":true");
 
-    while (!send(requestTo("collections/describe?collectionName=c")).contains("LoadStateLoaded")) {
-      Thread.onSpinWait(); // Creation starts the load but does not wait for it.
-    }
+    background.awaitIdle(); // Creation starts the load but does not wait for it.
+    assertThat(send(requestTo("collections/describe?collectionName=c")))
+        .contains("LoadStateLoaded");
 
     String inserted =
         post("insert", "{'collectionName': 'c', 'data': {'vector': [1, 2], 'color': 'red'}}");

@@ -8,6 +8,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.elanus.it.support.RestClient;
 import io.elanus.server.embedded.Elanus;
+import io.elanus.testkit.BackgroundWork;
 import io.elanus.testkit.HostileJson;
 import io.elanus.testkit.Scale;
 import io.elanus.testkit.Seeds;
@@ -18,7 +19,6 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -39,6 +39,8 @@ class ShreddedJsonIT {
 
   @TempDir Path directory = Path.of("unset");
 
+  private final BackgroundWork background = BackgroundWork.onFreePort();
+
   private Elanus db;
   private RestClient rest;
 
@@ -47,9 +49,10 @@ class ShreddedJsonIT {
     db =
         Elanus.start(
             directory,
-            Map.of(
-                "quotaAndLimits.flushRate.enabled", "false",
-                "indexCoord.segment.minSegmentNumRowsToEnableIndex", "64"));
+            background.settings(
+                Map.of(
+                    "quotaAndLimits.flushRate.enabled", "false",
+                    "indexCoord.segment.minSegmentNumRowsToEnableIndex", "64")));
     rest = new RestClient(db.uri());
   }
 
@@ -120,21 +123,20 @@ class ShreddedJsonIT {
     assertThat(condition.get("rows").getAsInt()).isEqualTo(ROWS_PER_FLUSH);
   }
 
-  /// Waits until `count` shredded files exist, and loads them. No other index has a file here.
+  /// Waits for at least `count` shredded files, and loads them. No other index has a file here.
   private void loadFiles(int count) {
-    while (indexFiles() < count) {
-      new CompletableFuture<Void>().completeOnTimeout(null, 20, TimeUnit.MILLISECONDS).join();
-    }
+    background.awaitIdle();
+    assertThat(indexFiles()).isGreaterThanOrEqualTo(count);
     rest.postOk("collections/release", COLLECTION);
     rest.postOk("collections/load", COLLECTION);
     rest.awaitLoaded("docs");
   }
 
   private long indexFiles() {
-    try (Stream<Path> files = Files.walk(directory)) {
+    try (Stream<Path> files = Files.walk(directory.resolve("objects/indexes"))) {
       return files.filter(ShreddedJsonIT::isIndexFile).count();
-    } catch (IOException | UncheckedIOException e) {
-      return 0; // A file was removed during the walk.
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
@@ -170,6 +172,7 @@ class ShreddedJsonIT {
 
     rest.postOk("collections/flush", COLLECTION);
     rest.compact("docs");
+    background.awaitIdle();
     assertResults(expected, "compacted");
 
     stop();
@@ -196,7 +199,7 @@ class ShreddedJsonIT {
     rest.postOk("collections/flush", COLLECTION);
     loadFiles(SHARDS);
     rest.postOk("collections/release", COLLECTION);
-    try (Stream<Path> files = Files.walk(directory.resolve("objects"))) {
+    try (Stream<Path> files = Files.walk(directory.resolve("objects/indexes"))) {
       for (Path file : files.filter(ShreddedJsonIT::isIndexFile).toList()) {
         byte[] bytes = Files.readAllBytes(file);
         bytes[bytes.length / 2] ^= 1;

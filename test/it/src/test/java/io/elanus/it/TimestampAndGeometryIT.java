@@ -5,21 +5,25 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonParser;
 import io.elanus.it.support.RestClient;
-import io.elanus.server.embedded.ElanusExtension;
+import io.elanus.server.embedded.Elanus;
+import io.elanus.testkit.BackgroundWork;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Tests TIMESTAMPTZ and GEOMETRY fields, which clients exchange as ISO 8601 and WKT strings, in
 /// growing and sealed segments.
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class TimestampAndGeometryIT {
-  @RegisterExtension static final ElanusExtension db = new ElanusExtension();
+  private static final BackgroundWork background = BackgroundWork.onFreePort();
+
+  @AutoClose private static final Elanus db = Elanus.inMemory(background.settings(Map.of()));
 
   private static RestClient rest;
 
@@ -108,6 +112,7 @@ class TimestampAndGeometryIT {
     assertRows("times");
 
     rest.postOk("collections/flush", "{'collectionName':'times'}");
+    background.awaitIdle();
     assertRows("times");
   }
 

@@ -7,6 +7,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import io.elanus.it.support.SdkCalls;
 import io.elanus.server.embedded.Elanus;
+import io.elanus.testkit.BackgroundWork;
 import io.milvus.v2.common.ConsistencyLevel;
 import io.milvus.v2.common.DataType;
 import io.milvus.v2.common.IndexParam;
@@ -14,14 +15,12 @@ import io.milvus.v2.exception.MilvusClientException;
 import io.milvus.v2.service.collection.request.AddFieldReq;
 import io.milvus.v2.service.collection.request.CreateCollectionReq;
 import io.milvus.v2.service.collection.request.LoadCollectionReq;
-import io.milvus.v2.service.index.request.DescribeIndexReq;
 import io.milvus.v2.service.utility.request.FlushReq;
 import io.milvus.v2.service.vector.request.InsertReq;
 import io.milvus.v2.service.vector.request.SearchReq;
 import io.milvus.v2.service.vector.request.data.FloatVec;
 import io.milvus.v2.service.vector.response.SearchResp;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
@@ -31,7 +30,6 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -55,6 +53,8 @@ class CorruptionIT {
   private static final int MANIFEST_VERSION_OFFSET = 4;
 
   @TempDir Path directory = Path.of("unset");
+
+  private final BackgroundWork background = BackgroundWork.onFreePort();
 
   @Test
   void corruptWalFailsStartup() throws Exception {
@@ -164,18 +164,11 @@ class CorruptionIT {
         assertThat(nearest(client, "up", id)).containsExactly((long) id);
         assertThat(nearest(client, "down", ROWS - id)).containsExactly((long) id);
       }
-      List<Path> built = new ArrayList<>();
-      await(
-          "a new index",
-          () -> {
-            built.clear();
-            files()
-                .filter(CorruptionIT::isIndex)
-                .filter(p -> !indexes.contains(p))
-                .forEach(built::add);
-            return built.stream().anyMatch(path -> indexIdOf(path).equals(indexIdOf(corrupt)));
-          });
-      assertThat(built).hasSize(1);
+      background.awaitIdle();
+      assertThat(
+              filesIn(directory.resolve("objects/indexes")).filter(path -> !indexes.contains(path)))
+          .map(CorruptionIT::indexIdOf)
+          .containsExactly(indexIdOf(corrupt));
       assertThat(intact).exists();
     }
   }
@@ -247,8 +240,7 @@ class CorruptionIT {
                   .build());
       client.client().insert(InsertReq.builder().collectionName(NAME).data(rows).build());
       client.client().flush(FlushReq.builder().collectionNames(List.of(NAME)).build());
-      awaitIndex(client, "up");
-      awaitIndex(client, "down");
+      background.awaitIdle();
     }
   }
 
@@ -272,7 +264,7 @@ class CorruptionIT {
       client.client().insert(InsertReq.builder().collectionName(NAME).data(rows).build());
       if (flushed) {
         client.client().flush(FlushReq.builder().collectionNames(List.of(NAME)).build());
-        awaitIndex(client, "v");
+        background.awaitIdle();
       }
     }
   }
@@ -280,27 +272,7 @@ class CorruptionIT {
   /// Builds indexes on one thread. Parallel inserts occasionally leave rows that a graph search
   /// misses.
   private Elanus start() throws IOException {
-    return Elanus.start(directory, Map.of("dataNode.index.buildThreads", "1"));
-  }
-
-  /// Waits until the catalog records the index. Its file appears earlier, and is ignored after a
-  /// restart in between.
-  private static void awaitIndex(SdkCalls.CloseableClient client, String field) throws Exception {
-    DescribeIndexReq request =
-        DescribeIndexReq.builder().collectionName(NAME).fieldName(field).build();
-    await(
-        "the index of " + field,
-        () ->
-            client.client().describeIndex(request).getIndexDescByFieldName(field).getIndexedRows()
-                == ROWS);
-  }
-
-  private static void await(String description, Callable<Boolean> condition) throws Exception {
-    long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    while (!condition.call()) {
-      assertThat(System.nanoTime()).as(description + " within a minute").isLessThan(until);
-      Thread.onSpinWait();
-    }
+    return Elanus.start(directory, background.settings(Map.of("dataNode.index.buildThreads", "1")));
   }
 
   private static boolean isIndex(Path path) {
@@ -343,14 +315,13 @@ class CorruptionIT {
   }
 
   private Stream<Path> files() throws IOException {
-    List<Path> found = new ArrayList<>();
-    try (Stream<Path> all = Files.walk(directory)) {
-      all.filter(Files::isRegularFile).forEach(found::add);
-    } catch (UncheckedIOException e) {
-      // A file was renamed or deleted during the walk. Callers poll, so a partial list is enough.
-      return found.stream();
+    return filesIn(directory);
+  }
+
+  private static Stream<Path> filesIn(Path root) throws IOException {
+    try (Stream<Path> all = Files.walk(root)) {
+      return all.filter(Files::isRegularFile).toList().stream();
     }
-    return found.stream();
   }
 
   private Path largest(Predicate<Path> filter) throws IOException {

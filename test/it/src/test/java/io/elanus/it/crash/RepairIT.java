@@ -13,6 +13,7 @@ import io.elanus.server.embedded.Elanus;
 import io.elanus.server.node.DataDirectory;
 import io.elanus.server.repair.Inspection;
 import io.elanus.server.repair.Repair;
+import io.elanus.testkit.BackgroundWork;
 import io.elanus.testkit.Scale;
 import io.elanus.testkit.Seeds;
 import java.io.IOException;
@@ -51,12 +52,14 @@ class RepairIT {
   private static final int ROWS = 300;
   private static final int DELETED = 20;
   private static final String MAIN = "{\"collectionName\": \"main\"}";
+  private static final BackgroundWork background = BackgroundWork.onFreePort();
   private static final Map<String, String> SETTINGS =
-      Map.of(
-          "dataCoord.compaction.enableAutoCompaction", "false",
-          "indexCoord.segment.minSegmentNumRowsToEnableIndex", "100",
-          "rootCoord.dmlChannelNum", "3",
-          "wal.segmentSize", "1");
+      background.settings(
+          Map.of(
+              "dataCoord.compaction.enableAutoCompaction", "false",
+              "indexCoord.segment.minSegmentNumRowsToEnableIndex", "100",
+              "rootCoord.dmlChannelNum", "3",
+              "wal.segmentSize", "1"));
 
   private static final Pattern MAIN_LOSS =
       Pattern.compile("default.main .* at least (\\d+) rows.* Kept: (\\d+)");
@@ -254,6 +257,7 @@ class RepairIT {
         RestClient rest = new RestClient(db.uri())) {
       rest.awaitLoaded("main");
       rest.postOk("collections/release", MAIN);
+      background.awaitIdle();
       for (Path index : files(INDEX)) {
         damage(index, Fault.FLIP, 20);
       }
@@ -274,6 +278,7 @@ class RepairIT {
     try (Elanus db = Elanus.start(data, SETTINGS);
         RestClient rest = new RestClient(db.uri())) {
       rest.postOk("collections/release", MAIN);
+      background.awaitIdle();
       damage(files(SEGMENT).getFirst(), Fault.FLIP, 5000);
       assertThat(verify(rest).get("damagedCount").getAsInt()).isOne();
     }
@@ -299,7 +304,7 @@ class RepairIT {
             .limit(3000)
             .toList();
     LocalDirectory.deleteTree(data);
-    try (Elanus db = Elanus.start(data);
+    try (Elanus db = Elanus.start(data, background.settings(Map.of()));
         RestClient rest = new RestClient(db.uri())) {
       rest.postOk(
           "collections/create",
@@ -321,7 +326,7 @@ class RepairIT {
       if (round % 2 == 1) {
         assertThat(repair().contains("Rebuilt at the next start")).isEqualTo(isDetected);
       }
-      try (Elanus db = Elanus.start(data);
+      try (Elanus db = Elanus.start(data, background.settings(Map.of()));
           RestClient rest = new RestClient(db.uri())) {
         rest.awaitLoaded("main");
         assertFindsEach(rest, vectors);
@@ -349,10 +354,11 @@ class RepairIT {
   }
 
   private static void awaitIntact(RestClient rest, int files) {
+    verify(rest); // Starts the rebuild of damaged indexes that no read has noticed.
+    background.awaitIdle();
     JsonObject status = verify(rest);
-    while (status.get("files").getAsInt() < files || status.get("damagedCount").getAsInt() > 0) {
-      status = verify(rest);
-    }
+    assertThat(status.get("files").getAsInt()).isGreaterThanOrEqualTo(files);
+    assertThat(status.get("damagedCount").getAsInt()).isZero();
   }
 
   private static JsonObject verify(RestClient rest) {

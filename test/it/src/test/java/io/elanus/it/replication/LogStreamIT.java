@@ -1,6 +1,7 @@
 package io.elanus.it.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.gson.JsonElement;
 import java.io.IOException;
@@ -65,8 +66,9 @@ class LogStreamIT {
         .getAsString();
   }
 
-  private static void awaitState(Site site, String job, String expected) {
-    Site.await(() -> stateOf(site, job).matches("Completed|Failed|" + expected));
+  private void awaitState(Site site, String job, String expected) {
+    east.background.awaitIdle();
+    west.background.awaitIdle();
     assertThat(stateOf(site, job)).isEqualTo(expected);
   }
 
@@ -77,6 +79,23 @@ class LogStreamIT {
 
     assertThat(east.assertAgreesWith(west).rows()).isEqualTo(190);
     assertThat(west.query("big", "id == 189")).hasSize(1).isEqualTo(east.query("big", "id == 189"));
+  }
+
+  @Test
+  void replicationIsPendingUntilTheSecondaryHasConfirmedIt() {
+    east.background.awaitIdle();
+    west.stop();
+    east.insert("a", 1);
+
+    Site.await(() -> {
+      String pending = east.background.pending();
+      assertThat(pending).isNotEqualTo("[]");
+      return pending.contains("replicate to west");
+    });
+    // The timeout of a test interrupts it.
+    Thread.currentThread().interrupt();
+    assertThatThrownBy(east.background::awaitIdle).hasMessageContaining("still pending: [\"");
+    assertThat(Thread.interrupted()).isTrue();
   }
 
   @Test

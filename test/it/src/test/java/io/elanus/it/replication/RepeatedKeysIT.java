@@ -91,6 +91,7 @@ class RepeatedKeysIT {
 
   private void checkAfterRewrites(List<Integer> tags) {
     east.flush("a");
+    east.background.awaitIdle();
     check("after a flush", east, "a", tags);
     // Gives one partition a second segment, so that the compaction changes the order of segments.
     insert(List.of("{'id':100,'tag':0,'vector':[100,1]}"));

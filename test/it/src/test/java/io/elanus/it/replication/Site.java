@@ -21,6 +21,7 @@ import io.elanus.server.embedded.Elanus;
 import io.elanus.server.rpc.GrpcReplicationConnector;
 import io.elanus.server.rpc.ReplicationTlsConfig;
 import io.elanus.server.transport.EventLoops;
+import io.elanus.testkit.BackgroundWork;
 import io.elanus.wire.message.MessageCodec;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.meta.ReplicateConfig;
@@ -88,6 +89,8 @@ final class Site implements AutoCloseable {
   private final Map<String, String> settings = new HashMap<>();
   private final EventLoops loops = new EventLoops("site", /* threads= */ 1);
   private final ByteArrayOutputStream output = new ByteArrayOutputStream();
+
+  final BackgroundWork background = BackgroundWork.onFreePort();
   private final RestClient rest;
   private final ManagedChannel channel;
   private Elanus db;
@@ -106,7 +109,7 @@ final class Site implements AutoCloseable {
     settings.put("msgChannel.chanNamePrefix.cluster", id);
     settings.put("rootCoord.dmlChannelNum", Integer.toString(CHANNELS));
     settings.put("quotaAndLimits.flushRate.enabled", "false");
-    settings.putAll(overrides);
+    settings.putAll(background.settings(overrides));
     db = start(directory, settings);
     URI address = URI.create(db.uri());
     settings.put("proxy.port", Integer.toString(address.getPort()));
@@ -385,9 +388,8 @@ final class Site implements AutoCloseable {
   /// Returns all fields of the rows that match `filter`, in key order, once the collection is
   /// loaded.
   JsonArray query(String collection, String filter) {
-    String name = "{'collectionName':'%s'}".formatted(collection);
-    await(() ->
-        rest.postOk("collections/get_load_state", name).toString().contains("LoadStateLoaded"));
+
+    rest.awaitLoaded(collection);
     return rest.postOk(
             "entities/query",
             "{'collectionName':'%s','filter':'%s','outputFields':['*'],'limit':1000,'consistencyLevel':'Strong'}"
