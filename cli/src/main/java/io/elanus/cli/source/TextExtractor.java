@@ -107,12 +107,15 @@ final class TextExtractor implements AutoCloseable {
     ProcessBuilder builder =
         new ProcessBuilder(
             runtime.resolve("bin/java").toString(),
+            // A later JDK may lack some of these options, and the user passes none to this JVM.
+            "-XX:+IgnoreUnrecognizedVMOptions",
+            // Precedes the other options, so that it applies to warnings about them.
+            "-XX:+DisplayVMOutputToStderr",
             "-Xmx" + HEAP_MB + "m",
             "-XX:+ExitOnOutOfMemoryError",
             "-XX:+UseSerialGC",
             "-XX:TieredStopAtLevel=1",
             "-XX:-UsePerfData",
-            "-XX:+DisplayVMOutputToStderr",
             "-Xlog:disable",
             "-Djava.awt.headless=true",
             "-Djava.io.tmpdir=" + System.getProperty("java.io.tmpdir"),

@@ -2,6 +2,7 @@ package io.elanus.dist.launcher;
 
 import java.io.IOException;
 import java.lang.module.ModuleDescriptor;
+import java.lang.module.ModuleFinder;
 import java.net.URI;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileSystem;
@@ -29,6 +30,7 @@ public final class AotCache {
   private final Path cache;
   private final Path vectorApi;
   private final Path exports;
+  private final Path optionNames;
   private final Path fingerprint;
 
   AotCache(Installation installation) {
@@ -37,6 +39,7 @@ public final class AotCache {
     cache = directory.resolve("elanus.aot");
     vectorApi = directory.resolve("vector-api.jar");
     exports = directory.resolve("options");
+    optionNames = directory.resolve("supported-options");
     fingerprint = directory.resolve("fingerprint");
   }
 
@@ -54,8 +57,10 @@ public final class AotCache {
   /// Returns the options that give a server the Vector API, and the cache if it is usable.
   List<String> serverOptions(UserOptions user) {
     if (!isUsable(user)) {
-      // The JVM prints a warning about the incubator module.
-      return List.of("--add-modules", VECTOR_MODULE);
+      // The JVM prints a warning about the incubator module, and refuses to start if it lacks it.
+      return ModuleFinder.ofSystem().find(VECTOR_MODULE).isPresent()
+          ? List.of("--add-modules", VECTOR_MODULE)
+          : List.of();
     }
     List<String> options = new ArrayList<>(sharedOptions());
     // The SIMD kernels must not wait as long as other methods: they are many times slower until C2
@@ -67,6 +72,16 @@ public final class AotCache {
 
   boolean isUsable(UserOptions user) {
     return !user.controlsClassDataSharing() && isCurrent();
+  }
+
+  /// Returns the options that the JDK accepts. They are stored with the cache, so that only a start
+  /// without one spends time on asking a JVM.
+  SupportedOptions supportedOptions() throws IOException {
+    return isCurrent() ? storedOptions() : SupportedOptions.probe(installation);
+  }
+
+  private SupportedOptions storedOptions() throws IOException {
+    return new SupportedOptions(Files.readAllLines(optionNames));
   }
 
   /// Returns the options of both the training run and the servers.
@@ -112,7 +127,7 @@ public final class AotCache {
   /// Describes the cache and what it was made from. It has no paths, so that a copy stays valid.
   private String fingerprintOf(List<Path> jars) throws IOException {
     List<Path> files = new ArrayList<>(jars);
-    files.addAll(List.of(cache, vectorApi, exports));
+    files.addAll(List.of(cache, vectorApi, exports, optionNames));
     StringBuilder text = new StringBuilder(Files.readString(installation.jdk().resolve("release")));
     for (Path file : files) {
       text.append(Files.size(file)).append(' ').append(file.getFileName()).append('\n');
@@ -120,12 +135,13 @@ public final class AotCache {
     return text.toString();
   }
 
-  private void train() throws IOException, InterruptedException {
+  void train() throws IOException, InterruptedException {
     Path profile = directory.resolve("profile");
     Files.createDirectories(directory);
-    for (Path file : List.of(fingerprint, cache, vectorApi, exports, profile)) {
+    for (Path file : List.of(fingerprint, cache, vectorApi, exports, optionNames, profile)) {
       Files.deleteIfExists(file);
     }
+    Files.write(optionNames, SupportedOptions.probe(installation).names());
     copyVectorApi();
     runJvm(
         profile,
@@ -146,7 +162,7 @@ public final class AotCache {
     runJvm(profile, "-XX:AOTMode=create", "-XX:AOTCache=" + cache, "-XX:-AOTAdapterCaching");
     Files.deleteIfExists(profile);
     // The JVM does not verify the content of the cache, so it must reach the disk first.
-    for (Path file : List.of(cache, vectorApi, exports)) {
+    for (Path file : List.of(cache, vectorApi, exports, optionNames)) {
       try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
         channel.force(/* metaData= */ true);
       }
@@ -184,7 +200,7 @@ public final class AotCache {
     arguments.addAll(List.of("-XX:+UseSerialGC", "-XX:AOTConfiguration=" + profile));
     arguments.addAll(List.of("-cp", installation.classPath(/* withCluster= */ false)));
     arguments.addAll(List.of(last));
-    int status = installation.java(arguments).inheritIO().start().waitFor();
+    int status = installation.java(storedOptions().filter(arguments)).inheritIO().start().waitFor();
     if (status != 0) {
       throw new IOException("the JVM with " + last[0] + " exited with status " + status);
     }

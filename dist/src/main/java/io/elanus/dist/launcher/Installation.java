@@ -16,7 +16,7 @@ record Installation(Path jdk, Path directory) {
   static final List<String> COMMON_OPTIONS =
       List.of(
           "--enable-native-access=ALL-UNNAMED",
-          "--sun-misc-unsafe-memory-access=allow",
+          SupportedOptions.ALLOW_UNSAFE,
           "-XX:+UseCompactObjectHeaders",
           "-Xms32m",
           "-XX:+ExitOnOutOfMemoryError",

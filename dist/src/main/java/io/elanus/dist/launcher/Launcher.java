@@ -81,8 +81,7 @@ public final class Launcher {
     UserOptions user = UserOptions.parse(environment.getOrDefault("USER_JVM_OPTIONS", ""));
     List<String> variables = new ArrayList<>();
     // On Linux, the JVM garbles arguments and file names outside ASCII if the locale is C, or if
-    // any
-    // category names one that is not installed. A working legacy locale is left alone.
+    // any category names one that is not installed. A working legacy locale is left alone.
     if ((new File(LOCALES, "C.utf8").isDirectory() || new File(LOCALES, "C.UTF-8").isDirectory())
         && !(namesLegacyEncoding(environment) && isLocaleInstalled(environment))) {
       variables.add("LC_ALL=C.UTF-8");
@@ -122,7 +121,8 @@ public final class Launcher {
       options.add("-Delanus.documents=" + installation.directory().resolve("lib/documents"));
     }
     boolean withCluster = ROLES.contains(command) || CLUSTER_TOOLS.contains(command);
-    return new Plan(variables, options, installation.classPath(withCluster));
+    return new Plan(
+        variables, cache.supportedOptions().filter(options), installation.classPath(withCluster));
   }
 
   /// Returns whether the name of the user's locale implies an encoding other than ASCII and UTF-8.

@@ -161,6 +161,8 @@ final class LocalKafka {
         new ArrayList<>(
             List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                // A later JDK may lack some of these options, and the user passes none to this JVM.
+                "-XX:+IgnoreUnrecognizedVMOptions",
                 "-Xmx1g",
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",

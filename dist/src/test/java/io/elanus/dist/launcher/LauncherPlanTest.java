@@ -160,7 +160,8 @@ class LauncherPlanTest {
   }
 
   private Plan plan(String... arguments) throws IOException {
-    Installation installation = new Installation(directory.resolve("jdk"), directory);
+    Installation installation =
+        new Installation(Path.of(System.getProperty("java.home")), directory);
     return Launcher.plan(installation, "script", List.of(arguments), environment);
   }
 

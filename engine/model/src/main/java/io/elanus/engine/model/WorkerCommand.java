@@ -33,7 +33,11 @@ import java.util.zip.ZipOutputStream;
 final class WorkerCommand {
   private static final List<String> JVM_OPTIONS =
       List.of(
-          "-XX:+UseSerialGC",
+          // A later JDK may lack some of these options, and the user passes none to this JVM.
+"-XX:+IgnoreUnrecognizedVMOptions",
+// Precedes the other options, so that it applies to warnings about them.
+"-XX:+DisplayVMOutputToStderr",
+"-XX:+UseSerialGC",
           "-Xms8m",
           "-Xmn4m",
           "-XX:TieredStopAtLevel=1",
@@ -41,7 +45,6 @@ final class WorkerCommand {
           // A crash leaves no files behind, and nothing but responses goes to standard output.
           "-XX:-CreateCoredumpOnCrash",
           "-XX:+SuppressFatalErrorMessage",
-          "-XX:+DisplayVMOutputToStderr",
           "-Xlog:disable",
           "--enable-native-access=ALL-UNNAMED",
           "-Dslf4j.internal.verbosity=ERROR",
