@@ -25,8 +25,8 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// The production [Threads]. Event loops share a small pool of platform threads, blocking work runs
-/// on threads that are started on demand, and CPU-bound work runs on fixed pools.
+/// The production [Threads]. Event loops share a pool of platform threads, blocking work runs on
+/// threads that are started on demand, and CPU-bound work runs on fixed pools.
 ///
 /// Thread-safe: `loops`, `pools` and `closed` are guarded by `this`.
 public final class SystemThreads implements Threads {
@@ -37,7 +37,12 @@ public final class SystemThreads implements Threads {
   /// beyond this number run on virtual threads.
   private static final int MAX_BLOCKING_THREADS = 128;
 
+  /// Each core adds threads to about ten pools. Their stacks and scratch space, up to several MB
+  /// per core, are not reserved, so they must remain a small part of the memory budget.
+  private static final long BUDGET_BYTES_PER_CORE = 64 << 20;
+
   private final String node;
+  private final int cores;
   private final FaultHandler faults;
   private final Clock clock;
   private final ThreadPoolExecutor carriers;
@@ -55,18 +60,23 @@ public final class SystemThreads implements Threads {
   /// @param node the prefix of thread names
   /// @param faults receives the exceptions that escape tasks
   public SystemThreads(String node, FaultHandler faults) {
-    this(node, faults, SystemClock.INSTANCE);
+    this(node, faults, SystemClock.INSTANCE, /* budgetBytes= */ Long.MAX_VALUE);
   }
 
   /// Creates the executors with another `clock`, whose monotonic time must be the system's.
-  public SystemThreads(String node, FaultHandler faults, Clock clock) {
+  ///
+  /// @param budgetBytes the memory budget of the process, which limits [#cores]
+  public SystemThreads(String node, FaultHandler faults, Clock clock, long budgetBytes) {
+    this.cores =
+        Math.clamp(
+            budgetBytes / BUDGET_BYTES_PER_CORE, 1, Runtime.getRuntime().availableProcessors());
     this.clock = clock;
     this.node = node;
     this.faults = faults;
     this.priorities = new SystemPriorities(threadFactory(node + "/relay"));
     // Tasks are not preempted: with few cores, spare threads keep two slow tasks from stopping all
     // loops.
-    int carrierCount = Math.clamp(Runtime.getRuntime().availableProcessors(), 4, 8);
+    int carrierCount = Math.max(4, cores);
     this.carriers =
         new ThreadPoolExecutor(
             carrierCount,
@@ -124,6 +134,11 @@ public final class SystemThreads implements Threads {
   @Override
   public Loop blockingLoop(String name, int mailboxBound) {
     return new MailboxLoop(name, mailboxBound, priorities.relaying(blocking), faults);
+  }
+
+  @Override
+  public int cores() {
+    return cores;
   }
 
   @Override

@@ -20,6 +20,12 @@ public interface Threads extends AutoCloseable {
   /// Like [#loop], but tasks may block on file or network I/O.
   Loop blockingLoop(String name, int mailboxBound);
 
+  /// Returns the number of cores that the node may keep busy, from which all pools for CPU-bound
+  /// work derive their sizes. The default is fixed, so that a simulation is the same on any host.
+  default int cores() {
+    return 2;
+  }
+
   /// Creates a fixed-size pool for CPU-bound work.
   ///
   /// @param queueBound the number of queued tasks at which further tasks are rejected

@@ -93,12 +93,11 @@ public record Host(
   ///
   /// @param remoteSegments whether searches may have to wait for the object store
   FairPool newSearchPool(boolean remoteSegments) {
-    int cores = Runtime.getRuntime().availableProcessors();
     int maxWaiting = remoteSegments ? BlockCache.MAX_WAITING_THREADS : 0;
     return new FairPool(
         threads,
         "query/search",
-        cores,
+        threads.cores(),
         SEARCH_QUEUE_CAPACITY,
         maxWaiting,
         FairPool.SPARES_PER_TENANT);

@@ -195,7 +195,9 @@ final class ServerRuntime implements AutoCloseable {
   SystemThreads threads() {
     SystemThreads running = threads;
     if (running == null) {
-      running = register(new SystemThreads("elanus", this::onFault, clock));
+      running =
+          register(
+              new SystemThreads("elanus", this::onFault, clock, settings.memory().totalBytes()));
       threads = running;
     }
     return running;
@@ -219,9 +221,7 @@ final class ServerRuntime implements AutoCloseable {
       int count = settings.frontend().port().netThreads();
       running =
           register(
-              new EventLoops(
-                  "elanus",
-                  count > 0 ? count : Math.max(1, Runtime.getRuntime().availableProcessors() / 2)));
+              new EventLoops("elanus", count > 0 ? count : Math.max(1, threads().cores() / 2)));
       loops = running;
     }
     return running;
@@ -287,7 +287,9 @@ final class ServerRuntime implements AutoCloseable {
     PortConfig config = settings.frontend().port();
     EventLoops network = loops();
     FairPool largeRequests =
-        register(new FairPool(threads(), "proxy/large", /* size= */ 2, /* queueBound= */ 1024));
+        register(
+            new FairPool(
+                threads(), "proxy/large", Math.max(2, threads().cores()), /* queueBound= */ 1024));
     Function<Object, Executor> largeRequestExecutors =
         client -> task -> largeRequests.execute(FairKey.of(client), Cancellation.NONE, task);
     grpcHealth = register(new GrpcHealth(status, threads()));

@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 /// Thread-safe.
 public final class TextReranker implements AutoCloseable {
   /// Keeps the threads of a local model busy between two checks for cancellation.
-  private static final int LOCAL_BATCH = 8 * Runtime.getRuntime().availableProcessors();
+  private final int localBatch;
 
   private final ModelConfig config;
   private final ModelHttpClient http;
@@ -25,6 +25,7 @@ public final class TextReranker implements AutoCloseable {
   public TextReranker(ModelConfig config, Threads threads, LocalModels local) {
     this.config = config;
     this.local = local;
+    this.localBatch = 8 * threads.cores();
     this.http = new ModelHttpClient(threads);
   }
 
@@ -52,7 +53,7 @@ public final class TextReranker implements AutoCloseable {
       ranker =
           (query, documents) ->
               local.scores(model, query, documents, LocalEmbedder.callOf(context));
-      batchSize = LOCAL_BATCH;
+      batchSize = localBatch;
     } else {
       RerankProvider provider = RerankProvider.of(modelParams);
       ranker = (query, documents) -> callProvider(provider, query, documents, context);

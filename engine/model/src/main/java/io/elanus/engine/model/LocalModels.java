@@ -74,7 +74,7 @@ public final class LocalModels implements AutoCloseable {
       Threads source) {
     this.provider = provider;
     this.rootDirectory = directory;
-    int half = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+    int half = Math.max(1, source.cores() / 2);
     int threads = limits.threads() > 0 ? limits.threads() : half;
     this.pool =
         new FairPool(

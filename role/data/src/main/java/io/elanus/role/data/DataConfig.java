@@ -51,8 +51,8 @@ public record DataConfig(
     return (long) maxImportFileGb << 30;
   }
 
-  /// Returns `buildThreads`, with 0 resolved to the number of cores.
-  int threadsForBuilds() {
-    return buildThreads > 0 ? buildThreads : Runtime.getRuntime().availableProcessors();
+  /// Returns `buildThreads`, with 0 resolved to `cores`.
+  int threadsForBuilds(int cores) {
+    return buildThreads > 0 ? buildThreads : cores;
   }
 }

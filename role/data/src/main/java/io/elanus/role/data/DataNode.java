@@ -91,7 +91,7 @@ public final class DataNode implements DataNodeService, AutoCloseable {
     this.clock = threads.clock();
     this.store = store;
     this.backfill = new EmbeddingBackfill(embedder, threads, config.backfillRowsPerSecond());
-    this.buildThreads = config.threadsForBuilds();
+    this.buildThreads = config.threadsForBuilds(threads.cores());
     int queue = config.queueLength();
     this.builds =
         addLane(

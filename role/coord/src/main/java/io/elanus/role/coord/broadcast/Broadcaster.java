@@ -90,7 +90,7 @@ public final class Broadcaster implements AutoCloseable {
     this.registry = registry;
     this.loop = deps.threads().loop("coord/broadcast", MAILBOX_CAPACITY);
     this.scheduler = Scheduler.onLoop(deps.threads(), loop);
-    int cpus = Runtime.getRuntime().availableProcessors();
+    int cpus = deps.threads().cores();
     int parallelAppends = Math.max(MIN_PARALLEL_APPENDS, cpus * config.concurrencyRatio());
     BroadcasterMetrics metrics = deps.telemetry().metrics();
     this.idempotency = new IdempotencyIndex(deps.store());

@@ -58,7 +58,7 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// Thread-safe.
 public final class ProxyNode implements ProxyCacheService, AutoCloseable {
-  private static final int CONVERSION_THREADS = 2;
+  private static final int MIN_CONVERSION_THREADS = 2;
   private static final int CONVERSION_QUEUE_CAPACITY = 1024;
   private static final FairKey FILES_KEY = FairKey.of(AnalyzerFiles.class);
 
@@ -101,8 +101,7 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
     Threads threads = environment.threads();
     this.metrics =
         new ProxyMetrics(environment.metrics(), threads.clock(), config.timing().slowQuery());
-    FairPool conversionPool =
-        new FairPool(threads, "proxy/convert", CONVERSION_THREADS, CONVERSION_QUEUE_CAPACITY);
+    FairPool conversionPool = newConversionPool(threads);
     RequestRetrier retry = new RequestRetrier(threads, threads.blocking("proxy/retry"));
     this.lookups =
         new LookupLimiter(
@@ -165,6 +164,11 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
             new AnalyzerTask(deps, readSteps));
     this.dispatcher =
         new RequestDispatcher(deps, pipeline, metrics, tasks, ddl, access, authorizer);
+  }
+
+  private static FairPool newConversionPool(Threads threads) {
+    int size = Math.max(MIN_CONVERSION_THREADS, threads.cores());
+    return new FairPool(threads, "proxy/convert", size, CONVERSION_QUEUE_CAPACITY);
   }
 
   private CompletableFuture<CatalogService.DdlResponse> runAuthorizedDdl(

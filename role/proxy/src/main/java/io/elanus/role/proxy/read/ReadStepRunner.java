@@ -32,9 +32,7 @@ public final class ReadStepRunner implements AutoCloseable {
   private final long maxOutputBytes;
 
   public ReadStepRunner(Threads threads, long maxOutputBytes) {
-    this.pool =
-        new FairPool(
-            threads, "proxy/reduce", Runtime.getRuntime().availableProcessors(), QUEUE_CAPACITY);
+    this.pool = new FairPool(threads, "proxy/reduce", threads.cores(), QUEUE_CAPACITY);
     this.maxOutputBytes = maxOutputBytes;
   }
 

@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 public final class Delegators implements DelegatorService, AutoCloseable {
-  private static final int DELETE_THREADS = 2;
+  private static final int MIN_DELETE_THREADS = 2;
 
   /// A shard has at most two tasks queued: one for a WAL batch and one for a view update.
   private static final int MAX_QUEUED_DELETE_TASKS = 65_536;
@@ -110,8 +110,9 @@ public final class Delegators implements DelegatorService, AutoCloseable {
             Math.clamp(wal.limitBytes() / BYTES_PER_REPLAY, 4, 256));
     this.parked = parked;
     this.deps = deps;
+    int deleteThreads = Math.max(MIN_DELETE_THREADS, deps.threads().cores());
     this.deleteWorkers =
-        deps.threads().pool("query/deletes", DELETE_THREADS, MAX_QUEUED_DELETE_TASKS);
+        deps.threads().pool("query/deletes", deleteThreads, MAX_QUEUED_DELETE_TASKS);
     this.encoder = new GrowingEncoder(deps.threads());
     this.warmer = new KernelWarmer(deps.threads());
     deps.metrics()

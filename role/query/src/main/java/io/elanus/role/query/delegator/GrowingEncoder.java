@@ -12,7 +12,8 @@ import org.slf4j.LoggerFactory;
 /// Quantizes the vectors of growing segments in the background as they arrive, so that searches
 /// score only a small part of them.
 ///
-/// Thread-safe. Segments are encoded one at a time on a dedicated thread.
+/// Thread-safe. Segments are encoded in parallel on up to half of the cores. Tasks for the same
+/// field of a segment take turns.
 final class GrowingEncoder implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(GrowingEncoder.class);
   private static final int MAX_QUEUED_SEGMENTS = 4096;
@@ -20,7 +21,9 @@ final class GrowingEncoder implements AutoCloseable {
   private final WorkPool pool;
 
   GrowingEncoder(Threads threads) {
-    this.pool = threads.pool("query/growing-encoder", 1, MAX_QUEUED_SEGMENTS);
+    this.pool =
+        threads.pool(
+            "query/growing-encoder", Math.max(1, threads.cores() / 2), MAX_QUEUED_SEGMENTS);
   }
 
   /// Schedules the encoding of a segment's new rows, if it has enough. The caller must hold a
@@ -46,7 +49,7 @@ final class GrowingEncoder implements AutoCloseable {
     }
   }
 
-  /// Stops the thread once the queued tasks have run, because each holds a reference to its
+  /// Stops the threads once the queued tasks have run, because each holds a reference to its
   /// segment. They end at once if the segments are retired. Idempotent.
   @Override
   public void close() {

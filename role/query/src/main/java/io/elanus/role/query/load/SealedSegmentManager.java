@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
 /// segment id.
 final class SealedSegmentManager implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(SealedSegmentManager.class);
-  private static final int LOADERS = 4;
+  private static final int MIN_LOADERS = 4;
 
   /// Loads from a remote store mostly wait for it, so they should rarely share a loop. An idle loop
   /// has no thread, and the coordinator limits the concurrent loads.
@@ -71,7 +71,8 @@ final class SealedSegmentManager implements AutoCloseable {
     this.loader = loader;
     this.metrics = metrics;
     this.clock = threads.clock();
-    for (int i = 0; i < (loader.isRemote() ? REMOTE_LOADERS : LOADERS); i++) {
+    int loaders = loader.isRemote() ? REMOTE_LOADERS : Math.max(MIN_LOADERS, threads.cores());
+    for (int i = 0; i < loaders; i++) {
       loops.add(threads.blockingLoop("query/load/" + i, LOADER_MAILBOX));
     }
     this.warmups = threads.pool("query/warmup", 1, LOADER_MAILBOX);
