@@ -89,7 +89,7 @@ public record ModelConfig(
 
   LocalModels.Limits localLimits() {
     return new LocalModels.Limits(
-        localThreads, (long) localMinMemoryMb << 20, Duration.ofSeconds(30));
+        localThreads, (long) localMinMemoryMb << 20, /* minTimeout= */ Duration.ofSeconds(30), /* minLoadTimeout= */ Duration.ofMinutes(5));
   }
 
   boolean allowsEndpoint(URI endpoint) {

@@ -68,7 +68,7 @@ final class LoadedModels implements AutoCloseable {
     this.concurrency = concurrency;
     this.threads = threads;
     this.readers = threads.pool("models/reader", 2 * MAX_MODELS, 2 * MAX_MODELS);
-    this.context = new ModelProcess.Context(readers, threads.timers(), limits.minTimeout());
+    this.context = new ModelProcess.Context(readers, threads.timers(), limits);
   }
 
   /// Returns the configuration with which a model is loaded, or null if it is not.

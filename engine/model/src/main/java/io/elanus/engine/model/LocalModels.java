@@ -50,7 +50,9 @@ public final class LocalModels implements AutoCloseable {
   /// @param minMemoryBytes the memory that models may reserve even if that overdraws the budget
   /// @param minTimeout the time after which the process of a tiny model that does not respond is
   ///   killed; larger models get more
-  public record Limits(int threads, long minMemoryBytes, Duration minTimeout) {}
+  /// @param minLoadTimeout the same for starting the process and loading the model, which takes far
+  ///   longer than a call on a slow disk or a busy machine
+  public record Limits(int threads, long minMemoryBytes, Duration minTimeout, Duration minLoadTimeout) {}
 
   private final String rootDirectory;
   private final Function<String, CompletableFuture<Void>> provider;

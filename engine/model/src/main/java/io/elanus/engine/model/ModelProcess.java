@@ -37,8 +37,7 @@ final class ModelProcess {
   /// The resources that all model processes of a server share.
   ///
   /// @param readers has two threads for each process
-  /// @param minTimeout the time that any model gets for a call; a large one gets more
-  record Context(Executor readers, Timers timers, Duration minTimeout) {}
+  record Context(Executor readers, Timers timers, LocalModels.Limits limits) {}
 
   private record Call(int vectors, CompletableFuture<List<float[]>> result) {}
 
@@ -80,12 +79,12 @@ final class ModelProcess {
     if (!isLoaded) {
       load();
     }
-    return exchange(query, texts);
+    return exchange(query, texts, context.limits().minTimeout(), "respond");
   }
 
   private void load() {
     try {
-      exchange(/* query= */ null, List.of());
+      exchange(/* query= */ null, List.of(), context.limits().minLoadTimeout(), "load");
       isLoaded = true;
     } catch (DbException e) {
       end(e); // The files may be repaired, so the next call gets a new process.
@@ -93,18 +92,19 @@ final class ModelProcess {
     }
   }
 
-  private List<float[]> exchange(@Nullable String query, List<String> texts) {
+  /// Sends a request and waits for its response. `action` is the verb for the error of a timeout.
+  private List<float[]> exchange(@Nullable String query, List<String> texts, Duration minTimeout, String action) {
     int id = lastId.incrementAndGet();
     Call call = new Call(texts.size(), new CompletableFuture<>());
     calls.put(id, call);
-    Duration timeout = context.minTimeout().plus(files.maxComputeTime(Math.max(1, texts.size())));
+    Duration timeout = minTimeout.plus(files.maxComputeTime(Math.max(1, texts.size())));
     Timers.Cancellable watchdog =
         context
             .timers()
             .after(
                 timeout,
                 Runnable::run,
-                () -> end(failure("it did not respond within " + timeout.toSeconds() + " s")));
+                () -> end(failure("it did not " + action + " within " + timeout.toSeconds() + " s")));
     try {
       send(id, query, texts);
       // If the process ended before the call was registered, nothing else fails it.

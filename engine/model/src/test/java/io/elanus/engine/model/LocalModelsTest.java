@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// maps the token `a` to (3, 0) and `b` to (0, 4).
 class LocalModelsTest {
   private static final LocalModels.Limits LIMITS =
-      new LocalModels.Limits(/* threads= */ 2, /* minMemoryBytes= */ 0, Duration.ofMinutes(1));
+      new LocalModels.Limits(/* threads= */ 2, /* minMemoryBytes= */ 0, Duration.ofMinutes(1), Duration.ofMinutes(1));
 
   private final SystemThreads threads = new SystemThreads("test", (where, failure) -> {});
   @TempDir private Path directory;

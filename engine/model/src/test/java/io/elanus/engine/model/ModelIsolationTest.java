@@ -49,8 +49,12 @@ class ModelIsolationTest {
   }
 
   private LocalModels open(Duration timeout) {
+return open(timeout, /* loadTimeout= */ Duration.ofMinutes(1));
+}
+
+private LocalModels open(Duration timeout, Duration loadTimeout) {
     LocalModels.Limits limits =
-        new LocalModels.Limits(/* threads= */ 1, /* minMemoryBytes= */ 0, timeout);
+        new LocalModels.Limits(/* threads= */ 1, /* minMemoryBytes= */ 0, timeout, loadTimeout);
     return new LocalModels(root.toString(), limits, budget, threads);
   }
 
@@ -128,6 +132,24 @@ class ModelIsolationTest {
     assertFails("did not respond within 2 s");
 
     workers().forEach(worker -> worker.onExit().join());
+  }
+
+  @Test
+  void loadingMayTakeLongerThanACall() throws IOException {
+    replaceGraph(OnnxGraphs.external("missing"));
+    models.close();
+    models = open(/* timeout= */ Duration.ZERO);
+
+    // Only a process that had the time to read the model can report this.
+    assertFails("can't be loaded");
+  }
+
+  @Test
+  void slowLoadingIsKilled() {
+    models.close();
+    models = open(Duration.ofMinutes(1), /* loadTimeout= */ Duration.ZERO);
+
+    assertFails("did not load within 0 s");
   }
 
   @Test
