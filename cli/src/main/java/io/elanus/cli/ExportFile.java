@@ -16,6 +16,7 @@ import dev.hardwood.writer.WriterConfig;
 import io.elanus.base.column.ArrayRows;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.fs.NativeLibraries;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
@@ -35,6 +36,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.xerial.snappy.Snappy;
+import org.xerial.snappy.SnappyError;
 
 /// Writes rows to a Parquet file that `elanus import` and import jobs can read.
 ///
@@ -59,6 +62,7 @@ final class ExportFile {
   private final ParquetFileWriter writer;
 
   ExportFile(Path file, CollectionDefinition definition) throws IOException {
+    loadCodec();
     schema = definition.schema();
     hasPartitions = definition.partitions().size() > 1;
     List<String> stored = definition.storedFields();
@@ -73,6 +77,15 @@ final class ExportFile {
         .forEach(field -> config.encoding(field.name() + ELEMENT, ColumnEncoding.PLAIN));
     writer = ParquetFileWriter.create(OutputFile.of(file), layout(), config.build());
     writer.keyValueMetadata(CollectionDefinition.METADATA_KEY, definition.encode());
+  }
+
+  /// The writer would load the library only when it has read a whole row group.
+  private static void loadCodec() {
+    try {
+      Snappy.maxCompressedLength(0);
+    } catch (LinkageError | SnappyError e) {
+      throw NativeLibraries.loadFailure("Snappy", e);
+    }
   }
 
   private FileSchema layout() {

@@ -1,6 +1,7 @@
 package io.elanus.cli.source;
 
 import com.github.luben.zstd.ZstdInputStream;
+import io.elanus.base.fs.NativeLibraries;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
@@ -44,6 +45,10 @@ enum Format {
     if (name(file).endsWith(".gz")) {
       return new GZIPInputStream(stored, 1 << 16);
     }
-    return name(file).endsWith(".zst") ? new ZstdInputStream(stored) : stored;
+    try {
+      return name(file).endsWith(".zst") ? new ZstdInputStream(stored) : stored;
+    } catch (LinkageError e) {
+      throw NativeLibraries.loadFailure("Zstandard", e);
+    }
   }
 }

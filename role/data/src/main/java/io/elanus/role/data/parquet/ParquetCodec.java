@@ -2,6 +2,7 @@ package io.elanus.role.data.parquet;
 
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdException;
+import io.elanus.base.fs.NativeLibraries;
 import io.elanus.base.memory.Workspace;
 import java.io.IOException;
 import java.io.InputStream;
@@ -12,6 +13,7 @@ import net.jpountz.lz4.LZ4Exception;
 import net.jpountz.lz4.LZ4Factory;
 import org.brotli.dec.BrotliInputStream;
 import org.xerial.snappy.Snappy;
+import org.xerial.snappy.SnappyError;
 import tools.jackson.databind.util.ByteBufferBackedInputStream;
 
 /// The compression codecs, in the order of their numbers in the format. None writes more than the
@@ -67,6 +69,8 @@ enum ParquetCodec {
       ParquetException.check(size == target.byteSize(), "a page does not have its declared size");
     } catch (IOException | ZstdException | LZ4Exception | IllegalStateException e) {
       throw new ParquetException("a page is not valid " + this + ": " + e.getMessage(), e);
+    } catch (LinkageError | SnappyError e) {
+      throw NativeLibraries.loadFailure("the codec " + this, e);
     }
   }
 

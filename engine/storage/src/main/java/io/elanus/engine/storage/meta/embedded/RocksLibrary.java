@@ -1,6 +1,8 @@
 package io.elanus.engine.storage.meta.embedded;
 
+import io.elanus.base.error.DbException;
 import io.elanus.base.fs.LocalDirectory;
+import io.elanus.base.fs.NativeLibraries;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.FileChannel;
@@ -9,6 +11,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDB;
 import org.rocksdb.util.Environment;
 import org.slf4j.Logger;
@@ -30,6 +33,9 @@ public final class RocksLibrary {
 
   private static boolean loaded;
 
+  /// After a linker error, RocksDB considers the library as still loading, and a retry would wait.
+  private static @Nullable DbException failure;
+
   private RocksLibrary() {}
 
   /// Durably extracts the library into the directory in the system property `elanus.native`, if
@@ -45,16 +51,36 @@ public final class RocksLibrary {
   }
 
   /// Loads the library once per process. Must be called before any RocksDB object is created.
+  ///
+  /// @throws DbException UNEXPECTED if the library is missing or cannot be loaded
   static synchronized void load() {
     if (loaded) {
       return;
+    }
+    if (failure != null) {
+      throw failure;
     }
     String installed = System.getProperty(DIRECTORY_PROPERTY);
     if (installed == null || !tryLoad(Path.of(installed))) {
       loadTemporaryCopy();
     }
-    RocksDB.loadLibrary(); // Has no effect if one of the copies was loaded.
+    try {
+      RocksDB.loadLibrary(); // Has no effect if one of the copies was loaded.
+    } catch (LinkageError | RuntimeException e) {
+      failure = explain(e);
+      throw failure;
+    }
     loaded = true;
+  }
+
+  private static DbException explain(Throwable cause) {
+    String name = Environment.getJniLibraryFileName("rocksdb");
+    if (RocksDB.class.getResource("/" + name) != null) {
+      return NativeLibraries.loadFailure("RocksDB", cause);
+    }
+    String advice = name.contains("musl") ? "; use a Linux distribution with glibc" : "";
+    return DbException.unexpected(
+        "this build lacks RocksDB's native library for this platform, " + name + advice, cause);
   }
 
   private static void loadTemporaryCopy() {
