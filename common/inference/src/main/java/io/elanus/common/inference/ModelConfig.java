@@ -89,7 +89,10 @@ public record ModelConfig(
 
   LocalModels.Limits localLimits() {
     return new LocalModels.Limits(
-        localThreads, (long) localMinMemoryMb << 20, /* minTimeout= */ Duration.ofSeconds(30), /* minLoadTimeout= */ Duration.ofMinutes(5));
+        localThreads,
+        (long) localMinMemoryMb << 20,
+        /* minTimeout= */ Duration.ofSeconds(30),
+        /* minLoadTimeout= */ Duration.ofMinutes(5));
   }
 
   boolean allowsEndpoint(URI endpoint) {

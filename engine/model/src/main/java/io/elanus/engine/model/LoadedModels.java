@@ -68,7 +68,7 @@ final class LoadedModels implements AutoCloseable {
     this.concurrency = concurrency;
     this.threads = threads;
     this.readers = threads.pool("models/reader", 2 * MAX_MODELS, 2 * MAX_MODELS);
-    this.context = new ModelProcess.Context(readers, threads.timers(), limits);
+    this.context = new ModelProcess.Context(readers, threads.timers(), limits.minLoadTimeout());
   }
 
   /// Returns the configuration with which a model is loaded, or null if it is not.
@@ -86,13 +86,14 @@ final class LoadedModels implements AutoCloseable {
       ModelDirectory files,
       @Nullable String query,
       List<String> texts,
-      Deadline deadline) {
+      Deadline deadline,
+      Duration minTimeout) {
     int longest = texts.stream().mapToInt(String::length).max().orElse(0);
     long bytes =
         ModelDirectory.batchBytes(texts.size(), longest + (query == null ? 0 : query.length()));
     Entry entry = acquire(name, files, bytes, deadline);
     try {
-      return entry.process.call(query, texts);
+      return entry.process.call(query, texts, minTimeout);
     } finally {
       release(entry, bytes);
     }

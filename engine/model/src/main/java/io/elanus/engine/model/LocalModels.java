@@ -51,11 +51,13 @@ public final class LocalModels implements AutoCloseable {
   /// @param minTimeout the time after which the process of a tiny model that does not respond is
   ///   killed; larger models get more
   /// @param minLoadTimeout the same for starting the process and loading the model, which takes far
-  ///   longer than a call on a slow disk or a busy machine
-  public record Limits(int threads, long minMemoryBytes, Duration minTimeout, Duration minLoadTimeout) {}
+  ///   longer than a call on a slow disk or a busy machine, and for [LocalModels#check]
+  public record Limits(
+      int threads, long minMemoryBytes, Duration minTimeout, Duration minLoadTimeout) {}
 
   private final String rootDirectory;
   private final Function<String, CompletableFuture<Void>> provider;
+  private final Limits limits;
   private final FairPool pool;
   private final LoadedModels loaded;
   private final Set<FairBatchRunner<?>> inFlight = ConcurrentHashMap.newKeySet();
@@ -75,6 +77,7 @@ public final class LocalModels implements AutoCloseable {
       MemoryBudget budget,
       Threads source) {
     this.provider = provider;
+    this.limits = limits;
     this.rootDirectory = directory;
     int half = Math.max(1, source.cores() / 2);
     int threads = limits.threads() > 0 ? limits.threads() : half;
@@ -164,7 +167,8 @@ public final class LocalModels implements AutoCloseable {
             .map(text -> truncator.truncate(input.prompt + truncator.truncate(text)))
             .toList();
     String query = input.query == null ? null : truncator.truncate(input.query);
-    return loaded.call(Path.of(model).normalize().toString(), files, query, texts, deadline);
+    return loaded.call(
+        Path.of(model).normalize().toString(), files, query, texts, deadline, limits.minTimeout());
   }
 
   /// Throws unless `directory` holds a model that loads, and embeds a short and a long text.
@@ -173,7 +177,8 @@ public final class LocalModels implements AutoCloseable {
     ModelDirectory files = ModelDirectory.read(directory, name);
     try {
       List<String> texts = List.of("check", "a b ".repeat(files.maxTokens()));
-      loaded.call(name, files, /* query= */ null, texts, Deadline.NONE);
+      // A machine that is slow for the longest text can still be fast enough for the user's texts.
+      loaded.call(name, files, /* query= */ null, texts, Deadline.NONE, limits.minLoadTimeout());
     } finally {
       loaded.unload(directory);
     }

@@ -37,7 +37,8 @@ final class ModelProcess {
   /// The resources that all model processes of a server share.
   ///
   /// @param readers has two threads for each process
-  record Context(Executor readers, Timers timers, LocalModels.Limits limits) {}
+  /// @param minLoadTimeout the time that any model gets to load; a large one gets more
+  record Context(Executor readers, Timers timers, Duration minLoadTimeout) {}
 
   private record Call(int vectors, CompletableFuture<List<float[]>> result) {}
 
@@ -73,18 +74,19 @@ final class ModelProcess {
 
   /// Returns the embedding of each text or, given a query, its score. Blocks.
   ///
+  /// @param minTimeout the time that any loaded model gets for the call; a large one gets more
   /// @throws DbException PARAMETER_INVALID if the model is unusable, FUNCTION_FAILED if it fails,
   ///   crashes or times out
-  List<float[]> call(@Nullable String query, List<String> texts) {
+  List<float[]> call(@Nullable String query, List<String> texts, Duration minTimeout) {
     if (!isLoaded) {
       load();
     }
-    return exchange(query, texts, context.limits().minTimeout(), "respond");
+    return exchange(query, texts, minTimeout, "respond");
   }
 
   private void load() {
     try {
-      exchange(/* query= */ null, List.of(), context.limits().minLoadTimeout(), "load");
+      exchange(/* query= */ null, List.of(), context.minLoadTimeout(), "load");
       isLoaded = true;
     } catch (DbException e) {
       end(e); // The files may be repaired, so the next call gets a new process.
@@ -93,7 +95,8 @@ final class ModelProcess {
   }
 
   /// Sends a request and waits for its response. `action` is the verb for the error of a timeout.
-  private List<float[]> exchange(@Nullable String query, List<String> texts, Duration minTimeout, String action) {
+  private List<float[]> exchange(
+      @Nullable String query, List<String> texts, Duration minTimeout, String action) {
     int id = lastId.incrementAndGet();
     Call call = new Call(texts.size(), new CompletableFuture<>());
     calls.put(id, call);
@@ -104,7 +107,8 @@ final class ModelProcess {
             .after(
                 timeout,
                 Runnable::run,
-                () -> end(failure("it did not " + action + " within " + timeout.toSeconds() + " s")));
+                () ->
+                    end(failure("it did not " + action + " within " + timeout.toSeconds() + " s")));
     try {
       send(id, query, texts);
       // If the process ended before the call was registered, nothing else fails it.

@@ -2,6 +2,7 @@ package io.elanus.engine.model;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.fs.NativeLibraries;
 import io.elanus.engine.model.WorkerCommand.Argument;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
@@ -100,10 +101,20 @@ final class ModelWorker {
                   Integer.parseInt(Argument.MAX_TOKENS.in(args)),
                   Boolean.parseBoolean(Argument.TRUNCATES_LEFT.in(args)))));
     } catch (LinkageError e) {
-      throw WorkerCommand.missingLibraries(e);
+      throw linkFailure(e);
     } finally {
       WorkerCommand.deleteExtracted(Path.of(Argument.TEMPORARY.in(args)));
     }
+  }
+
+  private static DbException linkFailure(LinkageError error) {
+    if (error instanceof NoClassDefFoundError) {
+      return WorkerCommand.missingLibraries(error);
+    }
+    // The tokenizers are extracted to the temporary directory only if the home is read-only.
+    boolean isTokenizer = String.valueOf(error.getMessage()).contains("tokenizers");
+    return NativeLibraries.loadFailure(
+        isTokenizer ? "the tokenizers, which DJL_CACHE_DIR can move" : "ONNX Runtime", error);
   }
 
   @SuppressWarnings("restricted") // The JDK has no API for resource limits.

@@ -34,10 +34,10 @@ final class WorkerCommand {
   private static final List<String> JVM_OPTIONS =
       List.of(
           // A later JDK may lack some of these options, and the user passes none to this JVM.
-"-XX:+IgnoreUnrecognizedVMOptions",
-// Precedes the other options, so that it applies to warnings about them.
-"-XX:+DisplayVMOutputToStderr",
-"-XX:+UseSerialGC",
+          "-XX:+IgnoreUnrecognizedVMOptions",
+          // Precedes the other options, so that it applies to warnings about them.
+          "-XX:+DisplayVMOutputToStderr",
+          "-XX:+UseSerialGC",
           "-Xms8m",
           "-Xmn4m",
           "-XX:TieredStopAtLevel=1",
@@ -91,9 +91,11 @@ final class WorkerCommand {
   /// Returns the command.
   ///
   /// @param temporary an empty directory for the worker's files
-  /// @throws DbException PARAMETER_INVALID if the optional libraries are missing
+  /// @throws DbException PARAMETER_INVALID if the optional libraries are missing, or do not exist
+  ///   for this platform
   static ProcessBuilder of(String name, ModelDirectory files, long limitBytes, Path temporary)
       throws IOException {
+    checkPlatform(System.getProperty("os.name"), System.getProperty("os.arch"));
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(JVM_OPTIONS);
@@ -120,6 +122,14 @@ final class WorkerCommand {
     builder.environment().keySet().removeIf(WorkerCommand::isServerVariable);
     builder.environment().put("MALLOC_ARENA_MAX", "1");
     return builder;
+  }
+
+  static void checkPlatform(String system, String architecture) {
+    if (system.startsWith("Mac") && !architecture.equals("aarch64")) {
+      throw DbException.invalid(
+          "on macOS, local models require Apple silicon and a JDK for it, because ONNX Runtime has"
+              + " no library for Intel Macs; use a remote provider instead");
+    }
   }
 
   /// Settings can be passwords, which a process that runs foreign models should not hold.

@@ -27,13 +27,17 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests loading and running the [TinyModels], whose outputs can be computed by hand. The embedder
 /// maps the token `a` to (3, 0) and `b` to (0, 4).
+@DisabledOnOs(value = OS.MAC, architectures = "x86_64", disabledReason = "no ONNX Runtime")
 class LocalModelsTest {
   private static final LocalModels.Limits LIMITS =
-      new LocalModels.Limits(/* threads= */ 2, /* minMemoryBytes= */ 0, Duration.ofMinutes(1), Duration.ofMinutes(1));
+      new LocalModels.Limits(
+          /* threads= */ 2, /* minMemoryBytes= */ 0, Duration.ofMinutes(1), Duration.ofMinutes(1));
 
   private final SystemThreads threads = new SystemThreads("test", (where, failure) -> {});
   @TempDir private Path directory;

@@ -10,7 +10,9 @@ import io.elanus.base.memory.MemoryPool;
 import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.memory.Reservation;
 import io.elanus.testkit.TinyModels;
+import java.io.DataInputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.RandomAccessFile;
 import java.net.URI;
 import java.nio.file.Files;
@@ -26,7 +28,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// Tests that faulty models fail only their own calls, and that models stay within the budget.
 @Timeout(120)
@@ -49,10 +55,10 @@ class ModelIsolationTest {
   }
 
   private LocalModels open(Duration timeout) {
-return open(timeout, /* loadTimeout= */ Duration.ofMinutes(1));
-}
+    return open(timeout, /* loadTimeout= */ Duration.ofMinutes(1));
+  }
 
-private LocalModels open(Duration timeout, Duration loadTimeout) {
+  private LocalModels open(Duration timeout, Duration loadTimeout) {
     LocalModels.Limits limits =
         new LocalModels.Limits(/* threads= */ 1, /* minMemoryBytes= */ 0, timeout, loadTimeout);
     return new LocalModels(root.toString(), limits, budget, threads);
@@ -145,6 +151,16 @@ private LocalModels open(Duration timeout, Duration loadTimeout) {
   }
 
   @Test
+  void checkOfNewModelMayTakeLongerThanACall() throws IOException {
+    replaceGraph(OnnxGraphs.notANumber());
+    models.close();
+    models = open(/* timeout= */ Duration.ZERO);
+
+    assertThatThrownBy(() -> models.check(embedder, "embedder"))
+        .hasMessageContaining("not a finite number");
+  }
+
+  @Test
   void slowLoadingIsKilled() {
     models.close();
     models = open(Duration.ofMinutes(1), /* loadTimeout= */ Duration.ZERO);
@@ -234,6 +250,38 @@ private LocalModels open(Duration timeout, Duration loadTimeout) {
 
     assertThat(worker.waitFor()).isZero();
     assertThat(temporary).doesNotExist();
+  }
+
+  @Test
+  void explainsThatIntelMacsHaveNoLibrary() {
+    WorkerCommand.checkPlatform("Mac OS X", "aarch64");
+    assertThatThrownBy(() -> WorkerCommand.checkPlatform("Mac OS X", "x86_64"))
+        .hasMessageContaining("Intel Macs");
+  }
+
+  @ParameterizedTest
+  @EnabledOnOs(OS.LINUX)
+  @CsvSource({"cache, ONNX Runtime", "temporary/cache, DJL_CACHE_DIR"})
+  void noexecDirectoryIsExplained(String tokenizerCache, String expected) throws Exception {
+    Path temporary = Files.createDirectory(root.resolve("temporary"));
+    ModelDirectory files = ModelDirectory.read(embedder, "embedder");
+    ProcessBuilder command = WorkerCommand.of("embedder", files, 512 << 20, temporary);
+    command.environment().put("DJL_CACHE_DIR", root.resolve(tokenizerCache).toString());
+    String mount = "mount -t tmpfs -o noexec none \"$0\" && exec \"$@\"";
+    command.command().addAll(0, List.of("unshare", "-rm", "sh", "-c", mount, temporary.toString()));
+    Process worker = command.start();
+
+    try (OutputStream requests = worker.getOutputStream()) {
+      requests.write(new byte[9]); // A request without texts, which loads the model.
+      requests.flush();
+      DataInputStream response = new DataInputStream(worker.getInputStream());
+      response.readInt();
+
+      assertThat(response.read()).isEqualTo(ModelWorker.FAILED);
+      assertThat(response.readUTF())
+          .contains(expected, "noexec", "TMPDIR")
+          .doesNotContain("models extra");
+    }
   }
 
   @Test
