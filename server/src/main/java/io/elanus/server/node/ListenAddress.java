@@ -76,7 +76,8 @@ public record ListenAddress(
   StartupException bindFailure(IOException cause) {
     String description = purpose + " port " + host + ":" + port;
     String message = String.valueOf(cause.getMessage()).toLowerCase(Locale.ROOT);
-    if (message.contains("cannot assign")) {
+    // Linux says "Cannot assign", and macOS "Can't assign".
+    if (message.contains("assign requested address")) {
       return new StartupException(
           "can't listen on "
               + host

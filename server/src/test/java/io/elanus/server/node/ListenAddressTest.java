@@ -3,8 +3,10 @@ package io.elanus.server.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.server.config.StartupException;
+import java.net.BindException;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ListenAddressTest {
   private static ListenAddress on(String host) {
@@ -24,6 +26,13 @@ class ListenAddressTest {
   void isWithinAnAddressOnlyIfItOpensNoOtherInterface(String host, String other, boolean expected)
       throws StartupException {
     assertThat(on(host).isWithin(on(other))).isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"Cannot assign requested address", "Can't assign requested address"})
+  void recognizesForeignAddressOnLinuxAndMacOs(String message) {
+    assertThat(on("192.0.2.1").bindFailure(new BindException(message)))
+        .hasMessageContaining("not an address of this machine");
   }
 
   @ParameterizedTest
