@@ -5,7 +5,9 @@ set -euo pipefail
 release=$(cd "${1:-$(dirname "$0")/target/release}" && pwd)
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-(cd "$release" && shasum -a 256 -c SHA256SUMS)
+# macOS has shasum, which a Linux system without Perl lacks.
+sha256() { if command -v shasum >/dev/null; then shasum -a 256 "$@"; else sha256sum "$@"; fi; }
+(cd "$release" && sha256 -c SHA256SUMS)
 
 cd "$work"
 python3 -m venv venv

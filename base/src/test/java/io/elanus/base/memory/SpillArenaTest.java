@@ -2,15 +2,15 @@ package io.elanus.base.memory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.elanus.base.cancel.Cancellation;
 import java.lang.foreign.MemorySegment;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests spilling to disk and the accounting of workspaces.
@@ -56,9 +56,9 @@ class SpillArenaTest {
   }
 
   @Test
+  @EnabledOnOs(OS.LINUX)
   void fullDiskIsOvercomeByDiskSpaceOrMemory(@TempDir Path directory) {
     Path full = Path.of("/proc");
-    assumeTrue(Files.isDirectory(full));
     assertThatThrownBy(() -> allocate(1 << 20, full))
         .hasMessageContaining("free disk space or raise " + MemoryBudget.SETTING);
     assertThat(allocate(1 << 20, directory).isMapped()).isTrue();

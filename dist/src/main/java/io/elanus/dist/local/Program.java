@@ -16,7 +16,7 @@ enum Program {
   MINIO("micromamba install -c conda-forge minio-server"),
   VERSITYGW("go install github.com/versity/versitygw/cmd/versitygw@v1.8.0"),
   MVN("apt-get install maven"),
-  SETSID("apt-get install util-linux"),
+  SETSID("apt-get install util-linux (a local cluster runs only on Linux)"),
   SETPRIV("apt-get install util-linux");
 
   private final String installCommand;

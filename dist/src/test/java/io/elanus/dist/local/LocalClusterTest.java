@@ -17,11 +17,14 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests how a local cluster fails to start, with shell scripts in place of the stores.
 /// `test/cluster/test_local_cluster.py` runs a real one.
 @Timeout(120)
+@EnabledOnOs(value = OS.LINUX, disabledReason = "a local cluster needs setsid and setpriv")
 class LocalClusterTest {
   @TempDir Path directory = Path.of("unset");
 

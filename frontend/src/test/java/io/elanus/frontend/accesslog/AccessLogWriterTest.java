@@ -2,7 +2,6 @@ package io.elanus.frontend.accesslog;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
@@ -15,6 +14,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests rotation and the accounting of dropped lines.
@@ -68,10 +69,10 @@ class AccessLogWriterTest {
   }
 
   @Test
+  @EnabledOnOs(OS.LINUX)
   void countsFailedWritesAndRecovers(@TempDir Path directory) throws IOException {
     // Every write to this device fails as if the disk were full.
     Path fullDevice = Path.of("/dev/full");
-    assumeTrue(Files.exists(fullDevice));
     Path file = Files.createSymbolicLink(directory.resolve("access.log"), fullDevice);
     try (AccessLogWriter writer = open(directory, Duration.ZERO)) {
       write(writer, "a", "b");

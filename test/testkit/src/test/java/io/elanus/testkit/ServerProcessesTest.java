@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -16,9 +14,8 @@ import org.junit.jupiter.api.Test;
 class ServerProcessesTest {
   @Test
   void freePortsAreBelowEphemeralRange() throws IOException {
-    Path range = Path.of("/proc/sys/net/ipv4/ip_local_port_range");
-    String ends = Files.readAllLines(range).getFirst();
-    int firstOutgoing = Integer.parseInt(ends.split("\\s+", -1)[0]);
+    // The default of Linux. On macOS and Windows, the range starts at 49152.
+    int firstOutgoing = 32_768;
     Set<Integer> ports = new HashSet<>();
     for (int i = 0; i < 50; i++) {
       ports.add(ServerProcesses.freePort());

@@ -22,6 +22,8 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -181,6 +183,7 @@ class TextRerankerTest {
   /// The model multiplies the counts of `a` in the query and in the document. The score is the
   /// sigmoid of that product: 0.5 for 0, and 0.73 for 1.
   @Test
+  @DisabledOnOs(value = OS.MAC, architectures = "x86_64", disabledReason = "no ONNX Runtime")
   void runsLocalOnnxModel(@TempDir Path directory) throws IOException {
     TinyModels.copy("reranker", directory);
     settings.put("elanus.model.folder", directory.toString());

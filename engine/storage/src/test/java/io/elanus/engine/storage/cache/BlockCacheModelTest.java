@@ -8,6 +8,7 @@ import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.memory.PagedMemory;
 import io.elanus.base.random.Rng;
 import io.elanus.engine.storage.object.MemoryObjectStore;
+import io.elanus.testkit.NeedsHolePunching;
 import io.elanus.testkit.Scale;
 import io.elanus.testkit.Seeds;
 import java.io.IOException;
@@ -87,6 +88,7 @@ class BlockCacheModelTest {
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+  @NeedsHolePunching
   void detectsMutation(Mutation injected) {
     mutation = injected;
     Rng rng = new Rng(1);

@@ -17,6 +17,7 @@ import io.elanus.base.time.Timers;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.testkit.NeedsHolePunching;
 import io.elanus.testkit.TestThreads;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -384,6 +385,7 @@ class BlockCacheTest {
   }
 
   @Test
+  @NeedsHolePunching
   void scansAnObjectThatIsLargerThanTheCacheInOneRead() {
     BlockCache cache = open(MIB);
     PagedMemory memory = map(cache, "s/1/a");
@@ -401,6 +403,7 @@ class BlockCacheTest {
   }
 
   @Test
+  @NeedsHolePunching
   void evictsThePagesOfAReadOnlyAfterItHasEnded() {
     BlockCache cache = open(MIB);
     PagedMemory memory = map(cache, "s/1/a");
@@ -418,6 +421,7 @@ class BlockCacheTest {
   }
 
   @Test
+  @NeedsHolePunching
   void restoresRetainedPagesAndKeepsHeldOnes() {
     ttl = Duration.ofSeconds(5);
     BlockCache cache = open(0);
@@ -436,6 +440,7 @@ class BlockCacheTest {
   }
 
   @Test
+  @NeedsHolePunching
   void rejectsContentThatHasChangedSinceItWasEvicted() {
     ttl = Duration.ofSeconds(5);
     BlockCache cache = open(0);
@@ -525,6 +530,7 @@ class BlockCacheTest {
   }
 
   @Test
+  @NeedsHolePunching
   void maintenanceEvictsFromATruncatedFile() throws IOException {
     ttl = Duration.ofSeconds(5);
     BlockCache cache = open(0);
@@ -542,6 +548,7 @@ class BlockCacheTest {
   }
 
   @Test
+  @NeedsHolePunching
   void givesWayToTheWatermarkOfItsDiskButKeepsServing() {
     BlockCache cache = open(0);
     PagedMemory memory = map(cache, "s/1/a");

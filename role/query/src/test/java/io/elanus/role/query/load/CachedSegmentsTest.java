@@ -31,6 +31,7 @@ import io.elanus.role.query.search.FilterCache;
 import io.elanus.role.query.search.RowSlice;
 import io.elanus.role.query.search.SegmentPins;
 import io.elanus.role.query.search.SegmentTarget;
+import io.elanus.testkit.NeedsHolePunching;
 import io.elanus.wire.meta.LoadModes;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.QueryNodeService.LoadSegment;
@@ -146,6 +147,7 @@ class CachedSegmentsTest {
 
   @ParameterizedTest
   @MethodSource("indexes")
+  @NeedsHolePunching
   void searchesASegmentThatIsEvictedBetweenReads(BuildParams params) {
     LoadSegment request = write(params);
     LoadedSegment loaded = start(/* maxBytes= */ 1).load(request);
@@ -253,6 +255,7 @@ class CachedSegmentsTest {
   }
 
   @Test
+  @NeedsHolePunching
   void samplesTheRecallOnlyOfCachedVectors() {
     LoadSegment request = write(BuildParams.flat());
     LoadedSegment loaded = start(/* maxBytes= */ 1).load(request);
@@ -272,6 +275,7 @@ class CachedSegmentsTest {
   }
 
   @Test
+  @NeedsHolePunching
   void reportsAndBypassesAnIndexThatHasDisappearedFromTheStore() {
     LoadSegment request = write(BuildParams.ivfFlat(4));
     LoadedSegment loaded = start(/* maxBytes= */ 1).load(request);
