@@ -2,8 +2,6 @@
 <!DOCTYPE suppressions PUBLIC "-//Checkstyle//DTD SuppressionXpathFilter Experimental Configuration 1.2//EN" "https://checkstyle.org/dtds/suppressions_1_2_xpath_experimental.dtd">
 <!-- What is over the limits, method by method; entries may go, none may come. -->
 <suppressions>
-  <!-- Registers of a kernel: an object around them costs more than the kernel. -->
-  <suppress-xpath checks="ParameterNumber" files="SimdKernels\.java" query="//METHOD_DEF/IDENT[@text='dot4' or @text='squaredL2x4']"/>
   <!-- The columns of a table of cases. -->
   <suppress-xpath checks="ParameterNumber" files="GuaranteeTsTest\.java" query="//METHOD_DEF/IDENT[@text='resolvesEachConsistencyLevel']"/>
   <!-- One switch over all expressions. -->

@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
 
 /// An exact scan whose scores depend only on the two vectors.
 ///
-/// The SIMD kernels add their lanes in an order that depends on the processor and on JIT
-/// compilation, so the last bits of a score vary. An iterator that resumes after a score would then
-/// skip or repeat rows. This scan uses the kernels only to rule out rows, with a margin for their
-/// rounding error, and scores the remaining rows sequentially in float64.
+/// The order in which the kernels add their terms depends on the processor, so the last bits of a
+/// score vary between nodes. An iterator that resumes after a score would then skip or repeat rows.
+/// This scan uses the kernels only to rule out rows, with a margin for their rounding error, and
+/// scores the remaining rows sequentially in float64.
 ///
 /// Not thread-safe.
 public final class ReproducibleScan {

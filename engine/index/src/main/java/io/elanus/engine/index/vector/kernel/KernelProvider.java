@@ -20,11 +20,15 @@ final class KernelProvider {
   }
 
   static FastScanKernels bestFastScan() {
-    return USES_SIMD ? Simd.fastScanKernels() : new ScalarFastScanKernels();
+    return USES_SIMD && SimdSupport.HAS_SHUFFLES
+        ? Simd.fastScanKernels()
+        : new ScalarFastScanKernels();
   }
 
   static NarrowKernels narrow(DataType type) {
-    return USES_SIMD ? Simd.narrowKernels(type) : new ScalarNarrowKernels(type);
+    return USES_SIMD && SimdSupport.HAS_CONVERSIONS
+        ? Simd.narrowKernels(type)
+        : new ScalarNarrowKernels(type);
   }
 
   static ArrayKernels bestArray() {
@@ -32,7 +36,7 @@ final class KernelProvider {
   }
 
   static RaBitQKernels bestRaBitQ() {
-    return USES_SIMD ? Simd.raBitQKernels() : new ScalarRaBitQKernels();
+    return USES_SIMD && SimdSupport.HAS_SHUFFLES ? Simd.raBitQKernels() : new ScalarRaBitQKernels();
   }
 
   /// Returns whether the CPU can shuffle 64 bytes with one instruction. The Vector API does not
@@ -50,11 +54,7 @@ final class KernelProvider {
     private Simd() {}
 
     static NarrowKernels narrowKernels(DataType type) {
-      return switch (type) {
-        case FLOAT16_VECTOR -> new SimdFloat16Kernels();
-        case BFLOAT16_VECTOR -> new SimdBFloat16Kernels();
-        default -> new SimdInt8Kernels();
-      };
+      return new SimdNarrowKernels(type);
     }
 
     static ArrayKernels arrayKernels() {

@@ -3,21 +3,23 @@ package io.elanus.engine.index.vector.kernel;
 import io.elanus.base.schema.DataType;
 import org.jspecify.annotations.Nullable;
 
-/// Distances between a float32 query and float16, bfloat16 or int8 rows. Rows are widened as they
-/// are read, so no float32 copy exists.
+/// Distances between a float32 query and float16, bfloat16 or int8 rows, whose values are finite.
 ///
-/// Each element type has its own SIMD subclass, so that the inner loops are specialized at the cost
-/// of one virtual call per four rows. Output arrays must hold `count` rounded up to a multiple of
-/// 4; the extra entries are undefined.
+/// Rows are widened as they are read. Each has exactly the score that [VectorKernels] gives its
+/// float32 form, so callers may also [#widen] it first.
+///
+/// Output arrays must hold `count` rounded up to a multiple of 4; the extra entries are undefined.
 public abstract class NarrowKernels {
   private static final NarrowKernels FLOAT16 = KernelProvider.narrow(DataType.FLOAT16_VECTOR);
   private static final NarrowKernels BFLOAT16 = KernelProvider.narrow(DataType.BFLOAT16_VECTOR);
   private static final NarrowKernels INT8 = KernelProvider.narrow(DataType.INT8_VECTOR);
 
-  private final int elementBytes;
+  final DataType type;
+  final int elementBytes;
 
-  NarrowKernels(int elementBytes) {
-    this.elementBytes = elementBytes;
+  NarrowKernels(DataType type) {
+    this.type = type;
+    this.elementBytes = type.widthBytes(1);
   }
 
   /// Returns the fastest kernels for `type`, or null if it is not a narrow vector type.
@@ -61,24 +63,16 @@ public abstract class NarrowKernels {
   /// Stores the dot product of the query and entry `i` in `out[i]`.
   public final void dots(long query, Rows rows, float[] out) {
     rows.check(query, elementBytes);
-    for (int i = 0; i < rows.count(); i += 4) {
-      dot4(query, rows, i, out);
-    }
+    score(query, rows, /* isL2= */ false, out);
   }
 
   /// Stores the squared Euclidean distance between the query and entry `i` in `out[i]`.
   public final void squaredL2s(long query, Rows rows, float[] out) {
     rows.check(query, elementBytes);
-    for (int i = 0; i < rows.count(); i += 4) {
-      squaredL2x4(query, rows, i, out);
-    }
+    score(query, rows, /* isL2= */ true, out);
   }
 
-  /// Stores the dot products of the entries `[pos, pos + 4)` at the same indexes of `out`.
-  abstract void dot4(long query, Rows rows, int pos, float[] out);
-
-  /// Like [#dot4], for squared Euclidean distances.
-  abstract void squaredL2x4(long query, Rows rows, int pos, float[] out);
+  abstract void score(long query, Rows rows, boolean isL2, float[] out);
 
   /// Converts the `dim` elements at address `from` to float32 values at address `to`.
   public final void widen(long from, int dim, long to) {

@@ -29,7 +29,7 @@ public final class NativeMemory {
       ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
   static final ValueLayout.OfFloat FLOAT =
       ValueLayout.JAVA_FLOAT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-  private static final ValueLayout.OfInt INT =
+  static final ValueLayout.OfInt INT =
       ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
   private static final ValueLayout.OfLong LONG =
       ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
@@ -63,7 +63,8 @@ public final class NativeMemory {
   ///
   /// HotSpot turns the resulting SIGBUS into an [InternalError] only in compiled code with an
   /// unsafe access, and it does not count vector loads. The scalar load marks the calling kernel,
-  /// and is then optimized away. Its address is constant, so that no bounds check remains.
+  /// and is then optimized away. Its address is constant, so that no bounds check remains. Call
+  /// this inside a loop, because on-stack replacement compiles a loop without what precedes it.
   static MemorySegment forVectorLoad() {
     byte _ = ALL.get(ValueLayout.JAVA_BYTE, MARKER_ADDRESS);
     return ALL;

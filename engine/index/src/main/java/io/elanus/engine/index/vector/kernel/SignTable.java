@@ -27,7 +27,8 @@ public final class SignTable {
   private static final VarHandle LONGS =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
-  /// A kernel's buffer, because the JIT compiler boxes vectors that it passes to a large method.
+  /// A kernel's buffer for the sums of a group: those of the even bytes of its rows, followed by
+  /// those of the odd bytes.
   final short[] sums = new short[RaBitQKernels.GROUP];
 
   byte[] entries = new byte[0];
@@ -35,12 +36,15 @@ public final class SignTable {
   float step;
   float offset;
   private float smallestDot;
+  private byte[][] byteEntries = new byte[0][];
+  private boolean hasByteEntries;
 
   /// Fills the table from the first `newDim` values of `query`, which must be finite.
   ///
   /// @param newDim a multiple of 32
   public void fill(float[] query, int newDim) {
     dim = newDim;
+    hasByteEntries = false;
     if (entries.length < 4 * dim) {
       entries = new byte[4 * dim];
     }
@@ -81,6 +85,34 @@ public final class SignTable {
 
   private static long interleave(long even, long odd) {
     return (even & HIGH_BYTES) >>> 8 | (odd & HIGH_BYTES);
+  }
+
+  /// Returns a table of 256 entries for every eight dimensions, which halves the lookups of the
+  /// scalar kernel. It is computed on first use.
+  byte[][] byteEntries() {
+    if (!hasByteEntries) {
+      fillByteEntries();
+      hasByteEntries = true;
+    }
+    return byteEntries;
+  }
+
+  private void fillByteEntries() {
+    if (byteEntries.length < dim / Byte.SIZE) {
+      byteEntries = new byte[dim / Byte.SIZE][256];
+    }
+    for (int row = 0; row < dim / Byte.SIZE; row++) {
+      for (int signs = 0; signs < 256; signs += Long.BYTES) {
+        long low = (long) LONGS.get(entries, 32 * row + (signs & 15));
+        long high = entries[32 * row + 16 + (signs >> 4)] * 0x0101_0101_0101_0101L;
+        LONGS.set(byteEntries[row], signs, low + high);
+      }
+    }
+  }
+
+  /// Returns the heap size of the entries.
+  public long sizeBytes() {
+    return entries.length + 256L * byteEntries.length;
   }
 
   /// Returns the variance that the rounding of the entries adds to a dot product.

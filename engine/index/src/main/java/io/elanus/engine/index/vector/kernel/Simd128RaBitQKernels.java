@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector.kernel;
 
+import java.lang.foreign.MemorySegment;
 import java.nio.ByteOrder;
 import jdk.incubator.vector.ByteVector;
 import jdk.incubator.vector.FloatVector;
@@ -22,7 +23,9 @@ final class Simd128RaBitQKernels implements RaBitQKernels {
     NativeMemory.check(group, RaBitQKernels.groupBytes(table.dim));
     sumEntries(group + FACTOR_BYTES, table, /* to= */ 0);
     sumEntries(group + FACTOR_BYTES + 16, table, /* to= */ 8);
-    return applyFactors(group, table, base, floor, out, pos);
+    return SimdSupport.HAS_CONVERSIONS
+        ? applyFactors(group, table, base, floor, out, pos)
+        : ScalarRaBitQKernels.applyFactors(group, table, base, floor, out, pos);
   }
 
   /// Stores the sums of the even bytes in one half of the rows at `to` in [SignTable#sums], and
@@ -33,9 +36,19 @@ final class Simd128RaBitQKernels implements RaBitQKernels {
     ShortVector odd = all;
     int end = 4 * table.dim;
     for (int i = 0; i < end; i += 2 * GROUP) {
+      MemorySegment memory = NativeMemory.forVectorLoad();
+      ByteVector a = ByteVector.fromMemorySegment(BYTES, memory, codes + i, LE);
+      ByteVector b = ByteVector.fromMemorySegment(BYTES, memory, codes + i + GROUP, LE);
+      ByteVector highA =
+          a.reinterpretAsShorts().lanewise(VectorOperators.LSHR, 4).reinterpretAsBytes();
+      ByteVector highB =
+          b.reinterpretAsShorts().lanewise(VectorOperators.LSHR, 4).reinterpretAsBytes();
+      // selectFrom wraps its indexes, which discards the high nibble.
       ShortVector pairs =
-          lookUp(codes + i, entries, i)
-              .add(lookUp(codes + i + GROUP, entries, i + GROUP))
+          a.selectFrom(ByteVector.fromArray(BYTES, entries, i))
+              .add(highA.selectFrom(ByteVector.fromArray(BYTES, entries, i + 16)))
+              .add(b.selectFrom(ByteVector.fromArray(BYTES, entries, i + GROUP)))
+              .add(highB.selectFrom(ByteVector.fromArray(BYTES, entries, i + GROUP + 16)))
               .reinterpretAsShorts();
       // `all` accumulates even + 256 × odd; the odd part is subtracted after the loop.
       all = all.add(pairs);
@@ -43,18 +56,6 @@ final class Simd128RaBitQKernels implements RaBitQKernels {
     }
     all.sub(odd.lanewise(VectorOperators.LSHL, 8)).intoArray(table.sums, to);
     odd.intoArray(table.sums, to + 16);
-  }
-
-  /// Returns the sums of the entries for both nibbles of 16 bytes.
-  private static ByteVector lookUp(long address, byte[] entries, int from) {
-    ByteVector signs =
-        ByteVector.fromMemorySegment(BYTES, NativeMemory.forVectorLoad(), address, LE);
-    ByteVector shifted =
-        signs.reinterpretAsShorts().lanewise(VectorOperators.LSHR, 4).reinterpretAsBytes();
-    // selectFrom wraps its indexes, which discards the high nibble.
-    return signs
-        .selectFrom(ByteVector.fromArray(BYTES, entries, from))
-        .add(shifted.selectFrom(ByteVector.fromArray(BYTES, entries, from + 16)));
   }
 
   private static int applyFactors(

@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector.kernel;
 
+import java.lang.foreign.MemorySegment;
 import java.nio.ByteOrder;
 import jdk.incubator.vector.ByteVector;
 import jdk.incubator.vector.FloatVector;
@@ -39,41 +40,34 @@ final class Simd512RaBitQKernels implements RaBitQKernels {
     ShortVector all = ShortVector.zero(ShortVector.SPECIES_512);
     ShortVector odd = all;
     for (int i = 0; i < end; i += 4 * GROUP) {
+      MemorySegment memory = NativeMemory.forVectorLoad();
+      ByteVector a = ByteVector.fromMemorySegment(BYTES, memory, codes + i, LE);
+      ByteVector b = ByteVector.fromMemorySegment(BYTES, memory, codes + i + 2 * GROUP, LE);
+      ByteVector highA =
+          a.reinterpretAsShorts().lanewise(VectorOperators.LSHR, 4).reinterpretAsBytes();
+      ByteVector highB =
+          b.reinterpretAsShorts().lanewise(VectorOperators.LSHR, 4).reinterpretAsBytes();
+      ByteVector tablesA = ByteVector.fromArray(BYTES, entries, i);
+      ByteVector tablesB = ByteVector.fromArray(BYTES, entries, i + 2 * GROUP);
       ShortVector pairs =
-          lookUp(codes + i, entries, i)
-              .add(lookUp(codes + i + 2 * GROUP, entries, i + 2 * GROUP))
+          a.and((byte) 15)
+              .or(LOW_TABLES)
+              .selectFrom(tablesA)
+              .add(highA.and((byte) 15).or(HIGH_TABLES).selectFrom(tablesA))
+              .add(b.and((byte) 15).or(LOW_TABLES).selectFrom(tablesB))
+              .add(highB.and((byte) 15).or(HIGH_TABLES).selectFrom(tablesB))
               .reinterpretAsShorts();
       // `all` accumulates even + 256 × odd; the odd part is subtracted after the loop.
       all = all.add(pairs);
       odd = odd.add(pairs.lanewise(VectorOperators.LSHR, 8));
     }
-    addRows(all.sub(odd.lanewise(VectorOperators.LSHL, 8))).intoArray(out, pos);
-    addRows(odd).intoArray(out, pos + 16);
-  }
-
-  /// Returns the sums of the entries for both nibbles of two rows.
-  private static ByteVector lookUp(long address, byte[] entries, int from) {
-    ByteVector signs =
-        ByteVector.fromMemorySegment(BYTES, NativeMemory.forVectorLoad(), address, LE);
-    ByteVector shifted =
-        signs.reinterpretAsShorts().lanewise(VectorOperators.LSHR, 4).reinterpretAsBytes();
-    ByteVector tables = ByteVector.fromArray(BYTES, entries, from);
-    return signs
-        .and((byte) 15)
-        .or(LOW_TABLES)
-        .selectFrom(tables)
-        .add(shifted.and((byte) 15).or(HIGH_TABLES).selectFrom(tables));
-  }
-
-  /// Adds the sums of the even and the odd rows, which are in the two halves.
-  private static FloatVector addRows(ShortVector sums) {
-    IntVector pairs = sums.reinterpretAsInts();
-    return (FloatVector)
-        pairs
-            .add(pairs.rearrange(SWAP_HALVES))
-            .lanewise(VectorOperators.LSHR, HALF_SHIFTS)
-            .and(0xFFFF)
-            .convert(VectorOperators.I2F, 0);
+    IntVector lower = all.sub(odd.lanewise(VectorOperators.LSHL, 8)).reinterpretAsInts();
+    IntVector upper = odd.reinterpretAsInts();
+    // Adds the sums of the even and the odd rows, which are in the two halves.
+    lower = lower.add(lower.rearrange(SWAP_HALVES)).lanewise(VectorOperators.LSHR, HALF_SHIFTS);
+    upper = upper.add(upper.rearrange(SWAP_HALVES)).lanewise(VectorOperators.LSHR, HALF_SHIFTS);
+    ((FloatVector) lower.and(0xFFFF).convert(VectorOperators.I2F, 0)).intoArray(out, pos);
+    ((FloatVector) upper.and(0xFFFF).convert(VectorOperators.I2F, 0)).intoArray(out, pos + 16);
   }
 
   /// Replaces 16 sums in `out` with their estimates.

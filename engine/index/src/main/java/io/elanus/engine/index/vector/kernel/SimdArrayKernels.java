@@ -1,20 +1,21 @@
 package io.elanus.engine.index.vector.kernel;
 
+import static io.elanus.engine.index.vector.kernel.SimdKernels.PAIR_1;
+import static io.elanus.engine.index.vector.kernel.SimdKernels.PAIR_2;
+import static io.elanus.engine.index.vector.kernel.SimdKernels.PAIR_4;
+import static io.elanus.engine.index.vector.kernel.SimdKernels.PAIR_8;
+import static io.elanus.engine.index.vector.kernel.SimdSupport.HAS_FMA;
+
 import java.util.Arrays;
 import jdk.incubator.vector.FloatVector;
 import jdk.incubator.vector.VectorMask;
 import jdk.incubator.vector.VectorOperators;
-import jdk.incubator.vector.VectorShuffle;
 import jdk.incubator.vector.VectorSpecies;
 
 /// Implements [ArrayKernels] with the Vector API, for 4, 8 or 16 lanes.
 final class SimdArrayKernels implements ArrayKernels {
-  /// At most 512 bits, so that half of a panel is a whole number of vectors.
-  private static final VectorSpecies<Float> S =
-      FloatVector.SPECIES_PREFERRED.length() > 16
-          ? FloatVector.SPECIES_512
-          : FloatVector.SPECIES_PREFERRED;
-
+  private static final ScalarArrayKernels SCALAR = new ScalarArrayKernels();
+  private static final VectorSpecies<Float> S = SimdKernels.S;
   private static final int LANES = S.length();
 
   /// The dimensions that a product processes at a time, so that their panel stays in the L1 cache.
@@ -22,18 +23,10 @@ final class SimdArrayKernels implements ArrayKernels {
 
   // The butterflies within a register: `PAIR_n` swaps the lanes that are `n` apart, and `SIGNS_n`
   // negates the upper lane of each such pair.
-  private static final VectorShuffle<Float> PAIR_1 = pairs(1);
-  private static final VectorShuffle<Float> PAIR_2 = pairs(2);
-  private static final VectorShuffle<Float> PAIR_4 = pairs(4);
-  private static final VectorShuffle<Float> PAIR_8 = pairs(8);
   private static final FloatVector SIGNS_1 = signs(1);
   private static final FloatVector SIGNS_2 = signs(2);
   private static final FloatVector SIGNS_4 = signs(4);
   private static final FloatVector SIGNS_8 = signs(8);
-
-  private static VectorShuffle<Float> pairs(int distance) {
-    return VectorShuffle.fromOp(S, lane -> (lane ^ distance) % LANES);
-  }
 
   private static FloatVector signs(int distance) {
     float[] signs = new float[LANES];
@@ -45,18 +38,24 @@ final class SimdArrayKernels implements ArrayKernels {
 
   @Override
   public float dot(float[] a, float[] b, int length) {
+    float[] lanes = LaneSums.buffer();
     FloatVector even = FloatVector.zero(S);
     FloatVector odd = even;
     for (int i = 0; i < length; i += 2 * LANES) {
       int j = i + LANES;
-      even = FloatVector.fromArray(S, a, i).fma(FloatVector.fromArray(S, b, i), even);
-      odd = FloatVector.fromArray(S, a, j).fma(FloatVector.fromArray(S, b, j), odd);
+      even = FloatVector.fromArray(S, a, i).mul(FloatVector.fromArray(S, b, i)).add(even);
+      odd = FloatVector.fromArray(S, a, j).mul(FloatVector.fromArray(S, b, j)).add(odd);
     }
-    return even.add(odd).reduceLanes(VectorOperators.ADD);
+    even.add(odd).intoArray(lanes, 0);
+    return LaneSums.sum(lanes, 0);
   }
 
   @Override
   public void hadamard(float[] values, int from, float[] factors) {
+    if (!SimdSupport.HAS_SHUFFLES) {
+      SCALAR.hadamard(values, from, factors);
+      return;
+    }
     transformRegisters(values, from, factors);
     int half = LANES;
     for (; 4 * half <= factors.length; half *= 4) {
@@ -71,13 +70,13 @@ final class SimdArrayKernels implements ArrayKernels {
     for (int i = 0; i < factors.length; i += LANES) {
       FloatVector v =
           FloatVector.fromArray(S, values, from + i).mul(FloatVector.fromArray(S, factors, i));
-      v = v.fma(SIGNS_1, v.rearrange(PAIR_1));
-      v = v.fma(SIGNS_2, v.rearrange(PAIR_2));
+      v = v.mul(SIGNS_1).add(v.rearrange(PAIR_1));
+      v = v.mul(SIGNS_2).add(v.rearrange(PAIR_2));
       if (LANES > 4) {
-        v = v.fma(SIGNS_4, v.rearrange(PAIR_4));
+        v = v.mul(SIGNS_4).add(v.rearrange(PAIR_4));
       }
       if (LANES > 8) {
-        v = v.fma(SIGNS_8, v.rearrange(PAIR_8));
+        v = v.mul(SIGNS_8).add(v.rearrange(PAIR_8));
       }
       v.intoArray(values, from + i);
     }
@@ -118,6 +117,10 @@ final class SimdArrayKernels implements ArrayKernels {
 
   @Override
   public float dotSigns(float[] values, float[] other, int length) {
+    if (!SimdSupport.HAS_CONVERSIONS) {
+      return SCALAR.dotSigns(values, other, length);
+    }
+    float[] lanes = LaneSums.buffer();
     FloatVector sum = FloatVector.zero(S);
     for (int i = 0; i < length; i += LANES) {
       FloatVector v = FloatVector.fromArray(S, other, i);
@@ -125,11 +128,15 @@ final class SimdArrayKernels implements ArrayKernels {
           FloatVector.fromArray(S, values, i).compare(VectorOperators.GE, 0);
       sum = sum.add(v.neg().blend(v, isPositive));
     }
-    return sum.reduceLanes(VectorOperators.ADD);
+    sum.intoArray(lanes, 0);
+    return LaneSums.sum(lanes, 0);
   }
 
   @Override
   public int atLeast(float[] values, int from, float floor) {
+    if (!SimdSupport.HAS_CONVERSIONS) {
+      return SCALAR.atLeast(values, from, floor);
+    }
     int bits = 0;
     for (int i = 0; i < Integer.SIZE; i += LANES) {
       FloatVector v = FloatVector.fromArray(S, values, from + i);
@@ -180,17 +187,17 @@ final class SimdArrayKernels implements ArrayKernels {
       FloatVector a = FloatVector.fromArray(S, right, rightFrom + k * PANEL);
       FloatVector b = FloatVector.fromArray(S, right, rightFrom + k * PANEL + LANES);
       FloatVector x = FloatVector.broadcast(S, left[leftFrom + k]);
-      a0 = x.fma(a, a0);
-      b0 = x.fma(b, b0);
+      a0 = HAS_FMA ? x.fma(a, a0) : x.mul(a).add(a0);
+      b0 = HAS_FMA ? x.fma(b, b0) : x.mul(b).add(b0);
       x = FloatVector.broadcast(S, left[leftFrom + dim + k]);
-      a1 = x.fma(a, a1);
-      b1 = x.fma(b, b1);
+      a1 = HAS_FMA ? x.fma(a, a1) : x.mul(a).add(a1);
+      b1 = HAS_FMA ? x.fma(b, b1) : x.mul(b).add(b1);
       x = FloatVector.broadcast(S, left[leftFrom + 2 * dim + k]);
-      a2 = x.fma(a, a2);
-      b2 = x.fma(b, b2);
+      a2 = HAS_FMA ? x.fma(a, a2) : x.mul(a).add(a2);
+      b2 = HAS_FMA ? x.fma(b, b2) : x.mul(b).add(b2);
       x = FloatVector.broadcast(S, left[leftFrom + 3 * dim + k]);
-      a3 = x.fma(a, a3);
-      b3 = x.fma(b, b3);
+      a3 = HAS_FMA ? x.fma(a, a3) : x.mul(a).add(a3);
+      b3 = HAS_FMA ? x.fma(b, b3) : x.mul(b).add(b3);
     }
     a0.intoArray(out, to);
     b0.intoArray(out, to + LANES);

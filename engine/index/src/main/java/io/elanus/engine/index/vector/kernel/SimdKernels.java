@@ -1,12 +1,16 @@
 package io.elanus.engine.index.vector.kernel;
 
 import static io.elanus.engine.index.vector.kernel.NativeMemory.floatAt;
+import static io.elanus.engine.index.vector.kernel.SimdSupport.HAS_FMA;
+import static jdk.incubator.vector.FloatVector.fromMemorySegment;
 
+import java.lang.foreign.MemorySegment;
 import java.nio.ByteOrder;
+import java.util.Arrays;
 import jdk.incubator.vector.FloatVector;
-import jdk.incubator.vector.IntVector;
-import jdk.incubator.vector.VectorOperators;
+import jdk.incubator.vector.VectorShuffle;
 import jdk.incubator.vector.VectorSpecies;
+import org.jspecify.annotations.Nullable;
 
 /// Implements [VectorKernels] with the Vector API. Four or eight rows share each load of the query,
 /// which also keeps several cache misses in flight.
@@ -16,22 +20,30 @@ import jdk.incubator.vector.VectorSpecies;
 /// use a scalar loop. All methods add a row's terms in the same order, so equal rows get equal
 /// scores regardless of their position in a batch.
 public final class SimdKernels implements VectorKernels {
-  private static final VectorSpecies<Float> S = FloatVector.SPECIES_PREFERRED;
-  private static final VectorSpecies<Integer> SI = IntVector.SPECIES_PREFERRED;
+  /// At most 512 bits, which [LaneSums] and the panels of [ArrayKernels] rely on.
+  static final VectorSpecies<Float> S =
+      FloatVector.SPECIES_PREFERRED.length() > 16
+          ? FloatVector.SPECIES_512
+          : FloatVector.SPECIES_PREFERRED;
+
   private static final int LANES = S.length();
   private static final ByteOrder LE = ByteOrder.LITTLE_ENDIAN;
 
-  /// The mask at index `r × LANES` selects the last `r` lanes.
-  private static final int[] TAIL_MASKS = tailMasks();
+  // `PAIR_n` swaps the lanes that are `n` apart.
+  static final VectorShuffle<Float> PAIR_1 = pairs(1);
+  static final VectorShuffle<Float> PAIR_2 = pairs(2);
+  static final VectorShuffle<Float> PAIR_4 = pairs(4);
+  static final VectorShuffle<Float> PAIR_8 = pairs(8);
 
-  private static int[] tailMasks() {
-    int[] masks = new int[LANES * LANES];
-    for (int r = 0; r < LANES; r++) {
-      for (int lane = LANES - r; lane < LANES; lane++) {
-        masks[r * LANES + lane] = -1;
-      }
-    }
-    return masks;
+  /// The vector at index `r` has ones in its last `r` lanes, and zeros in the others.
+  static final float[] TAIL_MASKS = new float[2 * LANES];
+
+  static {
+    Arrays.fill(TAIL_MASKS, LANES, 2 * LANES, 1);
+  }
+
+  private static VectorShuffle<Float> pairs(int distance) {
+    return VectorShuffle.fromOp(S, lane -> (lane ^ distance) % LANES);
   }
 
   static int lanes() {
@@ -43,61 +55,54 @@ public final class SimdKernels implements VectorKernels {
     return "simd-" + LANES;
   }
 
-  private static FloatVector load(long address) {
-    return FloatVector.fromMemorySegment(S, NativeMemory.forVectorLoad(), address, LE);
-  }
-
-  /// Zeroes all lanes except the last `count`.
-  static FloatVector keepLast(FloatVector vector, int count) {
-    return masked(vector, tailMask(count));
-  }
-
-  private static IntVector tailMask(int count) {
-    return IntVector.fromArray(SI, TAIL_MASKS, count * LANES);
-  }
-
-  private static FloatVector masked(FloatVector vector, IntVector mask) {
-    return vector.reinterpretAsInts().and(mask).reinterpretAsFloats();
-  }
-
-  private static float sum(FloatVector vector) {
-    return vector.reduceLanes(VectorOperators.ADD);
-  }
-
   @Override
   public float dot(long a, long b, int dim) {
-    if (dim < LANES) {
-      return shortDot(a, b, dim);
-    }
-    FloatVector sum = FloatVector.zero(S);
-    int loopBound = S.loopBound(dim);
-    for (int i = 0; i < loopBound; i += LANES) {
-      sum = load(a + 4L * i).fma(load(b + 4L * i), sum);
-    }
-    if (loopBound < dim) {
-      long p = 4L * (dim - LANES);
-      sum = keepLast(load(a + p), dim - loopBound).fma(load(b + p), sum);
-    }
-    return sum(sum);
+    return dim < LANES ? shortDot(a, b, dim) : scoreOne(a, b, dim, /* isL2= */ false);
   }
 
   @Override
   public float squaredL2(long a, long b, int dim) {
-    if (dim < LANES) {
-      return shortL2(a, b, dim);
-    }
+    return dim < LANES ? shortL2(a, b, dim) : scoreOne(a, b, dim, /* isL2= */ true);
+  }
+
+  private static float scoreOne(long a, long b, int dim, boolean isL2) {
     FloatVector sum = FloatVector.zero(S);
-    int loopBound = S.loopBound(dim);
-    for (int i = 0; i < loopBound; i += LANES) {
-      FloatVector d = load(a + 4L * i).sub(load(b + 4L * i));
-      sum = d.fma(d, sum);
+    for (int i = 0; i < (dim & -LANES); i += LANES) {
+      MemorySegment memory = NativeMemory.forVectorLoad();
+      FloatVector v = fromMemorySegment(S, memory, a + 4L * i, LE);
+      FloatVector x = fromMemorySegment(S, memory, b + 4L * i, LE);
+      if (isL2) {
+        x = v.sub(x);
+        v = x;
+      }
+      sum = HAS_FMA ? v.fma(x, sum) : v.mul(x).add(sum);
     }
-    if (loopBound < dim) {
+    if ((dim & (LANES - 1)) != 0) {
       long p = 4L * (dim - LANES);
-      FloatVector d = keepLast(load(a + p).sub(load(b + p)), dim - loopBound);
-      sum = d.fma(d, sum);
+      FloatVector mask = FloatVector.fromArray(S, TAIL_MASKS, dim & (LANES - 1));
+      FloatVector v = fromMemorySegment(S, NativeMemory.ALL, a + p, LE).mul(mask);
+      FloatVector x = fromMemorySegment(S, NativeMemory.ALL, b + p, LE);
+      if (isL2) {
+        x = v.sub(x.mul(mask));
+        v = x;
+      }
+      sum = v.mul(x).add(sum);
     }
-    return sum(sum);
+    if (!SimdSupport.HAS_SHUFFLES) {
+      float[] lanes = LaneSums.buffer();
+      sum.intoArray(lanes, 0);
+      return LaneSums.sum(lanes, 0);
+    }
+    // This is the order of LaneSums, whose buffer would double the cost of a single short row.
+    sum = sum.add(sum.rearrange(PAIR_1));
+    sum = sum.add(sum.rearrange(PAIR_2));
+    if (LANES > 4) {
+      sum = sum.add(sum.rearrange(PAIR_4));
+    }
+    if (LANES > 8) {
+      sum = sum.add(sum.rearrange(PAIR_8));
+    }
+    return sum.lane(0);
   }
 
   private static float shortDot(long a, long b, int dim) {
@@ -117,48 +122,116 @@ public final class SimdKernels implements VectorKernels {
     return total;
   }
 
-  /// Stores four dot products in `out`, starting at `pos`. The row addresses need not be distinct.
-  private static void dot4(
-      long q, long r0, long r1, long r2, long r3, int dim, float[] out, int pos) {
+  @Override
+  public void dotGather(long query, RowMatrix rows, int[] ids, int count, float[] out) {
+    score(query, rows, ids, /* from= */ 0, count, /* isL2= */ false, out);
+  }
+
+  @Override
+  public void squaredL2Gather(long query, RowMatrix rows, int[] ids, int count, float[] out) {
+    score(query, rows, ids, /* from= */ 0, count, /* isL2= */ true, out);
+  }
+
+  @Override
+  public void dotBlock(long query, RowMatrix rows, int from, int count, float[] out) {
+    score(query, rows, /* ids= */ null, from, count, /* isL2= */ false, out);
+  }
+
+  @Override
+  public void squaredL2Block(long query, RowMatrix rows, int from, int count, float[] out) {
+    score(query, rows, /* ids= */ null, from, count, /* isL2= */ true, out);
+  }
+
+  /// Scores the rows in `ids`, or those that start at `from` if it is null.
+  private void score(
+      long query,
+      RowMatrix rows,
+      int @Nullable [] ids,
+      int from,
+      int count,
+      boolean isL2,
+      float[] out) {
+    int dim = rows.dim();
+    float[] lanes = LaneSums.buffer();
+    int last = count - 1;
+    int i = 0;
+    // For distances, the differences of eight rows would not fit in the registers.
+    if (!isL2 && dim >= LANES) {
+      for (; i + 8 <= count; i += 8) {
+        dot8(query, rows, ids, from + i, lanes);
+        LaneSums.store(lanes, 0, out, i, 4);
+        LaneSums.store(lanes, 4 * LANES, out, i + 4, 4);
+      }
+    }
+    for (; i < last && dim >= LANES; i += 4) {
+      // Two or three rows are padded to four by repeating the last one.
+      long r0 = addressOf(rows, ids, from + i);
+      long r1 = addressOf(rows, ids, from + i + 1);
+      long r2 = addressOf(rows, ids, from + Math.min(i + 2, last));
+      long r3 = addressOf(rows, ids, from + Math.min(i + 3, last));
+      if (isL2) {
+        squaredL2x4(query, r0, r1, r2, r3, dim, lanes);
+      } else {
+        dot4(query, r0, r1, r2, r3, dim, lanes);
+      }
+      LaneSums.store(lanes, 0, out, i, Math.min(4, count - i));
+    }
+    for (; i < count; i++) {
+      long row = addressOf(rows, ids, from + i);
+      out[i] = isL2 ? squaredL2(query, row, dim) : dot(query, row, dim);
+    }
+  }
+
+  private static long addressOf(RowMatrix rows, int @Nullable [] ids, int i) {
+    return rows.addressOf(ids == null ? i : ids[i]);
+  }
+
+  /// Stores the accumulators of four dot products in `lanes`. The rows need not be distinct.
+  private static void dot4(long q, long r0, long r1, long r2, long r3, int dim, float[] lanes) {
     FloatVector s0 = FloatVector.zero(S);
     FloatVector s1 = s0;
     FloatVector s2 = s0;
     FloatVector s3 = s0;
-    int loopBound = S.loopBound(dim);
-    for (int i = 0; i < loopBound; i += LANES) {
+    for (int i = 0; i < (dim & -LANES); i += LANES) {
+      MemorySegment memory = NativeMemory.forVectorLoad();
       long p = 4L * i;
-      FloatVector v = load(q + p);
-      s0 = v.fma(load(r0 + p), s0);
-      s1 = v.fma(load(r1 + p), s1);
-      s2 = v.fma(load(r2 + p), s2);
-      s3 = v.fma(load(r3 + p), s3);
+      FloatVector v = fromMemorySegment(S, memory, q + p, LE);
+      FloatVector x0 = fromMemorySegment(S, memory, r0 + p, LE);
+      s0 = HAS_FMA ? v.fma(x0, s0) : v.mul(x0).add(s0);
+      FloatVector x1 = fromMemorySegment(S, memory, r1 + p, LE);
+      s1 = HAS_FMA ? v.fma(x1, s1) : v.mul(x1).add(s1);
+      FloatVector x2 = fromMemorySegment(S, memory, r2 + p, LE);
+      s2 = HAS_FMA ? v.fma(x2, s2) : v.mul(x2).add(s2);
+      FloatVector x3 = fromMemorySegment(S, memory, r3 + p, LE);
+      s3 = HAS_FMA ? v.fma(x3, s3) : v.mul(x3).add(s3);
     }
-    if (loopBound < dim) {
+    if ((dim & (LANES - 1)) != 0) {
       long p = 4L * (dim - LANES);
-      FloatVector v = keepLast(load(q + p), dim - loopBound);
-      s0 = v.fma(load(r0 + p), s0);
-      s1 = v.fma(load(r1 + p), s1);
-      s2 = v.fma(load(r2 + p), s2);
-      s3 = v.fma(load(r3 + p), s3);
+      FloatVector mask = FloatVector.fromArray(S, TAIL_MASKS, dim & (LANES - 1));
+      FloatVector v = fromMemorySegment(S, NativeMemory.ALL, q + p, LE).mul(mask);
+      s0 = v.mul(fromMemorySegment(S, NativeMemory.ALL, r0 + p, LE)).add(s0);
+      s1 = v.mul(fromMemorySegment(S, NativeMemory.ALL, r1 + p, LE)).add(s1);
+      s2 = v.mul(fromMemorySegment(S, NativeMemory.ALL, r2 + p, LE)).add(s2);
+      s3 = v.mul(fromMemorySegment(S, NativeMemory.ALL, r3 + p, LE)).add(s3);
     }
-    out[pos] = sum(s0);
-    out[pos + 1] = sum(s1);
-    out[pos + 2] = sum(s2);
-    out[pos + 3] = sum(s3);
+    s0.intoArray(lanes, 0);
+    s1.intoArray(lanes, LANES);
+    s2.intoArray(lanes, 2 * LANES);
+    s3.intoArray(lanes, 3 * LANES);
   }
 
-  /// Computes the dot products of eight rows, starting at `ids[pos]`. Eight accumulators hide the
-  /// latency of fused multiply-add when the rows are cached.
-  private static void dot8(
-      long q, long base, long stride, int dim, int[] ids, float[] out, int pos) {
-    long r0 = base + ids[pos] * stride;
-    long r1 = base + ids[pos + 1] * stride;
-    long r2 = base + ids[pos + 2] * stride;
-    long r3 = base + ids[pos + 3] * stride;
-    long r4 = base + ids[pos + 4] * stride;
-    long r5 = base + ids[pos + 5] * stride;
-    long r6 = base + ids[pos + 6] * stride;
-    long r7 = base + ids[pos + 7] * stride;
+  /// Like [#dot4], for eight rows, starting at entry `pos`. Eight accumulators hide the latency of
+  /// fused multiply-add when the rows are cached.
+  private static void dot8(long q, RowMatrix rows, int @Nullable [] ids, int pos, float[] lanes) {
+    int dim = rows.dim();
+    long r0 = addressOf(rows, ids, pos);
+    long r1 = addressOf(rows, ids, pos + 1);
+    long r2 = addressOf(rows, ids, pos + 2);
+    long r3 = addressOf(rows, ids, pos + 3);
+    long r4 = addressOf(rows, ids, pos + 4);
+    long r5 = addressOf(rows, ids, pos + 5);
+    long r6 = addressOf(rows, ids, pos + 6);
+    long r7 = addressOf(rows, ids, pos + 7);
     FloatVector s0 = FloatVector.zero(S);
     FloatVector s1 = s0;
     FloatVector s2 = s0;
@@ -167,170 +240,86 @@ public final class SimdKernels implements VectorKernels {
     FloatVector s5 = s0;
     FloatVector s6 = s0;
     FloatVector s7 = s0;
-    int loopBound = S.loopBound(dim);
-    for (int i = 0; i < loopBound; i += LANES) {
+    for (int i = 0; i < (dim & -LANES); i += LANES) {
+      MemorySegment memory = NativeMemory.forVectorLoad();
       long p = 4L * i;
-      FloatVector v = load(q + p);
-      s0 = v.fma(load(r0 + p), s0);
-      s1 = v.fma(load(r1 + p), s1);
-      s2 = v.fma(load(r2 + p), s2);
-      s3 = v.fma(load(r3 + p), s3);
-      s4 = v.fma(load(r4 + p), s4);
-      s5 = v.fma(load(r5 + p), s5);
-      s6 = v.fma(load(r6 + p), s6);
-      s7 = v.fma(load(r7 + p), s7);
+      FloatVector v = fromMemorySegment(S, memory, q + p, LE);
+      FloatVector x0 = fromMemorySegment(S, memory, r0 + p, LE);
+      s0 = HAS_FMA ? v.fma(x0, s0) : v.mul(x0).add(s0);
+      FloatVector x1 = fromMemorySegment(S, memory, r1 + p, LE);
+      s1 = HAS_FMA ? v.fma(x1, s1) : v.mul(x1).add(s1);
+      FloatVector x2 = fromMemorySegment(S, memory, r2 + p, LE);
+      s2 = HAS_FMA ? v.fma(x2, s2) : v.mul(x2).add(s2);
+      FloatVector x3 = fromMemorySegment(S, memory, r3 + p, LE);
+      s3 = HAS_FMA ? v.fma(x3, s3) : v.mul(x3).add(s3);
+      FloatVector x4 = fromMemorySegment(S, memory, r4 + p, LE);
+      s4 = HAS_FMA ? v.fma(x4, s4) : v.mul(x4).add(s4);
+      FloatVector x5 = fromMemorySegment(S, memory, r5 + p, LE);
+      s5 = HAS_FMA ? v.fma(x5, s5) : v.mul(x5).add(s5);
+      FloatVector x6 = fromMemorySegment(S, memory, r6 + p, LE);
+      s6 = HAS_FMA ? v.fma(x6, s6) : v.mul(x6).add(s6);
+      FloatVector x7 = fromMemorySegment(S, memory, r7 + p, LE);
+      s7 = HAS_FMA ? v.fma(x7, s7) : v.mul(x7).add(s7);
     }
-    if (loopBound < dim) {
+    if ((dim & (LANES - 1)) != 0) {
       long p = 4L * (dim - LANES);
-      FloatVector v = keepLast(load(q + p), dim - loopBound);
-      s0 = v.fma(load(r0 + p), s0);
-      s1 = v.fma(load(r1 + p), s1);
-      s2 = v.fma(load(r2 + p), s2);
-      s3 = v.fma(load(r3 + p), s3);
-      s4 = v.fma(load(r4 + p), s4);
-      s5 = v.fma(load(r5 + p), s5);
-      s6 = v.fma(load(r6 + p), s6);
-      s7 = v.fma(load(r7 + p), s7);
+      FloatVector mask = FloatVector.fromArray(S, TAIL_MASKS, dim & (LANES - 1));
+      FloatVector v = fromMemorySegment(S, NativeMemory.ALL, q + p, LE).mul(mask);
+      s0 = v.mul(fromMemorySegment(S, NativeMemory.ALL, r0 + p, LE)).add(s0);
+      s1 = v.mul(fromMemorySegment(S, NativeMemory.ALL, r1 + p, LE)).add(s1);
+      s2 = v.mul(fromMemorySegment(S, NativeMemory.ALL, r2 + p, LE)).add(s2);
+      s3 = v.mul(fromMemorySegment(S, NativeMemory.ALL, r3 + p, LE)).add(s3);
+      s4 = v.mul(fromMemorySegment(S, NativeMemory.ALL, r4 + p, LE)).add(s4);
+      s5 = v.mul(fromMemorySegment(S, NativeMemory.ALL, r5 + p, LE)).add(s5);
+      s6 = v.mul(fromMemorySegment(S, NativeMemory.ALL, r6 + p, LE)).add(s6);
+      s7 = v.mul(fromMemorySegment(S, NativeMemory.ALL, r7 + p, LE)).add(s7);
     }
-    out[pos] = sum(s0);
-    out[pos + 1] = sum(s1);
-    out[pos + 2] = sum(s2);
-    out[pos + 3] = sum(s3);
-    out[pos + 4] = sum(s4);
-    out[pos + 5] = sum(s5);
-    out[pos + 6] = sum(s6);
-    out[pos + 7] = sum(s7);
+    s0.intoArray(lanes, 0);
+    s1.intoArray(lanes, LANES);
+    s2.intoArray(lanes, 2 * LANES);
+    s3.intoArray(lanes, 3 * LANES);
+    s4.intoArray(lanes, 4 * LANES);
+    s5.intoArray(lanes, 5 * LANES);
+    s6.intoArray(lanes, 6 * LANES);
+    s7.intoArray(lanes, 7 * LANES);
   }
 
   /// Like [#dot4], for squared Euclidean distances.
   private static void squaredL2x4(
-      long q, long r0, long r1, long r2, long r3, int dim, float[] out, int pos) {
+      long q, long r0, long r1, long r2, long r3, int dim, float[] lanes) {
     FloatVector s0 = FloatVector.zero(S);
     FloatVector s1 = s0;
     FloatVector s2 = s0;
     FloatVector s3 = s0;
-    int loopBound = S.loopBound(dim);
-    for (int i = 0; i < loopBound; i += LANES) {
+    for (int i = 0; i < (dim & -LANES); i += LANES) {
+      MemorySegment memory = NativeMemory.forVectorLoad();
       long p = 4L * i;
-      FloatVector v = load(q + p);
-      FloatVector d0 = v.sub(load(r0 + p));
-      s0 = d0.fma(d0, s0);
-      FloatVector d1 = v.sub(load(r1 + p));
-      s1 = d1.fma(d1, s1);
-      FloatVector d2 = v.sub(load(r2 + p));
-      s2 = d2.fma(d2, s2);
-      FloatVector d3 = v.sub(load(r3 + p));
-      s3 = d3.fma(d3, s3);
+      FloatVector v = fromMemorySegment(S, memory, q + p, LE);
+      FloatVector d0 = v.sub(fromMemorySegment(S, memory, r0 + p, LE));
+      s0 = HAS_FMA ? d0.fma(d0, s0) : d0.mul(d0).add(s0);
+      FloatVector d1 = v.sub(fromMemorySegment(S, memory, r1 + p, LE));
+      s1 = HAS_FMA ? d1.fma(d1, s1) : d1.mul(d1).add(s1);
+      FloatVector d2 = v.sub(fromMemorySegment(S, memory, r2 + p, LE));
+      s2 = HAS_FMA ? d2.fma(d2, s2) : d2.mul(d2).add(s2);
+      FloatVector d3 = v.sub(fromMemorySegment(S, memory, r3 + p, LE));
+      s3 = HAS_FMA ? d3.fma(d3, s3) : d3.mul(d3).add(s3);
     }
-    if (loopBound < dim) {
+    if ((dim & (LANES - 1)) != 0) {
       long p = 4L * (dim - LANES);
-      IntVector mask = tailMask(dim - loopBound);
-      FloatVector v = load(q + p);
-      FloatVector d0 = masked(v.sub(load(r0 + p)), mask);
-      s0 = d0.fma(d0, s0);
-      FloatVector d1 = masked(v.sub(load(r1 + p)), mask);
-      s1 = d1.fma(d1, s1);
-      FloatVector d2 = masked(v.sub(load(r2 + p)), mask);
-      s2 = d2.fma(d2, s2);
-      FloatVector d3 = masked(v.sub(load(r3 + p)), mask);
-      s3 = d3.fma(d3, s3);
+      FloatVector mask = FloatVector.fromArray(S, TAIL_MASKS, dim & (LANES - 1));
+      FloatVector v = fromMemorySegment(S, NativeMemory.ALL, q + p, LE).mul(mask);
+      FloatVector d0 = v.sub(fromMemorySegment(S, NativeMemory.ALL, r0 + p, LE).mul(mask));
+      s0 = d0.mul(d0).add(s0);
+      FloatVector d1 = v.sub(fromMemorySegment(S, NativeMemory.ALL, r1 + p, LE).mul(mask));
+      s1 = d1.mul(d1).add(s1);
+      FloatVector d2 = v.sub(fromMemorySegment(S, NativeMemory.ALL, r2 + p, LE).mul(mask));
+      s2 = d2.mul(d2).add(s2);
+      FloatVector d3 = v.sub(fromMemorySegment(S, NativeMemory.ALL, r3 + p, LE).mul(mask));
+      s3 = d3.mul(d3).add(s3);
     }
-    out[pos] = sum(s0);
-    out[pos + 1] = sum(s1);
-    out[pos + 2] = sum(s2);
-    out[pos + 3] = sum(s3);
-  }
-
-  @Override
-  public void dotGather(long query, RowMatrix rows, int[] ids, int count, float[] out) {
-    long base = rows.address();
-    long stride = rows.strideBytes();
-    int dim = rows.dim();
-    int i = 0;
-    if (dim >= LANES) {
-      for (; i + 8 <= count; i += 8) {
-        dot8(query, base, stride, dim, ids, out, i);
-      }
-      if (i + 4 <= count) {
-        long r0 = base + ids[i] * stride;
-        long r1 = base + ids[i + 1] * stride;
-        long r2 = base + ids[i + 2] * stride;
-        long r3 = base + ids[i + 3] * stride;
-        dot4(query, r0, r1, r2, r3, dim, out, i);
-        i += 4;
-      }
-      if (i + 2 <= count && i + 4 <= out.length) {
-        // Pad two or three rows to a batch of four by repeating the last one.
-        long r0 = base + ids[i] * stride;
-        long r1 = base + ids[i + 1] * stride;
-        long r2 = base + ids[count - 1] * stride;
-        dot4(query, r0, r1, r2, r2, dim, out, i);
-        return;
-      }
-    }
-    for (; i < count; i++) {
-      out[i] = dot(query, base + ids[i] * stride, dim);
-    }
-  }
-
-  @Override
-  public void squaredL2Gather(long query, RowMatrix rows, int[] ids, int count, float[] out) {
-    long base = rows.address();
-    long stride = rows.strideBytes();
-    int dim = rows.dim();
-    int i = 0;
-    if (dim >= LANES) {
-      // Four rows rather than eight, because the differences would not fit in the registers.
-      for (; i + 4 <= count; i += 4) {
-        long r0 = base + ids[i] * stride;
-        long r1 = base + ids[i + 1] * stride;
-        long r2 = base + ids[i + 2] * stride;
-        long r3 = base + ids[i + 3] * stride;
-        squaredL2x4(query, r0, r1, r2, r3, dim, out, i);
-      }
-      if (i + 2 <= count && i + 4 <= out.length) {
-        // Pad two or three rows to a batch of four by repeating the last one.
-        long r0 = base + ids[i] * stride;
-        long r1 = base + ids[i + 1] * stride;
-        long r2 = base + ids[count - 1] * stride;
-        squaredL2x4(query, r0, r1, r2, r2, dim, out, i);
-        return;
-      }
-    }
-    for (; i < count; i++) {
-      out[i] = squaredL2(query, base + ids[i] * stride, dim);
-    }
-  }
-
-  @Override
-  public void dotBlock(long query, RowMatrix rows, int from, int count, float[] out) {
-    long stride = rows.strideBytes();
-    int dim = rows.dim();
-    long row = rows.addressOf(from);
-    int i = 0;
-    if (dim >= LANES) {
-      for (; i + 4 <= count; i += 4, row += 4 * stride) {
-        dot4(query, row, row + stride, row + 2 * stride, row + 3 * stride, dim, out, i);
-      }
-    }
-    for (; i < count; i++, row += stride) {
-      out[i] = dot(query, row, dim);
-    }
-  }
-
-  @Override
-  public void squaredL2Block(long query, RowMatrix rows, int from, int count, float[] out) {
-    long stride = rows.strideBytes();
-    int dim = rows.dim();
-    long row = rows.addressOf(from);
-    int i = 0;
-    if (dim >= LANES) {
-      for (; i + 4 <= count; i += 4, row += 4 * stride) {
-        squaredL2x4(query, row, row + stride, row + 2 * stride, row + 3 * stride, dim, out, i);
-      }
-    }
-    for (; i < count; i++, row += stride) {
-      out[i] = squaredL2(query, row, dim);
-    }
+    s0.intoArray(lanes, 0);
+    s1.intoArray(lanes, LANES);
+    s2.intoArray(lanes, 2 * LANES);
+    s3.intoArray(lanes, 3 * LANES);
   }
 }

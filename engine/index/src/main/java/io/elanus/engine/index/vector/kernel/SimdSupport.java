@@ -11,11 +11,25 @@ import org.slf4j.LoggerFactory;
 /// turns the Vector API into SIMD instructions; without it, the scalar kernels are many times
 /// faster.
 ///
+/// The same holds for a single operation that the processor lacks, as the default processors of
+/// some hypervisors do. The kernels avoid such operations. HotSpot sets its options to what the
+/// processor supports, so they tell which ones C2 can compile.
+///
 /// The decision is made on first use, so that the start of a server does not wait for it.
 ///
 /// Thread-safe.
 public final class SimdSupport {
   private static final Logger LOG = LoggerFactory.getLogger(SimdSupport.class);
+
+  /// Whether the processor has fused multiply-add, which the JDK otherwise computes in
+  /// `BigDecimal`.
+  static final boolean HAS_FMA = vmOption("UseFMA").equals("true");
+
+  /// Whether lanes can be converted to another type, and compared. On x86, both need AVX.
+  static final boolean HAS_CONVERSIONS = !vmOption("UseAVX").equals("0");
+
+  /// Whether lanes can be rearranged, which table lookups rely on. On x86, this needs SSE4.1.
+  static final boolean HAS_SHUFFLES = !vmOption("UseSSE").matches("[0-3]");
 
   private SimdSupport() {}
 
@@ -42,7 +56,19 @@ public final class SimdSupport {
           obstacle.orElse("the JVM finds no 128-bit vector instructions on this processor"));
       return 0;
     }
-    LOG.info("using the SIMD distance kernels with {}-bit vectors", bits);
+    LOG.info(
+        "using the SIMD distance kernels with {}-bit vectors, {} fused multiply-add",
+        bits,
+        HAS_FMA ? "with" : "without");
+    if (!HAS_CONVERSIONS) {
+      LOG.warn(
+          "the JVM finds no {} instructions, so {} use slower scalar code;"
+              + " in a virtual machine, select the host's processor model",
+          HAS_SHUFFLES ? "AVX" : "AVX or SSE4.1",
+          HAS_SHUFFLES
+              ? "16-bit and 8-bit vectors"
+              : "16-bit and 8-bit vectors and quantized indexes");
+    }
     return bits;
   }
 

@@ -3,7 +3,8 @@ package io.elanus.engine.index.vector.kernel;
 /// Distances between float32 vectors in native memory.
 ///
 /// An address points to `dim >= 1` little-endian floats with any alignment. The methods do not
-/// allocate. The summation order is unspecified, so implementations agree only up to rounding.
+/// allocate. Within a process, two vectors get the same score from every method, whether it is
+/// compiled or not. Different implementations and processors agree only up to rounding.
 public sealed interface VectorKernels permits SimdKernels, ScalarKernels, CheckedKernels {
   /// The fastest implementation available to this process. It is a constant, so calls are inlined.
   VectorKernels BEST = KernelProvider.best();

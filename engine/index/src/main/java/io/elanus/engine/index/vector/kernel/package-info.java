@@ -3,7 +3,11 @@
 /// scalar fallback.
 ///
 /// Kernels take raw addresses, and check bounds and lifetimes only in tests (see [NativeMemory]).
-/// Their loops are duplicated deliberately, so that the JIT compiler specializes each one.
+///
+/// The SIMD kernels repeat expressions deliberately: no method of theirs takes or returns a vector.
+/// C2 allocates such a vector on the heap unless it inlines the call, and whether it does depends
+/// on the profile and on the size of the kernel's callers. Only the Vector API's own methods are
+/// exempt from those limits.
 @NullMarked
 package io.elanus.engine.index.vector.kernel;
 

@@ -212,6 +212,6 @@ public final class RaBitQQuery {
 
   /// Returns the size on the heap.
   public long sizeBytes() {
-    return 8L * vector.length;
+    return 4L * vector.length + table.sizeBytes();
   }
 }

@@ -19,13 +19,15 @@ class NarrowKernelsTest {
 
   @Test
   void everyHalfPrecisionNumberIsWidenedExactly() {
-    assertWidensAllValues(DataType.FLOAT16_VECTOR, 1 << 16);
-    assertWidensAllValues(DataType.BFLOAT16_VECTOR, 1 << 16);
-    assertWidensAllValues(DataType.INT8_VECTOR, 1 << 8);
+    for (DataType type : TYPES) {
+      assertWidensAllValues(type, Objects.requireNonNull(NarrowKernels.of(type)));
+      assertWidensAllValues(type, new ScalarNarrowKernels(type));
+    }
   }
 
-  private static void assertWidensAllValues(DataType type, int values) {
+  private static void assertWidensAllValues(DataType type, NarrowKernels kernels) {
     int bytes = type.widthBytes(1);
+    int values = 1 << (Byte.SIZE * bytes);
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment stored = arena.allocate((long) bytes * values);
       for (int i = 0; i < values; i++) {
@@ -36,8 +38,7 @@ class NarrowKernelsTest {
         }
       }
       MemorySegment wide = arena.allocate(4L * values);
-      Objects.requireNonNull(NarrowKernels.of(type))
-          .widen(NativeMemory.addressOf(stored), values, NativeMemory.addressOf(wide));
+      kernels.widen(NativeMemory.addressOf(stored), values, NativeMemory.addressOf(wide));
       for (int i = 0; i < values; i++) {
         float expected =
             switch (type) {

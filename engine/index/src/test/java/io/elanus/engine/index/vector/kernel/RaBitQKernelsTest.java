@@ -37,6 +37,9 @@ class RaBitQKernelsTest {
       Arrays.fill(query, 1);
     }
     SignTable table = new SignTable();
+    // Tables are reused, and must forget what they derived from the previous query.
+    table.fill(new float[64], 64);
+    assertThat(table.byteEntries()).hasDimensions(8, 256);
     table.fill(query, dim);
     MemorySegment group = NativeMemory.allocate(RaBitQKernels.groupBytes(dim));
     double[] expected = new double[RaBitQKernels.GROUP];

@@ -90,20 +90,14 @@ class VectorKernelsTest {
             assertThat((double) distances[i])
                 .as(description)
                 .isCloseTo(l2(query, row, dim), within(eps));
-            assertThat((double) kernels.dot(query, row, dim))
-                .as(description)
-                .isCloseTo(dot(query, row, dim), within(eps));
-            assertThat((double) kernels.squaredL2(query, row, dim))
-                .as(description)
-                .isCloseTo(l2(query, row, dim), within(eps));
+            assertThat(kernels.dot(query, row, dim)).as(description).isEqualTo(dots[i]);
+            assertThat(kernels.squaredL2(query, row, dim)).as(description).isEqualTo(distances[i]);
             if (i < count - 2) {
               long blockRow = rows.addressOf(2 + i);
-              assertThat((double) blockDots[i])
+              assertThat(blockDots[i]).as(description).isEqualTo(kernels.dot(query, blockRow, dim));
+              assertThat(blockDistances[i])
                   .as(description)
-                  .isCloseTo(dot(query, blockRow, dim), within(eps));
-              assertThat((double) blockDistances[i])
-                  .as(description)
-                  .isCloseTo(l2(query, blockRow, dim), within(eps));
+                  .isEqualTo(kernels.squaredL2(query, blockRow, dim));
             }
           }
         }
