@@ -6,10 +6,12 @@ import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TopK;
+import java.lang.ref.Reference;
 import org.jspecify.annotations.Nullable;
 
 /// Brute-force search. Rows are scored in tiles that stay in the L2 cache while every query of a
-/// batch is compared with them.
+/// batch is compared with them. A tile of float16, bfloat16 or int8 rows is widened to float32 once
+/// for the whole batch.
 ///
 /// Not thread-safe: each scan uses its own instance.
 public final class ExactScan {
@@ -27,12 +29,17 @@ public final class ExactScan {
   private final int[] ids;
   private final Cancellation cancellation = WorkScope.cancellation();
 
+  /// The address of the widened tile, or 0 if the rows are scored where they are.
+  private final long wideTile;
+
   private ExactScan(VectorRows rows, int firstRow, SearchParams params, SearchScratch scratch) {
     this.rows = rows;
     this.firstRow = firstRow;
     this.params = params;
     this.queries = scratch.queries;
-    this.tileRows = tileRows(rows.strideBytes());
+    boolean widens = queries.count() > 1 && !rows.isFloat32() && !rows.isBinary();
+    this.tileRows = tileRows(widens ? rows.queryBytes() : rows.strideBytes());
+    this.wideTile = widens ? scratch.tileAddress((long) tileRows * rows.queryBytes()) : 0;
     scratch.ensureBatch(tileRows);
     this.similarities = scratch.similarities;
     this.ids = scratch.ids;
@@ -69,10 +76,14 @@ public final class ExactScan {
       return;
     }
     ExactScan scan = new ExactScan(rows, firstRow, params, scratch);
-    if (filter == null || filter.isFull()) {
-      scan.scanAll();
-    } else {
-      scan.scanFiltered(filter);
+    try {
+      if (filter == null || filter.isFull()) {
+        scan.scanAll();
+      } else {
+        scan.scanFiltered(filter);
+      }
+    } finally {
+      Reference.reachabilityFence(scratch);
     }
   }
 
@@ -81,8 +92,13 @@ public final class ExactScan {
     for (int from = 0; from < count; from += tileRows) {
       cancellation.check();
       int tile = Math.min(tileRows, count - from);
+      VectorRows.WideRows wide = wideTile == 0 ? null : rows.widen(null, from, tile, wideTile);
       for (int q = 0; q < queries.count(); q++) {
-        rows.scoreRange(queries.address(q), queries.factor(q), from, tile, similarities);
+        if (wide == null) {
+          rows.scoreRange(queries.address(q), queries.factor(q), from, tile, similarities);
+        } else {
+          rows.scoreWide(queries.address(q), queries.factor(q), wide, similarities);
+        }
         offerBlock(queries.out(q), from, tile);
       }
     }
@@ -110,8 +126,13 @@ public final class ExactScan {
 
   private void scoreIds(int n) {
     cancellation.check();
+    VectorRows.WideRows wide = wideTile == 0 ? null : rows.widen(ids, 0, n, wideTile);
     for (int q = 0; q < queries.count(); q++) {
-      rows.scoreRows(queries.address(q), queries.factor(q), ids, n, similarities);
+      if (wide == null) {
+        rows.scoreRows(queries.address(q), queries.factor(q), ids, n, similarities);
+      } else {
+        rows.scoreWide(queries.address(q), queries.factor(q), wide, similarities);
+      }
       offerGathered(rows, firstRow, params, ids, similarities, n, queries.out(q));
     }
   }

@@ -2,11 +2,13 @@ package io.elanus.engine.index.vector.dense;
 
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.TopK;
+import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.quantize.QuantizedQuery;
 import io.elanus.engine.index.vector.util.CandidatePool;
 import io.elanus.engine.index.vector.util.LongHeap;
 import io.elanus.engine.index.vector.util.ReservoirTopK;
 import io.elanus.engine.index.vector.util.ScratchPool;
+import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 
 /// The reusable buffers of a dense search. They grow on demand and are exposed as fields, because
@@ -39,6 +41,18 @@ public final class SearchScratch {
   public final TopK results = new TopK();
   public final ReservoirTopK reservoir = new ReservoirTopK();
 
+  private MemorySegment tile = MemorySegment.NULL;
+
+  /// Returns the address of a buffer for widened rows. It is valid until the next call, as long as
+  /// this instance is reachable.
+  long tileAddress(long bytes) {
+    if (tile.byteSize() < bytes) {
+      WorkScope.reserve(bytes);
+      tile = NativeMemory.allocate(bytes);
+    }
+    return NativeMemory.addressOf(tile);
+  }
+
   /// Ensures that `ids`, `auxIds` and `similarities` can hold `n` entries.
   public void ensureBatch(int n) {
     if (ids.length < n) {
@@ -59,12 +73,13 @@ public final class SearchScratch {
     }
   }
 
-  /// Returns the heap size of the buffers that grow with the segment or the search parameters.
+  /// Returns the size of the buffers that grow with the segment or the search parameters.
   public long sizeBytes() {
     // ids, auxIds and similarities have the same length and 4 bytes per entry each.
     return 12L * ids.length
         + 8L * (visited.length + pool.keys.length)
         + quantizedQuery.sizeBytes()
+        + tile.byteSize()
         + candidates.sizeBytes()
         + results.sizeBytes()
         + reservoir.sizeBytes();

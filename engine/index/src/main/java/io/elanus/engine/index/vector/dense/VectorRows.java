@@ -19,6 +19,7 @@ import io.elanus.engine.index.vector.kernel.RowMatrix;
 import io.elanus.engine.index.vector.kernel.VectorKernels;
 import java.lang.foreign.MemorySegment;
 import java.lang.ref.Reference;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// Scores queries against a dense vector column in native memory. It computes *similarities*, for
@@ -336,6 +337,51 @@ public final class VectorRows {
     }
     if (hasNonFinite(out, count)) {
       rescoreNonFinite(query, /* ids= */ null, from, count, out);
+    }
+  }
+
+  /// Converts narrow rows to float32, so that several queries share the cost of the conversion.
+  ///
+  /// @param ids the rows, or null for `[from, from + count)`
+  /// @param buffer the address of `count` times [#queryBytes] bytes
+  WideRows widen(int @Nullable [] ids, int from, int count, long buffer) {
+    NarrowKernels kernels = Objects.requireNonNull(narrow);
+    NarrowKernels.Rows source = new NarrowKernels.Rows(matrix, ids, from, count);
+    RowMatrix wide = new RowMatrix(buffer, queryBytes(), dim(), count);
+    long stride = matrix.strideBytes();
+    long stamp;
+    do {
+      stamp =
+          ids == null
+              ? memory.borrow(from * stride, count * stride)
+              : memory.borrowRows(ids, count, stride);
+      for (int i = 0; i < count; i++) {
+        kernels.widen(source.addressOf(i), dim(), wide.addressOf(i));
+      }
+    } while (!memory.isIntact(stamp));
+    return new WideRows(source, wide);
+  }
+
+  /// Narrow rows and their float32 copy.
+  record WideRows(NarrowKernels.Rows source, RowMatrix copy) {}
+
+  /// Like [#scoreRows], and with the same results, for rows from [#widen].
+  void scoreWide(long query, float factor, WideRows rows, float[] out) {
+    int count = rows.source.count();
+    WorkScope.countRescored(count);
+    if (isDistance) {
+      KERNELS.squaredL2Block(query, rows.copy, 0, count, out);
+      negate(count, out);
+    } else {
+      KERNELS.dotBlock(query, rows.copy, 0, count, out);
+    }
+    if (normsAddress != 0) {
+      for (int i = 0; i < count; i++) {
+        out[i] *= factor * rowFactor(rows.source.indexOf(i));
+      }
+    }
+    if (hasNonFinite(out, count)) {
+      rescoreNonFinite(query, rows.source.ids(), rows.source.from(), count, out);
     }
   }
 
