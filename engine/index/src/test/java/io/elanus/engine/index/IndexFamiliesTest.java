@@ -16,7 +16,6 @@ import io.elanus.engine.index.vector.BuildContext;
 import io.elanus.engine.index.vector.BuildParams;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.SearchParams;
-import io.elanus.engine.index.vector.TestVectors;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.TypedVectors;
 import io.elanus.engine.index.vector.VectorIndex;
@@ -138,7 +137,7 @@ class IndexFamiliesTest {
     if (vectors.type() == DataType.SPARSE_FLOAT_VECTOR
         || List.of(IndexType.IVF_FLAT, IndexType.BIN_IVF_FLAT, IndexType.DISKANN).contains(type)) {
       // These files hold a copy of the vectors.
-      TestVectors.assertSameScore(bestScore(opened, vectors), bestScore(built, vectors));
+      assertThat(bestScore(opened, vectors)).isEqualTo(bestScore(built, vectors));
     } else {
       assertThatThrownBy(() -> bestScore(opened, vectors)).hasMessageContaining("corrupt column");
     }
@@ -164,9 +163,8 @@ class IndexFamiliesTest {
       }
     }
     assertThat(pagedSections == 0).isEqualTo(type.name().matches("(BIN_)?FLAT|HNSW.*|MINHASH_LSH"));
-    TestVectors.assertSameScore(
-        bestScore(openPaged(file.array(), built), built.vectors()),
-        bestScore(built, built.vectors()));
+    assertThat(bestScore(openPaged(file.array(), built), built.vectors()))
+        .isEqualTo(bestScore(built, built.vectors()));
   }
 
   private static VectorIndex openPaged(byte[] file, VectorIndex built) {

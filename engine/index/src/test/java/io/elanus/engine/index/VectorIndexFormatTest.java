@@ -123,7 +123,7 @@ class VectorIndexFormatTest {
             opened.search(TestVectors.column(query), 0, 10, SearchParams.DEFAULT, null, after);
             assertThat(TestVectors.rowsOf(after)).isEqualTo(TestVectors.rowsOf(before));
             for (int rank = 0; rank < 10; rank++) {
-              TestVectors.assertSameScore(after.scoreAt(rank), before.scoreAt(rank));
+              assertThat(after.scoreAt(rank)).isEqualTo(before.scoreAt(rank));
             }
           }
         }

@@ -165,10 +165,8 @@ class TaskResourcesTest {
       MemoryBudget budget = new MemoryBudget(/* heapBytes= */ 8 << 20, /* offHeapBytes= */ 0);
       budget.spillTo(directory.resolve(task));
       List<ByteBuffer> written = run(task, budget);
-      if (IndexType.ofName(task) == null) {
-        assertThat(written).as(task).isNotEmpty().isEqualTo(run(task, MemoryBudget.unlimited()));
-      } else {
-        // The bytes may differ: SIMD sums round differently before and after JIT compilation.
+      assertThat(written).as(task).isNotEmpty().isEqualTo(run(task, MemoryBudget.unlimited()));
+      if (IndexType.ofName(task) != null) {
         assertThat(countSelfMatches()).as(task).isGreaterThan(280);
       }
       assertThat(directory.resolve(task)).isEmptyDirectory();

@@ -16,7 +16,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 class IvfPagingTest {
   private static final int ROWS = 3000;
   private static final int QUERIES = 8;
-  private static final int MAX_ATTEMPTS = 20;
 
   /// One cluster, so that codes rank the rows poorly.
   private static final TestVectors ALL =
@@ -48,23 +47,7 @@ class IvfPagingTest {
     }
   }
 
-  /// The last bits of a SIMD score change when the JIT compiler compiles the kernel, which can swap
-  /// nearly equal hits between two searches. A fault of the index fails every attempt.
   private static void assertPrefixes(
-      VectorIndex index, Map<String, String> params, @Nullable RowSet filter, int maxK) {
-    for (int attempt = 1; ; attempt++) {
-      try {
-        comparePrefixes(index, params, filter, maxK);
-        return;
-      } catch (AssertionError e) {
-        if (attempt == MAX_ATTEMPTS) {
-          throw e;
-        }
-      }
-    }
-  }
-
-  private static void comparePrefixes(
       VectorIndex index, Map<String, String> params, @Nullable RowSet filter, int maxK) {
     TopK[] longest = search(index, params, filter, maxK);
     for (int k = maxK / 2; k > 0; k /= 2) {

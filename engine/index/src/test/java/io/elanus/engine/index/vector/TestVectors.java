@@ -1,8 +1,5 @@
 package io.elanus.engine.index.vector;
 
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.within;
-
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.schema.DataType;
@@ -134,12 +131,6 @@ public final class TestVectors {
       found.add(hits.rowAt(i));
     }
     return found;
-  }
-
-  /// Ignores the last bits, which change if the JIT compiler compiles a kernel between two
-  /// searches.
-  public static void assertSameScore(float actual, float expected) {
-    assertThat(actual).isCloseTo(expected, within(1e-5f * Math.max(1, Math.abs(expected))));
   }
 
   /// Returns the recall at `k` over all queries.
