@@ -6,20 +6,21 @@ final class ScalarRaBitQKernels implements RaBitQKernels {
   public int estimate(long group, SignTable table, float base, float floor, float[] out, int pos) {
     NativeMemory.check(group, RaBitQKernels.groupBytes(table.dim));
     byte[][] entries = table.byteEntries();
+    NativeMemory.copyOut(group + FACTOR_BYTES, table.codes, 0, table.dim);
     for (int column = 0; column < GROUP; column += 4) {
-      sumEntries(group + FACTOR_BYTES + column, entries, table, column / 2);
+      sumEntries(column / 4, entries, table, column / 2);
     }
     return applyFactors(group, table, base, floor, out, pos);
   }
 
   /// Stores the sums of four adjacent bytes of the rows, starting at `to` in [SignTable#sums].
-  private static void sumEntries(long codes, byte[][] entries, SignTable table, int to) {
+  private static void sumEntries(int from, byte[][] entries, SignTable table, int to) {
     int s0 = 0;
     int s1 = 0;
     int s2 = 0;
     int s3 = 0;
     for (int row = 0; row < table.dim / Byte.SIZE; row++) {
-      int signs = NativeMemory.ALL.get(NativeMemory.INT, codes + (long) GROUP * row);
+      int signs = table.codes[from + row * (GROUP / Integer.BYTES)];
       byte[] ofRow = entries[row];
       s0 += ofRow[signs & 0xFF];
       s1 += ofRow[signs >> 8 & 0xFF];

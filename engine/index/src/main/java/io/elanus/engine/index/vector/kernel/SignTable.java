@@ -31,6 +31,9 @@ public final class SignTable {
   /// those of the odd bytes.
   final short[] sums = new short[RaBitQKernels.GROUP];
 
+  /// The scalar kernel's copy of the rows of a group, which [#byteEntries()] sizes.
+  int[] codes = new int[0];
+
   byte[] entries = new byte[0];
   int dim;
   float step;
@@ -100,6 +103,7 @@ public final class SignTable {
   private void fillByteEntries() {
     if (byteEntries.length < dim / Byte.SIZE) {
       byteEntries = new byte[dim / Byte.SIZE][256];
+      codes = new int[dim];
     }
     for (int row = 0; row < dim / Byte.SIZE; row++) {
       for (int signs = 0; signs < 256; signs += Long.BYTES) {
@@ -110,9 +114,9 @@ public final class SignTable {
     }
   }
 
-  /// Returns the heap size of the entries.
+  /// Returns the heap size of the arrays that grow with the dimension.
   public long sizeBytes() {
-    return entries.length + 256L * byteEntries.length;
+    return entries.length + 256L * byteEntries.length + 4L * codes.length;
   }
 
   /// Returns the variance that the rounding of the entries adds to a dot product.

@@ -28,8 +28,10 @@ public final class SimdSupport {
   /// Whether lanes can be converted to another type, and compared. On x86, both need AVX.
   static final boolean HAS_CONVERSIONS = !vmOption("UseAVX").equals("0");
 
-  /// Whether lanes can be rearranged, which table lookups rely on. On x86, this needs SSE4.1.
-  static final boolean HAS_SHUFFLES = !vmOption("UseSSE").matches("[0-3]");
+  /// Whether lanes can be rearranged, which table lookups rely on. On x86, this needs SSE4.1. JDK
+  /// 27 emulates the lookups unless it also has AVX, so only JDK 25 is trusted without it.
+  static final boolean HAS_SHUFFLES =
+      HAS_CONVERSIONS || (vmOption("UseSSE").equals("4") && Runtime.version().feature() == 25);
 
   private SimdSupport() {}
 
@@ -62,9 +64,8 @@ public final class SimdSupport {
         HAS_FMA ? "with" : "without");
     if (!HAS_CONVERSIONS) {
       LOG.warn(
-          "the JVM finds no {} instructions, so {} use slower scalar code;"
+          "the JVM finds no AVX instructions, so {} use slower scalar code;"
               + " in a virtual machine, select the host's processor model",
-          HAS_SHUFFLES ? "AVX" : "AVX or SSE4.1",
           HAS_SHUFFLES
               ? "16-bit and 8-bit vectors"
               : "16-bit and 8-bit vectors and quantized indexes");
