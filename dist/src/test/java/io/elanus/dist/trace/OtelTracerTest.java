@@ -36,6 +36,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Tests trace context propagation, sampling, and the OTLP and stdout exporters.
@@ -109,6 +110,7 @@ final class OtelTracerTest {
   }
 
   @Test
+  @Tag("deadline")
   void exportsSpansOverHttp() throws Exception {
     BlockingQueue<String> received = new LinkedBlockingQueue<>();
     HttpServer collector =
@@ -163,6 +165,7 @@ final class OtelTracerTest {
       };
 
   @Test
+  @Tag("deadline")
   void exportsSpansOverGrpc() throws Exception {
     BlockingQueue<String> received = new LinkedBlockingQueue<>();
     String service = "opentelemetry.proto.collector.trace.v1.TraceService";

@@ -73,6 +73,7 @@ import tools.jackson.databind.json.JsonMapper;
 /// communicate only through the stores and gRPC.
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 @Tag("full")
+@Tag("deadline")
 class ClusterNodeIT {
   // Milvus's error codes.
   private static final int COLLECTION_NOT_FOUND = 100;

@@ -53,6 +53,7 @@ import tools.jackson.databind.json.JsonMapper;
 /// communicate over gRPC. Clients then use a proxy that has not served a request before.
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 @Tag("full")
+@Tag("deadline")
 class ControlPlaneOutageIT {
   private static final JsonMapper JSON = new JsonMapper();
   private static final String CREDENTIALS = "root:Milvus";

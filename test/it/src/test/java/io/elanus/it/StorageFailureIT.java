@@ -39,6 +39,7 @@ import org.slf4j.LoggerFactory;
 /// the maximum file size to zero, which needs no privileges.
 @Tag("full")
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("deadline")
 class StorageFailureIT {
   @TempDir Path data = Path.of("unset");
 

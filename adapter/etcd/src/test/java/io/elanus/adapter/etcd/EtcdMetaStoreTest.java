@@ -54,6 +54,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Runs the store contract and failure scenarios against a real etcd.
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 @Tag("full")
+@Tag("deadline")
 class EtcdMetaStoreTest extends PersistentMetaStoreContract {
   @TempDir static Path directory = Path.of("unset");
 

@@ -46,6 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Runs the WAL against three real brokers that require mutual TLS.
 @Timeout(value = 180, unit = TimeUnit.SECONDS)
 @Tag("full")
+@Tag("deadline")
 class KafkaClusterTest {
   @TempDir static Path directory = Path.of("unset");
 

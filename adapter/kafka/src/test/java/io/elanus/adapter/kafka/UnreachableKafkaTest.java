@@ -35,6 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Tests that reads and appends fail when no broker is reachable.
 @Timeout(value = 30, unit = TimeUnit.SECONDS)
 @Tag("full")
+@Tag("deadline")
 class UnreachableKafkaTest {
   private static final PChannel CHANNEL = PChannel.of("gone", 0);
   private static final List<WriterEpoch> EPOCHS = List.of(new WriterEpoch(1, 1, 0));

@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -107,6 +108,7 @@ class S3RetryTest {
 
   @ParameterizedTest
   @EnumSource(names = {"CUT", "STALL", "THROTTLE"})
+  @Tag("deadline")
   void repeatsEveryKindOfDownload(Fault fault) {
     if (fault == Fault.STALL) {
       store.close();

@@ -130,6 +130,7 @@ class ModelIsolationTest {
   }
 
   @Test
+  @Tag("deadline")
   void endlessLoopIsKilled() throws IOException {
     replaceGraph(OnnxGraphs.looping());
     models.close();

@@ -39,6 +39,7 @@ import tools.jackson.databind.json.JsonMapper;
 /// Tests a cluster of six processes, including two coordinators, on etcd, Kafka and S3.
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 @Tag("full")
+@Tag("deadline")
 class ClusterIT {
   private static final JsonMapper JSON = new JsonMapper();
   private static final int CLIENTS = 8;

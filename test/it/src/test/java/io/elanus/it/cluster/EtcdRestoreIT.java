@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Wipes etcd and restores older snapshots of it, under a cluster of processes on Kafka and S3.
 @Timeout(600)
 @Tag("full")
+@Tag("deadline")
 class EtcdRestoreIT {
   private static final String FORCE = "elanus.storage.forceStart=true";
   private static final int ROWS = 10;

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// `CREATE_COLLECTION` is covered unless `-Delanus.crash.kinds=all` is set.
 @Timeout(value = 900, unit = TimeUnit.SECONDS)
 @Tag("full")
+@Tag("deadline")
 final class ClusterCrashPointIT extends CrashPointSuite {
   @TempDir static Path directory = Path.of("unset");
 

@@ -266,6 +266,7 @@ class StoreIdentityIT {
   }
 
   @Test
+  @Tag("deadline")
   void clusterWithEmptyOrOlderMetadataDeletesNothing() throws Exception {
     try (SystemThreads threads = new SystemThreads("stores", (_, _) -> {})) {
       SharedStores stores =

@@ -48,6 +48,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(value = 60, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @SuppressWarnings("NullAway.Init") // Set before all tests.
 @Tag("full")
+@Tag("deadline")
 class AllocationFuzzIT {
   private static final int REQUESTS =
       Integer.getInteger("elanus.fuzz.requests", Scale.rounds(60, 500));

@@ -39,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// `-Delanus.fuzz.seconds=N` sets the duration, and `-Delanus.seed=N` the seed.
 @Tag("full")
 @Timeout(value = 12, unit = TimeUnit.HOURS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("deadline")
 class ProcessFuzzIT {
   private static final int SECONDS =
       Integer.getInteger("elanus.fuzz.seconds", Scale.rounds(5, 150));

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("full")
 @Timeout(300)
 @SuppressWarnings("NullAway.Init") // Set before all tests.
+@Tag("deadline")
 class AmplificationIT {
   private static final String KEY = "{'fieldName':'id','dataType':'Int64','isPrimary':true},";
   private static final String VECTOR =

@@ -33,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Overloads a server that has a budget of 1 GiB with 32 clients. `-Delanus.soak.seconds` sets the
 /// duration and `-Delanus.seed` the clients' choices. Latency is reported, not asserted.
 @Tag("full")
+@Tag("deadline")
 class OverloadSoakIT {
   private static final int BUDGET_MB = 1024;
   private static final int CLIENTS = 32;
