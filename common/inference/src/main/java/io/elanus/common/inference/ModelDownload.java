@@ -212,9 +212,7 @@ final class ModelDownload {
     long limit =
         Math.min(
             MAX_BYTES,
-            downloadedBytes.get()
-                + Files.getFileStore(directory).getUsableSpace()
-                - MIN_FREE_BYTES);
+            downloadedBytes.get() + directory.toFile().getUsableSpace() - MIN_FREE_BYTES);
     checkSize(totalBytes.addAndGet(declaredBytes), limit);
     try (FileChannel channel =
         FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.elanus.engine.storage.object.TempFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
-import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -30,12 +29,10 @@ final class CacheDirectory implements AutoCloseable {
 
   private final Path path;
   private final FileChannel lock;
-  private final FileStore disk;
 
-  private CacheDirectory(Path path, FileChannel lock) throws IOException {
+  private CacheDirectory(Path path, FileChannel lock) {
     this.path = path;
     this.lock = lock;
-    this.disk = Files.getFileStore(path);
   }
 
   /// Locks the directory `<stem>-<n>` with the lowest free `n`.
@@ -94,12 +91,16 @@ final class CacheDirectory implements AutoCloseable {
 
   long usableBytes() throws IOException {
     Files.createDirectories(path); // In case it has been cleared by hand.
-    return disk.getUsableSpace();
+    return path.toFile().getUsableSpace();
   }
 
   /// Returns how much of `availableBytes` a cache can take and still leave enough of the disk free.
   long capacityBytes(long availableBytes) throws IOException {
-    return availableBytes - Math.min(disk.getTotalSpace() / 10, availableBytes / 2);
+    long totalBytes = path.toFile().getTotalSpace();
+    if (totalBytes == 0) {
+      throw new IOException("cannot read the size of the file system of " + path);
+    }
+    return availableBytes - Math.min(totalBytes / 10, availableBytes / 2);
   }
 
   @Override

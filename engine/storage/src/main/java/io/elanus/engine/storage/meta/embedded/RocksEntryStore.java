@@ -166,11 +166,8 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
 
   /// Returns whether the file system lacks the space that a reopening may need.
   boolean isLowOnSpace() {
-    try {
-      return Files.getFileStore(directory).getUsableSpace() < REOPEN_BYTES;
-    } catch (IOException e) {
-      return false;
-    }
+    // The usable space of a missing directory is 0 too.
+    return Files.isDirectory(directory) && directory.toFile().getUsableSpace() < REOPEN_BYTES;
   }
 
   private static DbException closedError() {
