@@ -25,7 +25,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnJre;
 import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.JRE;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -259,6 +261,7 @@ class LauncherTest {
     "-XX:MaxRAM=64g -XX:ActiveProcessorCount=16 -XX:+UseSerialGC, '', Serial",
     "-XX:MaxRAM=1g -XX:+UseZGC, '', Z",
   })
+  @EnabledOnJre(value = JRE.JAVA_25, disabledReason = "later JDKs lack -XX:MaxRAM")
   void choosesCollectorByHeapAndProcessors(String options, String budgetMb, String collector)
       throws Exception {
     environment.put("JAVA_OPTS", options);

@@ -53,6 +53,7 @@ public final class RocksLibrary {
   /// Loads the library once per process. Must be called before any RocksDB object is created.
   ///
   /// @throws DbException UNEXPECTED if the library is missing or cannot be loaded
+  @SuppressWarnings("StaticAssignmentOfThrowable") // The first attempt has the useful cause.
   static synchronized void load() {
     if (loaded) {
       return;
