@@ -15,11 +15,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests that all commands that contact a server take the same connection options and environment
 /// variables, and report errors in the same form.
+@Tag("full")
 class ConnectionOptionsTest {
   private static final String CLOSED = "http://127.0.0.1:1";
   private static final String ROOT = "root:Milvus";

@@ -19,12 +19,14 @@ import java.util.Base64;
 import java.util.List;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests the supported key formats, the errors for invalid PEM files, and certificate reloading.
+@Tag("full")
 class TlsIdentityTest {
   private static final int ONE_WAY_TLS = 1;
   private static final int PKCS8_RSA_HEADER_BYTES = 26;

@@ -28,6 +28,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -152,6 +153,7 @@ class EmbeddedIT {
   }
 
   @Test
+  @Tag("full")
   void runsAndSearchesWithoutAnyJvmFlag() throws Exception {
     try (ServerProcess server = ServerProcess.start(directory, List.of());
         SdkCalls.CloseableClient client = SdkCalls.open(server.uri())) {

@@ -39,6 +39,7 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -53,6 +54,7 @@ import tools.jackson.databind.json.JsonMapper;
 /// and return the recorded results. `write_data_directory.py` generated the fixtures and describes
 /// their content.
 @Timeout(180)
+@Tag("full")
 class OldDataDirectoryIT {
   private static final JsonMapper JSON = JsonMapper.builder().build();
   private static final List<String> COLLECTIONS = List.of("vectors", "scalars", "history");

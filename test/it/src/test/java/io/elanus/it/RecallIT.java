@@ -29,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Compares the recall that the server reports for a poor index with one that the test computes.
 @Timeout(120)
 @Tag("simd")
+@Tag("full")
 class RecallIT {
   private static final Gson GSON = new Gson();
 

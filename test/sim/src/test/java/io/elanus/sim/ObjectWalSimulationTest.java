@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// Tests Strong reads of a collection with one shard, which take no timestamp if the WAL is in the
 /// object store (rule C-13). The collection of a [Simulation] has two shards. Odd seeds run three
 /// processes with all roles.
+@Tag("full")
 class ObjectWalSimulationTest {
   @Test
   void strongReadOfOneShardDoesNotWaitForAnUpload() {
@@ -67,7 +68,6 @@ class ObjectWalSimulationTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  @Tag("full")
   void strongReadsSeeEveryKeyThatWasAcknowledgedOrReadBefore(long seed) {
     var run =
         new SingleShardRun(seed, /* replicas= */ seed % 3 == 0 ? 1 : 2, SingleShardRun.OBJECT_WAL);

@@ -50,6 +50,7 @@ import java.util.OptionalLong;
 import java.util.TreeSet;
 import org.assertj.core.groups.Tuple;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -692,6 +693,7 @@ final class FlusherTest {
   }
 
   @Test
+  @Tag("full")
   void sealsLargestSegmentsOverGrowingBudget() {
     try (StreamingHarness harness =
         new StreamingHarness().withMemory(/* heapMb= */ 4096, /* offHeapMb= */ 120).open()) {

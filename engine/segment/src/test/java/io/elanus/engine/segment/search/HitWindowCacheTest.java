@@ -33,6 +33,7 @@ import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -184,6 +185,7 @@ class HitWindowCacheTest {
   }
 
   @Test
+  @Tag("full")
   void firstPagesOfAnIndexWithCodesScoreFewRows() {
     Selection all = Selection.all(1 << 16);
     Counted segment = segmentWithCodes(all.cardinality());

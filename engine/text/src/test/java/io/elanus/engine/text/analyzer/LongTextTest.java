@@ -12,11 +12,13 @@ import io.elanus.engine.text.token.Tokenizer;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests texts that are longer than [Tokenizer#MAX_PIECE_CHARS].
+@Tag("full")
 class LongTextTest {
   private static final String SENTENCE = "東京都の大学院生が数据库を作る, 𠮷 and 1,000 foxes。";
 

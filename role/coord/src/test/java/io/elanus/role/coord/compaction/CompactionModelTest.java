@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.IntConsumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Runs workloads against DataCoord with default settings for simulated hours, and bounds what they
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.Test;
 /// rows that were written and not deleted.
 ///
 /// A model of the flusher seals a segment at 1,000 rows, and flushes deletes after ten minutes.
+@Tag("full")
 class CompactionModelTest {
   private static final int SEAL_ROWS = 1000;
   private static final SegmentMeta.Location LOCATION =

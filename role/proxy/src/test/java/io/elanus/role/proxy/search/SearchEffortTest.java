@@ -43,6 +43,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.DoubleUnaryOperator;
 import java.util.function.IntConsumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -50,6 +51,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// Searches a modeled index, which misses each true hit at the rate that the target and the effort
 /// allow, times the *hardness* in the query's first component. A third of the queries has all the
 /// misses.
+@Tag("full")
 class SearchEffortTest {
   private static final int K = 10;
   private static final double EASY = 0.5;

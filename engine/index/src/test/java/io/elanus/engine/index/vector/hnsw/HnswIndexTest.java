@@ -13,6 +13,7 @@ import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndex;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Tests the construction and the traversal of the graph of an [HnswIndex].
@@ -47,6 +48,7 @@ class HnswIndexTest {
 
   /// Most of these rows are unreachable before the repair, because longer ones are better matches.
   @Test
+  @Tag("full")
   void repairKeepsRecallOfInnerProductWithVaryingNorms() {
     SplittableRandom random = new SplittableRandom(1);
     float[][] rows = new float[4000][24];
