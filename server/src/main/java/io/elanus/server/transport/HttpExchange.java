@@ -17,7 +17,6 @@ import io.elanus.wire.http.HttpReply;
 import io.elanus.wire.service.CallContext;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.DefaultHttpContent;
@@ -96,9 +95,6 @@ final class HttpExchange implements RequestScope.Carrier {
   private boolean requestEnded;
   private long discardedBytes;
   private long sentBytes;
-
-  /// Completes when the socket has accepted the latest slice.
-  private @Nullable ChannelFuture sliceWritten;
 
   /// Creates an exchange for the request line and headers in `head`.
   ///
@@ -327,11 +323,6 @@ final class HttpExchange implements RequestScope.Carrier {
     client.abort();
   }
 
-  @Override
-  public boolean isWaitingForClient() {
-    return state != State.RESPONDING || (sliceWritten != null && !sliceWritten.isDone());
-  }
-
   private void resume() {
     dispatchIfAdmitted();
     stateChanged.run();
@@ -454,26 +445,25 @@ final class HttpExchange implements RequestScope.Carrier {
     ByteBuf slice = chunk.readRetainedSlice(Math.min(SLICE_BYTES, chunk.readableBytes()));
     sentBytes += slice.readableBytes();
     boolean last = !chunk.isReadable() && !remainingChunks.hasNext();
-    sliceWritten =
-        channel.writeAndFlush(
-            last ? new DefaultLastHttpContent(slice) : new DefaultHttpContent(slice));
-    sliceWritten.addListener(written -> {
-      if (!written.isSuccess()) {
-        channel.close();
-        finish();
-      } else if (last && !requestEnded && state == State.RESPONDING) {
-        state = State.DRAINING;
-        scope.heap().shrink(Long.MAX_VALUE);
-        scope.network().shrink(Long.MAX_VALUE);
-        scope.monitorTransfer(() -> discardedBytes);
-      } else if (last) {
-        finish();
-      } else {
-        // Unlike execute(), schedule() lets the loop poll its other connections first.
-        Runnable next = () -> write(chunk, remainingChunks);
-        channel.executor().schedule(() -> client.runInTurn(next), 0, TimeUnit.NANOSECONDS);
-      }
-    });
+    channel
+        .writeAndFlush(last ? new DefaultLastHttpContent(slice) : new DefaultHttpContent(slice))
+        .addListener(written -> {
+          if (!written.isSuccess()) {
+            channel.close();
+            finish();
+          } else if (last && !requestEnded && state == State.RESPONDING) {
+            state = State.DRAINING;
+            scope.heap().shrink(Long.MAX_VALUE);
+            scope.network().shrink(Long.MAX_VALUE);
+            scope.monitorTransfer(() -> discardedBytes);
+          } else if (last) {
+            finish();
+          } else {
+            // Unlike execute(), schedule() lets the loop poll its other connections first.
+            Runnable next = scope.asServerDelay(() -> write(chunk, remainingChunks));
+            channel.executor().schedule(() -> client.runInTurn(next), 0, TimeUnit.NANOSECONDS);
+          }
+        });
   }
 
   private void finish() {

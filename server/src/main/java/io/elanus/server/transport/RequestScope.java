@@ -38,8 +38,8 @@ final class RequestScope {
 
   private static final int MAX_ANONYMOUS_IDLE_CHECKS = 2;
 
-  /// After its deadline, a transfer must move this much between checks, and only a few checks may
-  /// find it waiting for the client. A busy server can take longer to serialize a large response.
+  /// After its deadline, a transfer must move this much between checks, and end within a few. The
+  /// time that a busy server takes to serialize a large response does not count toward those.
   private static final int MIN_OVERDUE_BYTES = 2 << 20;
 
   private static final int MAX_OVERDUE_CHECKS = 6;
@@ -60,11 +60,6 @@ final class RequestScope {
 
     /// Closes the stream or connection of a client that is too slow.
     void abort();
-
-    /// Returns false if the transfer currently waits for the server to produce more data.
-    default boolean isWaitingForClient() {
-      return true;
-    }
   }
 
   private final ClientConnection connection;
@@ -94,6 +89,10 @@ final class RequestScope {
   private long unreservedBytes;
   private int idleChecks;
   private int overdueChecks;
+
+  /// How long the transfer has waited for the server since the deadline.
+  private long serverDelayNanos;
+
   private boolean expired;
   private boolean closed;
 
@@ -236,6 +235,19 @@ final class RequestScope {
     idleChecks = 0;
   }
 
+  /// Wraps the next `step` of a transfer, so that the time from now until it has run is not held
+  /// against the client. The time is measured instead of sampled at the checks, because a client
+  /// could arrange to read just then.
+  Runnable asServerDelay(Runnable step) {
+    long startNanos = clock.nanoTime();
+    return () -> {
+      step.run();
+      if (expired) {
+        serverDelayNanos += clock.nanoTime() - startNanos;
+      }
+    };
+  }
+
   /// Cancels the request after its client has disconnected. Its memory stays reserved until
   /// [#close].
   void disconnected() {
@@ -294,9 +306,9 @@ final class RequestScope {
   /// After the deadline, only a response that has just started or is read quickly may finish. The
   /// server itself may have used up the time, or the response may report the timeout.
   private void abortIfOverdue() {
+    long maxChecks = MAX_OVERDUE_CHECKS + serverDelayNanos / STALL_CHECK_INTERVAL.toNanos();
     if (transfer != null
-        && (sampleProgress(transfer) < MIN_OVERDUE_BYTES
-            || (carrier.isWaitingForClient() && ++overdueChecks > MAX_OVERDUE_CHECKS))) {
+        && (sampleProgress(transfer) < MIN_OVERDUE_BYTES || ++overdueChecks > maxChecks)) {
       carrier.abort();
     }
   }

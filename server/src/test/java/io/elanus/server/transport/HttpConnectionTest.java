@@ -485,6 +485,29 @@ class HttpConnectionTest {
     assertThat(seconds).isEqualTo(61);
   }
 
+  /// The checks have a fixed schedule, so a client can empty the socket just before each of them.
+  @Test
+  void overdueResponseIsAbortedIfTheClientReadsOnlyAtTheChecks() {
+    FakePort port = new FakePort();
+    EmbeddedChannel connection = port.connect();
+    ClientConnectionTest.stopReading(connection);
+    sendHeaders(connection, 0);
+    respondInChunks(port, () -> {});
+    connection.runPendingTasks();
+
+    int seconds = 0;
+    for (; connection.isOpen() && seconds < 75; seconds++) {
+      port.clock.advance(Duration.ofSeconds(1));
+      connection.advanceTimeBy(1, TimeUnit.SECONDS);
+      for (int slice = 0; slice < 4 && connection.isOpen(); slice++) {
+        connection.pipeline().firstContext().flush();
+        readOutput(connection);
+      }
+    }
+
+    assertThat(seconds).isEqualTo(61);
+  }
+
   @Test
   void reservesHeadersOfPipelinedRequests() {
     FakePort port = new FakePort();
