@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector.kernel;
 
+import io.elanus.base.work.WorkScope;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
@@ -91,7 +92,7 @@ public final class SignTable {
   }
 
   /// Returns a table of 256 entries for every eight dimensions, which halves the lookups of the
-  /// scalar kernel. It is computed on first use.
+  /// scalar kernel. It is computed on first use, and reserved in the current [WorkScope].
   byte[][] byteEntries() {
     if (!hasByteEntries) {
       fillByteEntries();
@@ -102,6 +103,7 @@ public final class SignTable {
 
   private void fillByteEntries() {
     if (byteEntries.length < dim / Byte.SIZE) {
+      WorkScope.reserve(256L * (dim / Byte.SIZE - byteEntries.length) + 4L * (dim - codes.length));
       byteEntries = new byte[dim / Byte.SIZE][256];
       codes = new int[dim];
     }
