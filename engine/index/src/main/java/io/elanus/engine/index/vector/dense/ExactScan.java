@@ -20,6 +20,10 @@ public final class ExactScan {
 
   private static final int MAX_TILE_ROWS = 1024;
 
+  /// Longer rows are not widened, because even their smallest tile could make the scratch too large
+  /// for its pool. Every scan would then leave native memory to the garbage collector.
+  private static final int MAX_WIDENED_DIM = 16_384;
+
   private final VectorRows rows;
   private final SearchParams params;
   private final QueryBatch queries;
@@ -37,7 +41,11 @@ public final class ExactScan {
     this.firstRow = firstRow;
     this.params = params;
     this.queries = scratch.queries;
-    boolean widens = queries.count() > 1 && !rows.isFloat32() && !rows.isBinary();
+    boolean widens =
+        queries.count() > 1
+            && !rows.isFloat32()
+            && !rows.isBinary()
+            && rows.dim() <= MAX_WIDENED_DIM;
     this.tileRows = tileRows(widens ? rows.queryBytes() : rows.strideBytes());
     this.wideTile = widens ? scratch.tileAddress((long) tileRows * rows.queryBytes()) : 0;
     scratch.ensureBatch(tileRows);

@@ -11,8 +11,10 @@ import io.elanus.engine.index.vector.TestVectors;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.TypedVectors;
 import io.elanus.engine.index.vector.flat.FlatIndex;
+import io.elanus.engine.index.vector.util.ScratchPool;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -22,6 +24,26 @@ class ExactScanTest {
   private static final int ROWS = 701;
 
   private static final int DIM = 131;
+
+  /// Only the garbage collector frees the native memory of a scratch that its pool drops.
+  @Test
+  void scratchStaysReusableAtTheLargestDimension() {
+    Column vectors =
+        TypedVectors.clustered(DataType.INT8_VECTOR, /* seed= */ 1, 2, 32_768, /* clusters= */ 1);
+    VectorRows rows = VectorRows.of(vectors, MetricType.L2);
+    TopK[] batch = {new TopK(), new TopK()};
+    Arrays.stream(batch).forEach(out -> out.reset(1, MetricType.L2));
+    ScratchPool<SearchScratch> pool =
+        new ScratchPool<>(SearchScratch::new, SearchScratch::sizeBytes);
+    SearchScratch scratch = pool.acquire();
+    scratch.queries.set(rows, vectors, 0, batch.length, batch);
+
+    ExactScan.scan(rows, SearchParams.DEFAULT, /* filter= */ null, scratch);
+    rows.keepAlive();
+    pool.release(scratch);
+
+    assertThat(pool.acquire()).isSameAs(scratch);
+  }
 
   @ParameterizedTest
   @EnumSource(names = {"FLOAT_VECTOR", "FLOAT16_VECTOR", "BFLOAT16_VECTOR", "INT8_VECTOR"})
