@@ -9,7 +9,6 @@ import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.coord.context.FencedStore;
 import io.elanus.role.coord.segment.ObjectPaths;
-import io.elanus.wire.meta.ClusterVersion;
 import java.util.Comparator;
 import java.util.concurrent.CompletableFuture;
 
@@ -40,8 +39,8 @@ public final class FormatCheck {
                 }));
   }
 
-  /// Checks the oldest segments, because raising the version to [ClusterVersion#INITIAL] did not
-  /// rewrite those of earlier formats. Blocks.
+  /// Checks the oldest segments, because raising the version to
+  /// [io.elanus.wire.meta.ClusterVersion#INITIAL] did not rewrite those of earlier formats. Blocks.
   public static void verifySegments(ObjectStore objects) {
     objects.list(ObjectPaths.SEGMENTS).stream()
         .map(ObjectStat::key)

@@ -11,7 +11,6 @@ import io.elanus.engine.expr.eval.ElementFilter;
 import io.elanus.engine.index.IndexParams;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.SearchParams;
-import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndex;
 import java.util.Map;
 import java.util.TreeMap;
@@ -97,7 +96,8 @@ public final class SearchSpec {
   }
 
   /// Returns a copy of an exhaustive search for one query that retrieves `maxK` hits, or only
-  /// `minK` if the codes of an index make that much cheaper. [TopK#k] of the result tells which.
+  /// `minK` if the codes of an index make that much cheaper. [io.elanus.engine.index.vector.TopK#k]
+  /// of the result tells which.
   ///
   /// @param minK 0 to leave the codes unused
   public SearchSpec withKBetween(int minK, int maxK) {

@@ -4,7 +4,6 @@ import io.elanus.frontend.grpc.CallGate;
 import io.elanus.role.proxy.api.PermissionDenied;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.access.Caller;
-import io.elanus.wire.access.Operation;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.Context;
@@ -15,9 +14,9 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 
-/// Adds the authenticated user and the method's [Operation] to the call context, which the proxy
-/// uses for authorization, and opens the [CallGate] unless the user holds the privilege on no
-/// object. Must run after [AuthenticationInterceptor].
+/// Adds the authenticated user and the method's [io.elanus.wire.access.Operation] to the call
+/// context, which the proxy uses for authorization, and opens the [CallGate] unless the user holds
+/// the privilege on no object. Must run after [AuthenticationInterceptor].
 ///
 /// Thread-safe.
 public final class CallerInterceptor implements ServerInterceptor {

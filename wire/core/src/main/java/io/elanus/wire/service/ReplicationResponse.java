@@ -1,7 +1,6 @@
 package io.elanus.wire.service;
 
 import io.elanus.base.id.PChannel;
-import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.ReplicationState;
 import io.elanus.wire.service.DataNodeService.RowChecksum;
 import io.elanus.wire.service.StreamingService.LogBatch;
@@ -52,7 +51,7 @@ public sealed interface ReplicationResponse {
   /// @param channels its PChannels in index order
   /// @param contents its data
   /// @param requiresLogin whether it has authorization enabled
-  /// @param version its [ClusterVersion]
+  /// @param version its [io.elanus.wire.meta.ClusterVersion]
   record ClusterState(
       String id,
       ReplicationState state,

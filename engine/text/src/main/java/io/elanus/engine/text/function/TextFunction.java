@@ -6,7 +6,6 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
-import io.elanus.engine.text.analyzer.Analyzer;
 import java.util.List;
 import java.util.Objects;
 
@@ -48,7 +47,7 @@ public abstract sealed class TextFunction permits Bm25Function, MinHashFunction 
   ///
   /// @param rows a batch that contains all of [#inputs]
   /// @param isStored whether the rows were accepted before the function existed; see
-  ///   [Analyzer#tokenizeStored]
+  ///   [io.elanus.engine.text.analyzer.Analyzer#tokenizeStored]
   public abstract Column apply(ColumnBatch rows, int from, int to, boolean isStored);
 
   /// Returns one vector per query string.

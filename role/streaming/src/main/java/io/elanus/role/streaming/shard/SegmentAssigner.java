@@ -5,7 +5,6 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.memory.MemoryBudget;
-import io.elanus.base.time.HybridTs;
 import io.elanus.role.streaming.memory.WalMemory;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;
@@ -123,7 +122,7 @@ public final class SegmentAssigner {
   }
 
   /// Returns the segments that are idle, too old, or keep too much of the log from being truncated.
-  /// `nowMs` is a [HybridTs#monotonicMs], here and in [#isIdle].
+  /// `nowMs` is a [io.elanus.base.time.HybridTs#monotonicMs], here and in [#isIdle].
   public List<GrowingSegmentState> findStale(ShardState shard, long nowMs, long channelBytes) {
     List<GrowingSegmentState> stale = new ArrayList<>();
     for (GrowingSegmentState segment : shard.growing()) {
