@@ -95,7 +95,7 @@ stage_analysis() {
   trap 'rm -rf "$copy"' EXIT
   git ls-files -z --cached --others --exclude-standard | tar -c --null --ignore-failed-read -T - | tar -x -C "$copy"
   cd "$copy"
-  ./mvnw -B -ntp -Panalysis test-compile | grep -E '^\[(ERROR|WARNING)\]|BUILD '
+  ./mvnw -B -ntp -Panalysis test-compile | grep -E '^\[(ERROR|WARNING)\]|BUILD ' | grep -vF '[exec]' # The copy has no Git commit to record.
 }
 
 ## All Java tests at their full size, with the simulations and mutations; shading
