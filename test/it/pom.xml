@@ -13,8 +13,6 @@
   <name>Elanus integration tests</name>
   <properties>
     <forbiddenapis.skip>true</forbiddenapis.skip>
-    <!-- This module is built last, when Maven's other thread is idle. -->
-    <forkCount>2</forkCount>
   </properties>
   <dependencies>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-server</artifactId><scope>test</scope></dependency>
@@ -48,6 +46,15 @@
     </plugins>
   </build>
   <profiles>
+    <profile>
+      <!--
+        This module is built last, when Maven's other thread is idle. To distribute the tests over several JVMs,
+        Maven loads their classes itself, which it cannot do on an older JDK.
+      -->
+      <id>two-forks</id>
+      <activation><jdk>[25,)</jdk></activation>
+      <properties><forkCount>2</forkCount></properties>
+    </profile>
     <profile>
       <!-- The tests with @Tag("simd") get JVMs with the optimizing compiler, and so the kernels that servers use. -->
       <id>full</id>
