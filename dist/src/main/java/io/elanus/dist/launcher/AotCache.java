@@ -33,6 +33,9 @@ public final class AotCache {
   private final Path optionNames;
   private final Path fingerprint;
 
+  /// Determined once, because that reads the attributes of every jar.
+  private final boolean isCurrent;
+
   AotCache(Installation installation) {
     this.installation = installation;
     directory = installation.directory().resolve("aot");
@@ -41,6 +44,7 @@ public final class AotCache {
     exports = directory.resolve("options");
     optionNames = directory.resolve("supported-options");
     fingerprint = directory.resolve("fingerprint");
+    isCurrent = matchesFingerprint();
   }
 
   /// Records the cache, and exits with 1 if that fails. The arguments are the directories of the
@@ -71,13 +75,13 @@ public final class AotCache {
   }
 
   boolean isUsable(UserOptions user) {
-    return !user.controlsClassDataSharing() && isCurrent();
+    return !user.controlsClassDataSharing() && isCurrent;
   }
 
   /// Returns the options that the JDK accepts. They are stored with the cache, so that only a start
   /// without one spends time on asking a JVM.
   SupportedOptions supportedOptions() throws IOException {
-    return isCurrent() ? storedOptions() : SupportedOptions.probe(installation);
+    return isCurrent ? storedOptions() : SupportedOptions.probe(installation);
   }
 
   private SupportedOptions storedOptions() throws IOException {
@@ -109,7 +113,7 @@ public final class AotCache {
   }
 
   /// The JVM checks the cache itself, but not the copy of the Vector API.
-  private boolean isCurrent() {
+  private boolean matchesFingerprint() {
     try {
       long recordedMs = Files.getLastModifiedTime(fingerprint).toMillis();
       List<Path> jars = installation.jars();
