@@ -11,57 +11,49 @@ import io.elanus.engine.expr.source.ColumnSource;
 import io.elanus.engine.expr.tree.CanonicalFormatter;
 import io.elanus.engine.expr.tree.Expr;
 import io.elanus.engine.expr.tree.FilterFormatter;
-import io.elanus.testkit.Scale;
+import io.elanus.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Test;
 
 /// Checks scans and index plans against [NaiveEvaluator] on random filters and rows.
 /// `-Delanus.seed=<seed>` replays one seed, and `-Delanus.rounds=<n>` sets the number of seeds.
 final class FilterProperties {
-  private static final int ROUNDS = Scale.sample(50);
+  private static final int ROUNDS = 50;
 
   @Test
   void agreesWithTheNaiveEvaluator() {
-    forEachSeed(FilterProperties::run);
+    Seeds.forEach("FilterProperties", ROUNDS, FilterProperties::run);
   }
 
   /// Comparing the negations too distinguishes false from unknown.
   @Test
   void rewritingPreservesResults() {
-    forEachSeed((rng, replay) -> {
-      RandomFilters filters = new RandomFilters(rng);
-      TestTable table = filters.table(/* rows= */ 150);
-      ColumnSource source = ColumnSource.of(table.batch());
-      ColumnSource indexed = IndexedSource.of(table.schema(), table.batch(), rng);
-      for (int f = 0; f < 40; f++) {
-        String text = f % 8 == 0 ? filters.filter(/* depth= */ 3) : filters.chains();
-        Expr parsed = table.parse(text, RandomFilters.TEMPLATES);
-        for (Expr expr : List.of(parsed, new Expr.Not(parsed))) {
-          String description = replay + ", filter " + (expr.equals(parsed) ? "" : "not ") + text;
-          long[] expected = FilterCompiler.compile(expr).evaluate(source);
-          Expr rewritten = FilterRewriter.rewrite(expr);
-          assertThat(FilterCompiler.compile(rewritten).evaluate(source))
-              .as("%s", description)
-              .isEqualTo(expected);
-          compareIndexed(rewritten, indexed, expected, description);
-        }
-      }
-    });
+    Seeds.forEach(
+        "FilterProperties",
+        ROUNDS,
+        rng -> {
+          RandomFilters filters = new RandomFilters(rng);
+          TestTable table = filters.table(/* rows= */ 150);
+          ColumnSource source = ColumnSource.of(table.batch());
+          ColumnSource indexed = IndexedSource.of(table.schema(), table.batch(), rng);
+          for (int f = 0; f < 40; f++) {
+            String text = f % 8 == 0 ? filters.filter(/* depth= */ 3) : filters.chains();
+            Expr parsed = table.parse(text, RandomFilters.TEMPLATES);
+            for (Expr expr : List.of(parsed, new Expr.Not(parsed))) {
+              String description = "filter " + (expr.equals(parsed) ? "" : "not ") + text;
+              long[] expected = FilterCompiler.compile(expr).evaluate(source);
+              Expr rewritten = FilterRewriter.rewrite(expr);
+              assertThat(FilterCompiler.compile(rewritten).evaluate(source))
+                  .as("%s", description)
+                  .isEqualTo(expected);
+              compareIndexed(rewritten, indexed, expected, description);
+            }
+          }
+        });
   }
 
-  private static void forEachSeed(BiConsumer<Rng, String> property) {
-    Long fixed = Scale.isLong() ? null : Long.getLong("elanus.seed");
-    Rng seeds = new Rng(Long.getLong("elanus.seed", 0x5EED)).split("FilterProperties");
-    int rounds = fixed != null ? 1 : Integer.getInteger("elanus.rounds", ROUNDS);
-    for (int i = 0; i < rounds; i++) {
-      long seed = fixed != null ? fixed : seeds.nextLong();
-      property.accept(new Rng(seed), "replay with -Delanus.seed=" + seed);
-    }
-  }
-
-  private static void run(Rng rng, String replay) {
+  private static void run(Rng rng) {
     RandomFilters filters = new RandomFilters(rng);
     // One table in four ends near the boundary of the first 4096-row chunk.
     int rows = rng.nextInt(4) == 0 ? 4000 + rng.nextInt(300) : rng.nextInt(150);
@@ -72,7 +64,7 @@ final class FilterProperties {
       String text = filters.filter(/* depth= */ 3);
       Expr expr = table.parse(text);
       long[] bits = FilterCompiler.compile(expr).evaluate(source);
-      compareIndexed(expr, indexed, bits, replay + ", filter " + text);
+      compareIndexed(expr, indexed, bits, "filter " + text);
       NaiveEvaluator naive = new NaiveEvaluator(table.schema());
       List<Integer> actual = new ArrayList<>();
       List<Integer> expected = new ArrayList<>();
@@ -84,17 +76,14 @@ final class FilterProperties {
           expected.add(r);
         }
       }
-      assertThat(actual).as("%s, filter %s", replay, text).isEqualTo(expected);
+      assertThat(actual).as("filter %s", text).isEqualTo(expected);
       if ((rows & 63) != 0) {
-        assertThat(bits[bits.length - 1] >>> (rows & 63))
-            .as("%s bits past the end", replay)
-            .isZero();
+        assertThat(bits[bits.length - 1] >>> (rows & 63)).as("bits past the end").isZero();
       }
       assertThat(CanonicalFormatter.format(table.parse("(" + text + ")")))
-          .as(replay)
           .isEqualTo(CanonicalFormatter.format(expr));
       assertThat(table.parse(FilterFormatter.of(expr)))
-          .as("%s, filter %s written as %s", replay, text, FilterFormatter.of(expr))
+          .as("filter %s written as %s", text, FilterFormatter.of(expr))
           .isEqualTo(expr);
     }
   }
