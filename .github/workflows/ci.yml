@@ -43,17 +43,13 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
-      # No JDK 25 is installed, so this job also tests its download.
-      - uses: actions/cache@v4
-        with:
-          path: /root/.m2/repository # Java ignores $HOME, which the runner changes in a container.
-          key: maven-${{ hashFiles('**/pom.xml') }}
       - uses: actions/setup-node@v5
         with:
           node-version: "22"
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
+      # No JDK 25 is installed, so this also tests its download.
       - name: Test
         run: .ci/run ${TIER:+"$TIER"}
       - if: failure()
@@ -89,6 +85,24 @@ jobs:
         run: ELANUS_JAVA_HOME=$JAVA_HOME .ci/run readme start
       - name: The SIMD kernels and the indexes
         run: ELANUS_JAVA_HOME=$JAVA_HOME ./mvnw -B -ntp -Pfull -pl engine/index -am test
+
+  # Maven on an older JDK forks the compiler and the tests from a toolchain, which no other job does.
+  toolchain:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          # The last one becomes the default.
+          java-version: |
+            25
+            17
+          cache: maven
+      - run: mvn -B -ntp verify
 
   downloads:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
