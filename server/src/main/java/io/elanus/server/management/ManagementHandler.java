@@ -1,5 +1,6 @@
 package io.elanus.server.management;
 
+import io.elanus.base.error.DbException;
 import io.elanus.role.proxy.api.SampledRecall;
 import io.elanus.role.proxy.api.SlowQuery;
 import io.elanus.server.management.NodeState.Broadcast;
@@ -143,7 +144,7 @@ public final class ManagementHandler implements HttpHandler {
       return completed(() -> HttpReply.text(405, "method not allowed"));
     }
     if (call.path().startsWith(VIEWS)) {
-      return limited(() -> view(call.path().substring(VIEWS.length())));
+      return limited(() -> view(call.path().substring(VIEWS.length()), Console::error));
     }
     return switch (call.path()) {
       case "/healthz" -> completed(() -> health(call));
@@ -157,7 +158,9 @@ public final class ManagementHandler implements HttpHandler {
           completed(() -> HttpReply.json(200, WireJson.write(sources.sampledRecalls())));
       case "/api/v1/_cluster/info" -> infoPage.get();
       case "/api/v1/_cluster/nodes" -> json(sources::nodes);
-      case "/api/v1/_cluster/pending" -> limited(() -> view("pending"));
+      case "/api/v1/_cluster/pending" ->
+          limited(() ->
+              view("pending", error -> HttpReply.text(503, String.valueOf(error.getMessage()))));
       case "/api/v1/_cluster/broadcasts" -> cluster(Cluster::broadcasts);
       case "/api/v1/_cluster/locks" -> cluster(Cluster::locks);
       case "/api/v1/_cluster/channels" -> cluster(Cluster::channels);
@@ -174,13 +177,13 @@ public final class ManagementHandler implements HttpHandler {
         : json(() -> query.apply(cluster));
   }
 
-  private CompletableFuture<HttpReply> view(String name) {
+  private CompletableFuture<HttpReply> view(String name, Function<DbException, HttpReply> onError) {
     return sources
         .inspect(name)
         .handle((json, failure) ->
             failure == null
                 ? HttpReply.json(200, json.getBytes(StandardCharsets.UTF_8))
-                : Console.error(WireStatus.classify(failure)));
+                : onError.apply(WireStatus.classify(failure)));
   }
 
   private <T> CompletableFuture<HttpReply> json(Supplier<CompletableFuture<T>> query) {

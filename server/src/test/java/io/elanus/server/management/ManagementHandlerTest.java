@@ -2,6 +2,8 @@ package io.elanus.server.management;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.wire.http.HttpCall;
 import io.elanus.wire.http.HttpReply;
 import io.elanus.wire.service.CallContext;
@@ -20,11 +22,24 @@ class ManagementHandlerTest {
               (_, _, _) -> view);
 
   private static CompletableFuture<Integer> getView(ManagementHandler handler) {
-    String path = "/api/v1/_console/views/segments";
+    return get(handler, "/api/v1/_console/views/segments");
+  }
+
+  private static CompletableFuture<Integer> get(ManagementHandler handler, String path) {
     CallContext context = CallContext.background("test");
     return handler
         .handle(new HttpCall("GET", path, Map.of(), Map.of(), new byte[0], context))
         .thenApply(HttpReply::status);
+  }
+
+  @Test
+  void unknownPendingWorkIsAnHttpError() {
+    try (MetricsExporter metrics = new MetricsExporter()) {
+      ManagementHandler handler = new ManagementHandler(sources, metrics, Runnable::run);
+      view.completeExceptionally(DbException.of(ErrorCode.SERVICE_UNAVAILABLE));
+
+      assertThat(get(handler, "/api/v1/_cluster/pending")).isCompletedWithValue(503);
+    }
   }
 
   @Test

@@ -110,6 +110,7 @@ class PortSecurityIT {
         "/api/v1/_cluster/info",
         "/api/v1/_cluster/broadcasts",
         "/api/v1/_cluster/locks",
+        "/api/v1/_cluster/pending",
         "/api/v1/_cluster/channels"
       })
   void statusPagesRequireGlobalAccess(String path) throws Exception {
