@@ -11,9 +11,11 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -212,15 +214,17 @@ class PortSecurityIT {
     assertThat(page(SESSION, "victim:secret").body()).contains("\"user\":\"victim\"");
 
     try (HttpClient attacker = HttpClient.newHttpClient()) {
-      int throttled = 0;
+      // All at once, because on a slow machine the throttle refills while a guess is verified.
+      List<CompletableFuture<HttpResponse<Void>>> guesses = new ArrayList<>();
       for (int i = 0; i < 100; i++) {
         HttpRequest guess = request(node.managementPort(), INFO, "victim:guess" + i).build();
-        if (attacker.send(guess, HttpResponse.BodyHandlers.discarding()).statusCode() == 429) {
-          throttled++;
-        }
-        assertThat(page(SESSION, "victim:secret").body()).contains("\"user\":\"victim\"");
+        guesses.add(attacker.sendAsync(guess, HttpResponse.BodyHandlers.discarding()));
       }
-      assertThat(throttled).isPositive();
+      for (var guess : guesses) {
+        assertThat(page(SESSION, "victim:secret").body()).contains("\"user\":\"victim\"");
+        guess.join();
+      }
+      assertThat(guesses).anyMatch(guess -> guess.join().statusCode() == 429);
     }
     assertThat(page("/metrics", "").body())
         .containsPattern("elanus_login_failures_total\\{reason=\"throttled\"} [1-9]");
