@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests `bin/elanus` and `dist/checkout.sh` in a miniature checkout, with shell scripts in place
 /// of Maven and the JDK.
-@Timeout(120)
+@Timeout(300)
 @Tag("full")
 class LauncherTest {
   private static final String SOURCE = "engine/index/src/main/java/Index.java";

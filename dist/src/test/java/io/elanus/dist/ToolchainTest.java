@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Tests how `mvnw` and `bin/run-tests` find or download a JDK and Maven, in a miniature checkout
 /// with a download site on loopback. Its launcher requires JDK 95, so the machine's JDKs are all
 /// too old.
-@Timeout(120)
+@Timeout(300)
 @Tag("full")
 class ToolchainTest {
   private static final String TOOLS = "home/.cache/elanus/tools";

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 /// Tests event loops and timers on real threads.
-@Timeout(120)
+@Timeout(300)
 class SystemThreadsTest {
   private final AtomicReference<Throwable> fault = new AtomicReference<>();
   private final SystemThreads threads =

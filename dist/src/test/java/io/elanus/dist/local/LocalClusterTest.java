@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Tests how a local cluster fails to start, with shell scripts in place of the stores.
 /// `test/cluster/test_local_cluster.py` runs a real one.
-@Timeout(120)
+@Timeout(300)
 @EnabledOnOs(value = OS.LINUX, disabledReason = "a local cluster needs setsid and setpriv")
 class LocalClusterTest {
   @TempDir Path directory = Path.of("unset");

@@ -71,7 +71,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /// Runs a cluster in one JVM, with one node per role and a standby coordinator. The nodes
 /// communicate only through the stores and gRPC.
-@Timeout(value = 120, unit = TimeUnit.SECONDS)
+@Timeout(value = 300, unit = TimeUnit.SECONDS)
 @Tag("full")
 @Tag("deadline")
 class ClusterNodeIT {

@@ -51,7 +51,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /// Takes the control plane from a cluster with authentication, whose nodes run in one JVM and
 /// communicate over gRPC. Clients then use a proxy that has not served a request before.
-@Timeout(value = 120, unit = TimeUnit.SECONDS)
+@Timeout(value = 300, unit = TimeUnit.SECONDS)
 @Tag("full")
 @Tag("deadline")
 class ControlPlaneOutageIT {

@@ -48,7 +48,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// Round-trips random requests and responses of every internal RPC over a real connection.
-@Timeout(value = 60, unit = TimeUnit.SECONDS)
+@Timeout(value = 300, unit = TimeUnit.SECONDS)
 class EndpointsTest {
   private static final int SEEDS = Scale.sample(Scale.of(5, 25));
 

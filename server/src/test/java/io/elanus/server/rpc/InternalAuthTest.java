@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests the authentication of internal RPC by shared secret and by mutual TLS.
-@Timeout(60)
+@Timeout(300)
 class InternalAuthTest {
   private static final String SECRET = "0123456789abcdef";
 

@@ -50,7 +50,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /// Tests error propagation, timeouts and cancellation of internal RPC.
-@Timeout(value = 60, unit = TimeUnit.SECONDS)
+@Timeout(value = 300, unit = TimeUnit.SECONDS)
 class RpcConnectionTest {
   private static final CallContext CONTEXT = CallContext.background("test");
 

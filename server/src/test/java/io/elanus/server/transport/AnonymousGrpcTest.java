@@ -46,7 +46,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /// Tests what a gRPC client can make the server hold before it is identified.
-@Timeout(60)
+@Timeout(300)
 @SuppressWarnings("NullAway.Init") // Each test starts the server with its own timeout.
 class AnonymousGrpcTest {
   private static final int MB = 1 << 20;

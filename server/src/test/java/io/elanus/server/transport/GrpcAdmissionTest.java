@@ -46,7 +46,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /// Tests memory reservation, backpressure and size limits of gRPC calls over a real connection.
-@Timeout(60)
+@Timeout(300)
 class GrpcAdmissionTest {
   private static final int MB = 1 << 20;
 

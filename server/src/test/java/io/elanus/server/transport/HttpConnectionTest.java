@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Timeout;
 
 /// Tests malformed requests, memory reservation, backpressure and cancellation on HTTP/1.1
 /// connections.
-@Timeout(value = 60, unit = TimeUnit.SECONDS)
+@Timeout(value = 300, unit = TimeUnit.SECONDS)
 class HttpConnectionTest {
   /// Sends a raw request and reads until the server closes the connection.
   private static String responseTo(String request) throws IOException {

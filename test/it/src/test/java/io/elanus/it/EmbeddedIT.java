@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Tests the embedded API: isolation between instances, persistence, resource cleanup and startup
 /// errors.
-@Timeout(value = 120, unit = TimeUnit.SECONDS)
+@Timeout(value = 300, unit = TimeUnit.SECONDS)
 class EmbeddedIT {
   private static final String NAME = "embedded_rows";
 

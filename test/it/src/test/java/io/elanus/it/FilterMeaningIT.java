@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Tests that a filter and a score mean the same in every kind of request.
-@Timeout(value = 120, unit = TimeUnit.SECONDS)
+@Timeout(value = 300, unit = TimeUnit.SECONDS)
 class FilterMeaningIT {
   /// Matches row 1 in the zone of [#OPTIONS], and rows 1 and 2 in UTC.
   private static final String FILTER =

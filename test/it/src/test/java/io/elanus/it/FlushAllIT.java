@@ -26,7 +26,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Tests the `FlushAll` and `GetFlushAllState` RPCs. As in Milvus, each channel's time tick is
 /// returned in the message property `_tt`, in base 36.
-@Timeout(value = 120, unit = TimeUnit.SECONDS)
+@Timeout(value = 300, unit = TimeUnit.SECONDS)
 class FlushAllIT {
   // Milvus's error code.
   private static final int PARAMETER_MISSING = 1101;

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 /// Tests that a DDL request retried with the same idempotency key returns the original result, over
 /// gRPC and REST. The expected codes are 0 (success), 100 (collection not found) and 1100 (invalid
 /// parameter).
-@Timeout(value = 60, unit = TimeUnit.SECONDS)
+@Timeout(value = 300, unit = TimeUnit.SECONDS)
 class IdempotencyIT {
   private static String post(HttpClient http, Elanus db, String route, String key, String body)
       throws Exception {

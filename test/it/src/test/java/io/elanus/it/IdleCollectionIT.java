@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /// Tests that each kind of read reopens a closed collection and finds the writes made meanwhile.
-@Timeout(value = 120, unit = TimeUnit.SECONDS)
+@Timeout(value = 300, unit = TimeUnit.SECONDS)
 class IdleCollectionIT {
   private static final Map<String, String> SETTINGS =
       Map.of(

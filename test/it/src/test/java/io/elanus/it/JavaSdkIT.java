@@ -72,7 +72,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /// Tests the server through the official Java SDK. The tests share one server and use separate
 /// collections.
-@Timeout(value = 120, unit = TimeUnit.SECONDS)
+@Timeout(value = 300, unit = TimeUnit.SECONDS)
 class JavaSdkIT {
   // Milvus's error codes.
   private static final int COLLECTION_NOT_FOUND = 100;

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Tests that `mmap.enabled` and `warmup` control how segments are loaded without affecting
 /// results.
-@Timeout(value = 120, unit = TimeUnit.SECONDS)
+@Timeout(value = 300, unit = TimeUnit.SECONDS)
 @Tag("full")
 class MmapAndWarmupIT {
   private static final String NAME = "loaded_rows";

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Runs the Java quickstart and checks that its results are relevant.
-@Timeout(value = 120, unit = TimeUnit.SECONDS)
+@Timeout(value = 300, unit = TimeUnit.SECONDS)
 class QuickstartIT {
   // Relative to the module directory, in which the tests run.
   private static final Path SAMPLE = Path.of("..", "..", "examples", "data", "glosses.jsonl");

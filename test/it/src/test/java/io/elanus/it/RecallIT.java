@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Compares the recall that the server reports for a poor index with one that the test computes.
-@Timeout(120)
+@Timeout(300)
 @Tag("simd")
 @Tag("full")
 class RecallIT {

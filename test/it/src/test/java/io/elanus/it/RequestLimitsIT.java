@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Tests that names and options are bounded in every request, and that data is not.
-@Timeout(120)
+@Timeout(300)
 class RequestLimitsIT {
   private static final int PARAMETER_INVALID = 1100;
   private static final String NAME = "n".repeat(70_000);

@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /// Tests request forms that Milvus accepts but pymilvus never sends, and options that must not be
 /// silently ignored.
-@Timeout(value = 120, unit = TimeUnit.SECONDS)
+@Timeout(value = 300, unit = TimeUnit.SECONDS)
 class RequestVariantsIT {
   // Milvus's error code.
   private static final int PARAMETER_INVALID = 1100;

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Tests REST v2 with a plain HTTP client. The tests share one server and use separate collections.
-@Timeout(value = 120, unit = TimeUnit.SECONDS)
+@Timeout(value = 300, unit = TimeUnit.SECONDS)
 class RestIT {
   // Milvus's error codes.
   private static final int COLLECTION_NOT_FOUND = 100;

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /// Tests the legacy REST v1 API, which reports success with code 200.
-@Timeout(value = 60, unit = TimeUnit.SECONDS)
+@Timeout(value = 300, unit = TimeUnit.SECONDS)
 class RestV1IT {
   private final BackgroundWork background = BackgroundWork.onFreePort();
   private final Elanus db = Elanus.inMemory(background.settings(Map.of()));

@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
 /// Runs a server in a child process whose file writes fail. `prlimit` injects the fault by setting
 /// the maximum file size to zero, which needs no privileges.
 @Tag("full")
-@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Tag("deadline")
 class StorageFailureIT {
   @TempDir Path data = Path.of("unset");

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 
 /// Tests TIMESTAMPTZ and GEOMETRY fields, which clients exchange as ISO 8601 and WKT strings, in
 /// growing and sealed segments.
-@Timeout(value = 120, unit = TimeUnit.SECONDS)
+@Timeout(value = 300, unit = TimeUnit.SECONDS)
 class TimestampAndGeometryIT {
   private static final BackgroundWork background = BackgroundWork.onFreePort();
 

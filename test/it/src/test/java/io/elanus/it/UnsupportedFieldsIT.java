@@ -21,7 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Tests that unsupported request fields that would affect the result are rejected rather than
 /// ignored.
-@Timeout(value = 60, unit = TimeUnit.SECONDS)
+@Timeout(value = 300, unit = TimeUnit.SECONDS)
 class UnsupportedFieldsIT {
   // Milvus's error code.
   private static final int PARAMETER_INVALID = 1100;

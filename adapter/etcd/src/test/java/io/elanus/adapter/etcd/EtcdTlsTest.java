@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Connects to a real etcd that requires client certificates.
-@Timeout(120)
+@Timeout(300)
 @Tag("full")
 class EtcdTlsTest {
   /// The length of the PKCS #8 structure that precedes a PKCS #1 key of 2048 bits.

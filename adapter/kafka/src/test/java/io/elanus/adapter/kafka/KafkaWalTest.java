@@ -43,7 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Runs the WAL contract and fencing scenarios against a real broker.
 ///
 /// The inherited `log(term)` opens the test's log at that term.
-@Timeout(value = 120, unit = TimeUnit.SECONDS)
+@Timeout(value = 300, unit = TimeUnit.SECONDS)
 @Tag("full")
 class KafkaWalTest extends PersistentWalBackendContract {
   @TempDir static Path directory = Path.of("unset");

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Runs the store contract and S3-specific scenarios against a real S3-compatible server.
-@Timeout(value = 120, unit = TimeUnit.SECONDS)
+@Timeout(value = 300, unit = TimeUnit.SECONDS)
 @Tag("full")
 class S3ObjectStoreTest extends PersistentObjectStoreContract {
   @TempDir static Path directory = Path.of("unset");

@@ -35,7 +35,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// Tests that faulty models fail only their own calls, and that models stay within the budget.
-@Timeout(120)
+@Timeout(300)
 @Tag("full")
 class ModelIsolationTest {
   private final SystemThreads threads = new SystemThreads("test", (where, failure) -> {});

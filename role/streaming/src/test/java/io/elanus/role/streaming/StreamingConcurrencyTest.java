@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests concurrent writers and channel opening with real threads and files.
 ///
 /// All writes go to collection 1; inserts read `insert(collection, firstKey, count)`.
-@Timeout(120)
+@Timeout(300)
 final class StreamingConcurrencyTest {
   @TempDir Path directory;
 

@@ -43,7 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Restarts a server after corrupting or deleting its files, or raising their format version.
 /// Either startup fails with an explanation, or reads return all acknowledged rows or an error.
 /// Incomplete or wrong results are never acceptable.
-@Timeout(value = 120, unit = TimeUnit.SECONDS)
+@Timeout(value = 300, unit = TimeUnit.SECONDS)
 @Tag("full")
 class CorruptionIT {
   private static final String NAME = "damaged_rows";

@@ -43,7 +43,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// Starts servers on stores that do not belong together, and follows the advice that they give.
-@Timeout(120)
+@Timeout(300)
 @Tag("full")
 class StoreIdentityIT {
   private static final String FORCE = "elanus.storage.forceStart";

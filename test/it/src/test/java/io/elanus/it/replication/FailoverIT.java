@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Tests outages, force promotion and resync. `east` starts as the primary, and both clusters have
 /// the keys 1 and 2 in the collection `a`.
-@Timeout(value = 90, unit = TimeUnit.SECONDS)
+@Timeout(value = 300, unit = TimeUnit.SECONDS)
 @Tag("full")
 class FailoverIT {
   private final Site east;

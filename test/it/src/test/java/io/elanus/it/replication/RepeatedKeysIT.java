@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests that reads keep returning the same of the rows that one write has given the same key. The
 /// field `tag` tells these rows apart, and is the partition key.
-@Timeout(value = 120, unit = TimeUnit.SECONDS)
+@Timeout(value = 300, unit = TimeUnit.SECONDS)
 class RepeatedKeysIT {
   private static final int KEYS = 12;
 

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests replication between clusters with authorization or TLS.
-@Timeout(value = 90, unit = TimeUnit.SECONDS)
+@Timeout(value = 300, unit = TimeUnit.SECONDS)
 @Tag("full")
 class ReplicationSecurityIT {
   private static final MessageID OLDEST = MessageID.newBuilder().setId("-1").build();

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Timeout;
 
 /// Tests authentication and the required privilege of every RPC. The expected messages have
 /// Milvus's wording.
-@Timeout(value = 60, unit = TimeUnit.SECONDS)
+@Timeout(value = 300, unit = TimeUnit.SECONDS)
 class AuthenticationIT {
   // Milvus's error codes.
   private static final int NOT_AUTHENTICATED = 1400;

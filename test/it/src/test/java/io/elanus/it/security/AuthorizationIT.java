@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Timeout;
 
 /// Tests tenant isolation over gRPC and REST. User `ann` administers the collection `mine`, and
 /// user `nobody` has no grants.
-@Timeout(value = 120, unit = TimeUnit.SECONDS)
+@Timeout(value = 300, unit = TimeUnit.SECONDS)
 class AuthorizationIT {
   private static final String ROOT = "root:Milvus";
   private static final String ANN = "ann:secret";

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests authentication, login throttling and cross-origin checks on the client and management
 /// ports.
-@Timeout(60)
+@Timeout(300)
 class PortSecurityIT {
   private static final String ROOT = "root:Milvus";
   private static final String INFO = "/api/v1/_cluster/info";

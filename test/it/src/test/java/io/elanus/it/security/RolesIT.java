@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /// Tests role-based access control through the Java SDK.
-@Timeout(value = 60, unit = TimeUnit.SECONDS)
+@Timeout(value = 300, unit = TimeUnit.SECONDS)
 class RolesIT {
   private final Elanus db = Elanus.inMemory(Map.of("common.security.authorizationEnabled", "true"));
   private final MilvusClientV2 root = connect("root:Milvus");

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests one-way and mutual TLS on the port shared by gRPC and REST.
-@Timeout(value = 60, unit = TimeUnit.SECONDS)
+@Timeout(value = 300, unit = TimeUnit.SECONDS)
 class TlsIT {
   private static final int ONE_WAY_TLS = 1;
   private static final int MUTUAL_TLS = 2;

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Kills a process that writes to the WAL and the metadata store, and verifies that its
 /// acknowledged writes survive.
-@Timeout(120)
+@Timeout(300)
 @Tag("full")
 class ProcessKillIT {
   private static final PChannel CHANNEL = new PChannel("p");

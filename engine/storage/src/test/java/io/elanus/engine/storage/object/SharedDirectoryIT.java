@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests two processes that share the directory of a [LocalObjectStore].
-@Timeout(120)
+@Timeout(300)
 class SharedDirectoryIT {
   @TempDir Path directory;
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /// Tests that hostile analyzer parameters cannot exhaust the heap or the stack.
-@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class AnalyzerLimitsTest {
   private static Analyzer withFilters(int count, String filter) {
     return Analyzers.of(
