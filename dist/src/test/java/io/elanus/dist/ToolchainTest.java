@@ -147,6 +147,15 @@ class ToolchainTest {
   }
 
   @Test
+  void skipsJdkThatCannotRun() throws Exception {
+    environment.put("JAVA_HOME", installJdk("foreign", "95").toString());
+    write("foreign/bin/java", "\177ELF\0");
+    Path working = installJdk("home/.jdks/working", "95");
+
+    assertThat(run("bin/elanus", "java-home").output()).isEqualTo(working + "\n");
+  }
+
+  @Test
   void findsJdkInBundleForMacOs() throws Exception {
     write("programs/uname", "#!/bin/sh\nif [ $1 = -s ]; then echo Darwin; else echo arm64; fi");
     Files.delete(root.resolve("site/jdk/release"));
