@@ -437,7 +437,8 @@
                 <!-- The system implementations of the injected interfaces. -->
                 <exclude>io/elanus/base/time/System*.class</exclude>
                 <exclude>io/elanus/base/loop/System*.class</exclude>
-                <!-- The shutdown hook. -->
+                <!-- The shutdown hooks. -->
+                <exclude>io/elanus/dist/launcher/AotCache.class</exclude>
                 <exclude>io/elanus/dist/ShutdownSignal.class</exclude>
                 <!-- The command line sleeps between polls and retries; it never runs in the simulator. -->
                 <exclude>io/elanus/cli/client/ApiClient.class</exclude>

@@ -25,6 +25,10 @@ is_up_to_date() {
   [ -f "$stamp" ] && { [ -z "$(find_sources -newer "$stamp")" ] || [ "$(source_checksum)" = "$(<"$stamp")" ]; }
 }
 
+# Makes a signal to the launcher end its background job too, which would otherwise keep the build locked. Bash
+# runs no trap while a command is in the foreground.
+forward_signals() { trap 'kill $(jobs -p) 2>/dev/null || true; wait; exit 130' HUP INT TERM; }
+
 # Builds the server without its tests. Shows the current module if stderr is a terminal.
 build() {
   local log=$home/dist/target/build.log pending=$home/dist/target/sources.pending step pid
@@ -33,9 +37,9 @@ build() {
   say "$step (a few minutes; log: $log)"
   # Recorded before the build, so that an edit during the build triggers another one.
   source_checksum >"$pending"
+  forward_signals
   (cd "$home" && exec_maven -B -Dmaven.test.skip -pl dist -am package) >"$log" 2>&1 &
   pid=$!
-  trap 'kill "$pid" 2>/dev/null || true; exit 130' INT TERM
   while [ -t 2 ] && kill -0 "$pid" 2>/dev/null; do
     step=$(sed -n 's/^\[INFO\] Building \(.*[^ ]\) [^ ]* *\[\(.*\)\]$/\2 \1/p' "$log" | tail -1)
     printf '\r\033[Kelanus: building %s' "$step" >&2
@@ -46,7 +50,7 @@ build() {
     grep -m 5 '^\[ERROR\]' "$log" >&2 || tail -n 5 "$log" >&2
     fail "build failed, see $log"
   fi
-  trap - INT TERM
+  trap - HUP INT TERM
   mv "$pending" "$stamp"
 }
 
@@ -65,10 +69,13 @@ needs_training() {
 train() {
   local log=$home/dist/target/training.log
   say "training the JVM's startup cache (about half a minute)"
-  ELANUS_BUILDING=1 "$home/bin/elanus" train </dev/null >"$log" 2>&1 || {
+  forward_signals
+  ELANUS_BUILDING=1 "$home/bin/elanus" train </dev/null >"$log" 2>&1 &
+  wait $! || {
     case $? in 129 | 130 | 143) fail "the training was interrupted" ;; esac # SIGHUP, SIGINT or SIGTERM
     say "continuing without the startup cache, see $log"
   }
+  trap - HUP INT TERM
   mkdir -p "$app/aot"
   cat "$jdk/release" >"$training_stamp"
 }

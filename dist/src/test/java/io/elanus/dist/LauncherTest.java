@@ -360,6 +360,28 @@ class LauncherTest {
     assertRunsWithoutCache();
   }
 
+  @ParameterizedTest
+  @CsvSource({"tools/mvn, package", "jdk/bin/java, AOTMode=record", "jdk/bin/java, AOTMode=create"})
+  void terminationEndsStepOfFirstStartAndNextStartRepeatsIt(String program, String argument)
+      throws Exception {
+    Files.delete(home.resolve(TRAINING_STAMP));
+    output(startBash(List.of("-c", "mkfifo pid")));
+    String original = Files.readString(home.resolve(program));
+    script(
+        program,
+        "case $* in *%s*) echo $$ >pid; exec sleep 150 ;; esac\n%s".formatted(argument, original));
+    Process launcher = start("standalone");
+    String pid = output(startBash(List.of("-c", "cat pid"))).strip();
+    ProcessHandle step = ProcessHandle.of(Long.parseLong(pid)).orElseThrow();
+
+    launcher.toHandle().destroy();
+
+    assertThat(launcher.waitFor()).isNotZero();
+    assertThat(step.isAlive()).isFalse();
+    write(program, original);
+    assertThat(run("standalone")).contains("training", "java started");
+  }
+
   /// Without these flags, the copy of the Vector API works but is not compiled to SIMD code.
   @Test
   void setsEveryFlagThatJvmSetsForVectorModule() throws Exception {

@@ -50,11 +50,21 @@ public final class AotCache {
   /// Records the cache, and exits with 1 if that fails. The arguments are the directories of the
   /// running JDK and of the installation.
   public static void main(String[] args) throws InterruptedException {
+    Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(AotCache::killChildren));
     try {
       new AotCache(new Installation(Path.of(args[0]), Path.of(args[1]))).train();
     } catch (IOException e) {
       System.err.println("elanus: cannot record the AOT cache: " + e);
       System.exit(1);
+    }
+  }
+
+  /// A JVM that outlived a terminated training would write to the files of the next one. It is not
+  /// asked to exit, because it would first spend seconds on writing its profile.
+  private static void killChildren() {
+    for (ProcessHandle child : ProcessHandle.current().children().toList()) {
+      child.destroyForcibly();
+      child.onExit().join();
     }
   }
 
