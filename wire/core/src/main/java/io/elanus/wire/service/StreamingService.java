@@ -191,13 +191,14 @@ public interface StreamingService {
   /// @param lastTick its highest time tick
   /// @param vchannels the number of shards on it
   /// @param appendedBytes the bytes appended since it was opened
-  /// @param flushing whether a flush or its checkpoint is running or due
+  /// @param flushing whether a flush or its checkpoint is running or due; null from a node of an
+  ///   earlier version, which does not report that
   record ServedChannel(
       OpenChannel channel,
       HybridTs lastTick,
       int vchannels,
       long appendedBytes,
-      boolean flushing) {}
+      @Nullable Boolean flushing) {}
 
   /// All `channels` that a node serves.
   record OpenChannels(List<ServedChannel> channels) {

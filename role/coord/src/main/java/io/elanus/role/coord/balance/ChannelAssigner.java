@@ -212,7 +212,7 @@ public final class ChannelAssigner implements AutoCloseable {
         owner(channel.pchannel),
         channel.term,
         report == null ? null : report.lastTick(),
-        report != null && report.flushing());
+        report == null ? null : report.flushing());
   }
 
   // ---- Following the members
