@@ -38,11 +38,14 @@ final class RequestScope {
 
   private static final int MAX_ANONYMOUS_IDLE_CHECKS = 2;
 
-  /// After its deadline, a transfer must move this much between checks, and end within a few. The
-  /// time that a busy server takes to serialize a large response does not count toward those.
+  /// After its deadline, a transfer must move this much between checks, and end within a few.
   private static final int MIN_OVERDUE_BYTES = 2 << 20;
 
-  private static final int MAX_OVERDUE_CHECKS = 6;
+  private static final long MAX_OVERDUE_NANOS = 6 * STALL_CHECK_INTERVAL.toNanos();
+
+  /// The most time that a transfer is excused for waiting for the server. There is a limit because
+  /// a client can cause that wait itself, by keeping its share of the event loop busy.
+  private static final long MAX_SERVER_DELAY_NANOS = TimeUnit.MINUTES.toNanos(5);
 
   /// The largest reservation of an internal call that overdraws a full pool.
   private static final int MAX_URGENT_BYTES = 1 << 20;
@@ -86,11 +89,22 @@ final class RequestScope {
   private boolean sampled;
 
   private long sampledPosition;
+
+  /// The [#clientNanos] of that sample.
+  private long sampledNanos;
+
   private long unreservedBytes;
   private int idleChecks;
-  private int overdueChecks;
 
-  /// How long the transfer has waited for the server since the deadline.
+  /// The [#clientNanos] of the first check of a transfer after the deadline.
+  private @Nullable Long overdueSinceNanos;
+
+  /// The steps of the transfer that are queued or running. One step can queue the next.
+  private int serverSteps;
+
+  private long serverStepsSinceNanos;
+
+  /// How long the transfer has waited for the server, apart from the current `serverSteps`.
   private long serverDelayNanos;
 
   private boolean expired;
@@ -239,13 +253,22 @@ final class RequestScope {
   /// against the client. The time is measured instead of sampled at the checks, because a client
   /// could arrange to read just then.
   Runnable asServerDelay(Runnable step) {
-    long startNanos = clock.nanoTime();
+    if (serverSteps++ == 0) {
+      serverStepsSinceNanos = clock.nanoTime();
+    }
     return () -> {
       step.run();
-      if (expired) {
-        serverDelayNanos += clock.nanoTime() - startNanos;
+      if (--serverSteps == 0) {
+        serverDelayNanos += clock.nanoTime() - serverStepsSinceNanos;
       }
     };
+  }
+
+  /// Returns the time of a clock that stops while the server delays an identified client.
+  private long clientNanos() {
+    long nowNanos = clock.nanoTime();
+    long delayNanos = serverDelayNanos + (serverSteps > 0 ? nowNanos - serverStepsSinceNanos : 0);
+    return identified ? nowNanos - Math.min(delayNanos, MAX_SERVER_DELAY_NANOS) : nowNanos;
   }
 
   /// Cancels the request after its client has disconnected. Its memory stays reserved until
@@ -306,11 +329,23 @@ final class RequestScope {
   /// After the deadline, only a response that has just started or is read quickly may finish. The
   /// server itself may have used up the time, or the response may report the timeout.
   private void abortIfOverdue() {
-    long maxChecks = MAX_OVERDUE_CHECKS + serverDelayNanos / STALL_CHECK_INTERVAL.toNanos();
-    if (transfer != null
-        && (sampleProgress(transfer) < MIN_OVERDUE_BYTES || ++overdueChecks > maxChecks)) {
+    if (transfer == null || isCheckPremature()) {
+      return;
+    }
+    long nowNanos = clientNanos();
+    if (overdueSinceNanos == null) {
+      overdueSinceNanos = nowNanos;
+    }
+    if (sampleProgress(transfer) < MIN_OVERDUE_BYTES
+        || nowNanos - overdueSinceNanos >= MAX_OVERDUE_NANOS) {
       carrier.abort();
     }
+  }
+
+  /// Returns whether the client has had too little time since the previous sample to be judged. The
+  /// sample is then kept, so that its time adds up until a later check.
+  private boolean isCheckPremature() {
+    return sampled && clientNanos() - sampledNanos < STALL_CHECK_INTERVAL.toNanos() / 2;
   }
 
   /// Returns the bytes moved since the previous sample, or `Long.MAX_VALUE` for the first one.
@@ -319,13 +354,14 @@ final class RequestScope {
     long progress = sampled ? position - sampledPosition : Long.MAX_VALUE;
     sampled = true;
     sampledPosition = position;
+    sampledNanos = clientNanos();
     return progress;
   }
 
   /// Samples the transfer's position and returns whether it has advanced too little since the
   /// previous sample.
   private boolean isStalled() {
-    if (transfer == null) {
+    if (transfer == null || isCheckPremature()) {
       return false;
     }
     long progress = sampleProgress(transfer);

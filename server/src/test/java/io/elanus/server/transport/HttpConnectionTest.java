@@ -25,6 +25,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +34,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// Tests malformed requests, memory reservation, backpressure and cancellation on HTTP/1.1
 /// connections.
@@ -445,24 +448,69 @@ class HttpConnectionTest {
         .complete(new HttpReply(200, "text/plain", Map.of(), new byte[1], chunks));
   }
 
-  @Test
-  void overdueResponseIsCompletedIfOnlyTheServerIsSlow() {
-    FakePort port = new FakePort();
-    EmbeddedChannel connection = port.connect();
-    sendHeaders(connection, 0);
+  /// Returns whether a client that reads at once receives all chunks of a slow server.
+  private static boolean receivesSlowResponse(
+      FakePort port, EmbeddedChannel connection, int secondsPerChunk) {
     respondInChunks(
         port,
         () -> {
-          port.clock.advance(Duration.ofSeconds(1));
-          connection.advanceTimeBy(1, TimeUnit.SECONDS);
+          port.clock.advance(Duration.ofSeconds(secondsPerChunk));
+          connection.advanceTimeBy(secondsPerChunk, TimeUnit.SECONDS);
         });
+    return readsLastChunk(connection);
+  }
 
+  private static boolean readsLastChunk(EmbeddedChannel connection) {
     boolean isComplete = false;
     while (connection.isOpen() && !isComplete) {
       isComplete = readOutput(connection).endsWith("\r\n0\r\n\r\n");
     }
+    return isComplete;
+  }
 
-    assertThat(isComplete).isTrue();
+  /// Three seconds per chunk are below the minimum rate, and five exceed the longest delay in
+  /// total.
+  @ParameterizedTest
+  @CsvSource({"1, true", "3, true", "5, false"})
+  void overdueResponseIsCompletedIfOnlyTheServerIsSlow(int secondsPerChunk, boolean isCompleted) {
+    FakePort port = new FakePort();
+    EmbeddedChannel connection = port.connect();
+    sendHeaders(connection, 0);
+
+    assertThat(receivesSlowResponse(port, connection, secondsPerChunk)).isEqualTo(isCompleted);
+  }
+
+  @Test
+  void anonymousResponseGetsNoTimeForASlowServer() {
+    FakePort port = new FakePort();
+    port.router = _ -> CompletableFuture.completedFuture(HttpAdmission.anonymous(port::handle));
+    EmbeddedChannel connection = port.connect();
+    sendHeaders(connection, 0);
+
+    assertThat(receivesSlowResponse(port, connection, /* secondsPerChunk= */ 3)).isFalse();
+  }
+
+  @Test
+  void memoryPressureDoesNotAbortResponseThatWaitsForItsTurn() {
+    FakePort port = new FakePort();
+    EmbeddedChannel connection = port.connect();
+    sendHeaders(connection, 0);
+    respondInChunks(port, () -> {});
+    MemoryPool pool = port.budget.pool(MemoryUse.REQUESTS);
+    pool.open("other requests").force(pool.limitBytes());
+    ClientConnection client = connection.pipeline().get(ClientConnection.class);
+    Runnable otherWork =
+        () -> {
+          port.clock.advance(Duration.ofSeconds(1));
+          connection.advanceTimeBy(1, TimeUnit.SECONDS);
+        };
+    // Queues the work behind the response's first slice.
+    client.runInTurn(otherWork);
+    connection
+        .eventLoop()
+        .execute(() -> Collections.nCopies(20, otherWork).forEach(client::runInTurn));
+
+    assertThat(readsLastChunk(connection)).isTrue();
   }
 
   @Test
