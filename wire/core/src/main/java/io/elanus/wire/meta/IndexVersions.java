@@ -10,7 +10,7 @@ import java.util.Locale;
 ///
 /// Raise a version only if the new structure is worth rebuilding every existing index of its type.
 public final class IndexVersions {
-  /// Below this dimension, AUTOINDEX is an HNSW graph.
+  /// Below this dimension, only IVF_RABITQ has codes, and AUTOINDEX is an HNSW graph.
   private static final int MIN_CLUSTERED_DIM = 32;
 
   /// Up to this many rows, AUTOINDEX has no parents, so a rebuild would give the same structure.
@@ -31,16 +31,24 @@ public final class IndexVersions {
     return isAuto && rows > MAX_ROWS_WITHOUT_PARENTS ? 2 : 1;
   }
 
-  /// Returns whether the files of `index` on `field` hold clustered codes.
+  /// Returns whether the files of `index` on `field` hold only clustered codes.
   public static boolean isClustered(IndexMeta index, FieldSchema field) {
+    String type = IndexParamKeys.indexType(index.buildParams());
+    return hasCodes(index, field)
+        && (type.equalsIgnoreCase("AUTOINDEX") || type.equalsIgnoreCase("IVF_RABITQ"));
+  }
+
+  /// Returns whether the current files of `index` on `field` hold clustered codes, alone or in
+  /// addition to the structure of their type.
+  public static boolean hasCodes(IndexMeta index, FieldSchema field) {
     DataType type = field.type() == DataType.ARRAY_OF_VECTOR ? field.arrayElement() : field.type();
     if (!type.isVector() || type.isVariableWidth() || type == DataType.BINARY_VECTOR) {
       return false;
     }
     return switch (IndexParamKeys.indexType(index.buildParams()).toUpperCase(Locale.ROOT)) {
-      case "AUTOINDEX" -> field.dim() >= MIN_CLUSTERED_DIM;
+      case "FLAT" -> false;
       case "IVF_RABITQ" -> true;
-      default -> false;
+      default -> field.dim() >= MIN_CLUSTERED_DIM;
     };
   }
 }
