@@ -48,9 +48,8 @@ final class AutoIndexFamily implements IndexFamily {
   }
 
   @Override
-  public int parseEf(IndexType type, int k, int minEf, Map<String, String> params)
-      throws InvalidParamException {
-    return HnswFamily.INSTANCE.parseEf(type, k, minEf, params);
+  public int parseEf(IndexType type, Map<String, String> params) throws InvalidParamException {
+    return HnswFamily.INSTANCE.parseEf(type, params);
   }
 
   @Override

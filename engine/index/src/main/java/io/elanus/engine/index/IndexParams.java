@@ -29,6 +29,10 @@ import org.jspecify.annotations.Nullable;
 public final class IndexParams {
   private static final float DEFAULT_MISS_RATE = 0.03f;
 
+  /// The highest factor by which a proxy corrects the effort. If a search needs that much, the
+  /// index says nothing about its hits, so it scans all rows.
+  private static final float MAX_CORRECTION = 64;
+
   private IndexParams() {}
 
   /// Checks that an index can be built on a field.
@@ -92,12 +96,14 @@ public final class IndexParams {
     }
   }
 
-  /// Parses search parameters, but accepts an `ef` as low as `minEf` even if that is below `k`.
+  /// Parses search parameters.
+  ///
+  /// @throws DbException UNEXPECTED if a parameter is invalid, or SEGCORE if the range is
   public static SearchParams parseSearch(
-      IndexType type, MetricType metric, int k, int minEf, Map<String, String> params) {
+      IndexType type, MetricType metric, Map<String, String> params) {
     try {
       IndexFamily family = IndexFamilies.of(type);
-      int ef = family.parseEf(type, k, minEf, params);
+      int ef = family.parseEf(type, params);
       int nprobe = family.parseNprobe(params);
       if (metric == MetricType.MHJACCARD) {
         return MinHashFamily.parseSearch(params);
@@ -105,7 +111,7 @@ public final class IndexParams {
       float radius = IndexParamParser.searchFloat(params, "radius");
       float rangeFilter = IndexParamParser.searchFloat(params, "range_filter");
       checkRange(metric, radius, rangeFilter);
-      float refineK = family.parseRefineK(type, k, minEf, params);
+      float refineK = family.parseRefineK(type, params);
       // For MAX_SIM, this component carries retrieval_ann_ratio instead of refine_k.
       if (metric.isMaxSim()) {
         refineK = parseRetrievalRatio(params);
@@ -123,7 +129,14 @@ public final class IndexParams {
   private static float parseEffort(Map<String, String> params) throws InvalidParamException {
     float recall = IndexParamParser.searchFloat(params, PropertyKeys.SEARCH_RECALL);
     float factor = IndexParamParser.searchFloat(params, "elanus.search.effort");
-    float effort = Float.isNaN(recall) ? 1 : DEFAULT_MISS_RATE / Math.max(0, 1 - recall);
+    if (!(recall > 0) && !(factor > 0)) {
+      return SearchParams.LITERAL;
+    }
+    if (factor >= MAX_CORRECTION) {
+      return Float.POSITIVE_INFINITY;
+    }
+    // The proxy of an earlier release sends a factor without the default target.
+    float effort = recall > 0 ? DEFAULT_MISS_RATE / Math.max(0, 1 - recall) : 1;
     return factor > 0 ? effort * factor : effort;
   }
 

@@ -6,8 +6,11 @@ import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.vector.BuildContext;
 import io.elanus.engine.index.vector.BuildParams;
 import io.elanus.engine.index.vector.VectorIndex;
+import io.elanus.engine.index.vector.cluster.ClusteredIndex;
+import io.elanus.engine.index.vector.dense.DenseIndex;
 import io.elanus.engine.index.vector.flat.FlatIndex;
 import io.elanus.engine.index.vector.minhash.MinHashIndex;
+import io.elanus.engine.index.vector.rabitq.ScanCodes;
 import io.elanus.engine.index.vector.sparse.SparseIndex;
 
 /// Builds vector indexes. Dense columns must not contain nulls. A native or mapped column is read
@@ -23,6 +26,20 @@ public final class VectorIndexBuilder {
   public static VectorIndex build(
       BuildParams params, MetricType metric, Column vectors, BuildContext context) {
     return IndexFamilies.of(params.type()).build(params, metric, vectors, context);
+  }
+
+  /// Adds the clustered codes with which an approximate dense index meets a recall target, whatever
+  /// its build parameters. Returns `index` itself if it is exact or has them, or if they do not
+  /// suit its vectors. Blocks and fails as [#build] does.
+  public static VectorIndex addCodes(VectorIndex index, BuildContext context) {
+    if (!(index instanceof DenseIndex literal)
+        || index instanceof FlatIndex
+        || index instanceof ClusteredIndex
+        || !ScanCodes.suits(index.vectors().type(), index.dim())) {
+      return index;
+    }
+    VectorIndex built = build(BuildParams.auto(), index.metric(), index.vectors(), context);
+    return built instanceof ClusteredIndex codes ? codes.withLiteral(literal) : index;
   }
 
   /// Returns a brute-force index for a column that has no index. For COSINE, this computes the

@@ -4,6 +4,9 @@ import io.elanus.base.column.Column;
 import io.elanus.base.error.DbException;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.VectorIndex;
+import io.elanus.engine.index.vector.cluster.ClusteredFamily;
+import io.elanus.engine.index.vector.cluster.ClusteredIndex;
+import io.elanus.engine.index.vector.dense.DenseIndex;
 import io.elanus.engine.index.vector.spi.IndexCodec;
 import io.elanus.engine.index.vector.spi.IndexFileReader;
 import io.elanus.engine.index.vector.spi.IndexFileWriter;
@@ -64,6 +67,19 @@ public final class VectorIndexFormat {
   }
 
   private static VectorIndex decode(IndexFileReader reader) {
+    IndexFileReader appended = reader.appended();
+    VectorIndex index = decodeKind(reader);
+    if (appended == null) {
+      return index;
+    }
+    if (index instanceof DenseIndex literal
+        && decodeKind(appended) instanceof ClusteredIndex codes) {
+      return codes.withLiteral(literal);
+    }
+    throw appended.unsupportedKind();
+  }
+
+  private static VectorIndex decodeKind(IndexFileReader reader) {
     for (IndexType type : IndexType.values()) {
       IndexCodec codec = IndexFamilies.of(type).codec();
       if (codec.reads(reader.kind())) {
@@ -74,6 +90,9 @@ public final class VectorIndexFormat {
   }
 
   private static IndexFileWriter encode(VectorIndex index) {
-    return IndexFamilies.of(index.type()).codec().encode(index);
+    VectorIndex literal = index.literal();
+    return literal == null
+        ? IndexFamilies.of(index.type()).codec().encode(index)
+        : encode(literal).append(ClusteredFamily.INSTANCE.codec().encode(index));
   }
 }

@@ -34,9 +34,9 @@ class IndexParamsTest {
 
   /// Returns the error number and message, or an empty string if the parameter is valid. Error
   /// 65535 is UNEXPECTED.
-  private static String searchError(IndexType type, int k, String key, String value) {
+  private static String searchError(IndexType type, String key, String value) {
     try {
-      IndexParams.parseSearch(type, MetricType.L2, k, k, Map.of(key, value));
+      IndexParams.parseSearch(type, MetricType.L2, Map.of(key, value));
       return "";
     } catch (DbException e) {
       assertThat(e.type()).isEqualTo(ErrorType.INPUT);
@@ -119,36 +119,29 @@ class IndexParamsTest {
   @Test
   void appliesSearchDefaultsAndBounds() {
     // 0 leaves the default to each segment's index.
-    assertThat(
-            IndexParams.parseSearch(IndexType.HNSW, MetricType.L2, /* k= */ 10, 10, Map.of()).ef())
-        .isZero();
-    assertThat(
-            IndexParams.parseSearch(IndexType.AUTOINDEX, MetricType.L2, 10, 10, Map.of("ef", "64"))
-                .ef())
+    assertThat(IndexParams.parseSearch(IndexType.HNSW, MetricType.L2, Map.of()).ef()).isZero();
+    assertThat(IndexParams.parseSearch(IndexType.AUTOINDEX, MetricType.L2, Map.of("ef", "64")).ef())
         .isEqualTo(64);
-    assertThat(
-            IndexParams.parseSearch(IndexType.IVF_FLAT, MetricType.L2, /* k= */ 100, 100, Map.of())
-                .nprobe())
+    assertThat(IndexParams.parseSearch(IndexType.IVF_FLAT, MetricType.L2, Map.of()).nprobe())
         .isEqualTo(8);
-    assertThat(searchError(IndexType.HNSW, 10, "ef", "10")).isEmpty();
-    assertThat(searchError(IndexType.HNSW, 10, "ef", "\"32\"")).isEmpty();
-    assertThat(searchError(IndexType.HNSW, 10, "ef", "1"))
-        .isEqualTo("65535 ef(1) should be larger than k(10)");
-    assertThat(searchError(IndexType.HNSW, 10, "ef", "-1"))
+    assertThat(searchError(IndexType.HNSW, "ef", "10")).isEmpty();
+    assertThat(searchError(IndexType.HNSW, "ef", "\"32\"")).isEmpty();
+    assertThat(searchError(IndexType.HNSW, "ef", "1")).isEmpty();
+    assertThat(searchError(IndexType.HNSW, "ef", "-1"))
         .isEqualTo(
             "65535 Out of range in json: param 'ef' (-1) should be in range [1, 2147483647]");
-    assertThat(searchError(IndexType.IVF_FLAT, 10, "nprobe", "0"))
+    assertThat(searchError(IndexType.IVF_FLAT, "nprobe", "0"))
         .isEqualTo("65535 Out of range in json: param 'nprobe' (0) should be in range [1, 65536]");
-    assertThat(searchError(IndexType.FLAT, 10, "ef", "nonsense")).isEmpty();
+    assertThat(searchError(IndexType.FLAT, "ef", "nonsense")).isEmpty();
   }
 
   @Test
   void rejectsMistypedSearchParams() {
     for (String json : new String[] {"32.0", "true", "null", "[32]"}) {
-      assertThat(searchError(IndexType.HNSW, 10, "ef", json))
+      assertThat(searchError(IndexType.HNSW, "ef", json))
           .isEqualTo("65535 Type conflict in json: param 'ef' (" + json + ") should be integer");
     }
-    assertThat(searchError(IndexType.FLAT, 10, "radius", "true"))
+    assertThat(searchError(IndexType.FLAT, "radius", "true"))
         .isEqualTo("65535 Type conflict in json: param 'radius' (true) should be a number");
   }
 
@@ -157,34 +150,21 @@ class IndexParamsTest {
     assertThatExceptionOfType(DbException.class)
         .isThrownBy(() ->
             IndexParams.parseSearch(
-                IndexType.FLAT,
-                MetricType.L2,
-                /* k= */ 1,
-                1,
-                Map.of("radius", "1", "range_filter", "2")))
+                IndexType.FLAT, MetricType.L2, Map.of("radius", "1", "range_filter", "2")))
         .withMessage("metric type (L2), range_filter(2.000000) must be less than radius(1.000000)")
         .matches(e -> e.code() == ErrorCode.SEGCORE);
     assertThatExceptionOfType(DbException.class)
         .isThrownBy(() ->
             IndexParams.parseSearch(
-                IndexType.HNSW,
-                MetricType.IP,
-                /* k= */ 1,
-                1,
-                Map.of("radius", "1", "range_filter", "0.5")))
+                IndexType.HNSW, MetricType.IP, Map.of("radius", "1", "range_filter", "0.5")))
         .withMessage(
             "metric type (IP), range_filter(0.500000) must be greater than radius(1.000000)");
     assertThatExceptionOfType(DbException.class)
         .isThrownBy(() ->
-            IndexParams.parseSearch(
-                IndexType.FLAT, MetricType.L2, /* k= */ 1, 1, Map.of("range_filter", "2")));
+            IndexParams.parseSearch(IndexType.FLAT, MetricType.L2, Map.of("range_filter", "2")));
     assertThatCode(() ->
             IndexParams.parseSearch(
-                IndexType.FLAT,
-                MetricType.L2,
-                /* k= */ 1,
-                1,
-                Map.of("radius", "2", "range_filter", "1")))
+                IndexType.FLAT, MetricType.L2, Map.of("radius", "2", "range_filter", "1")))
         .doesNotThrowAnyException();
   }
 
@@ -203,39 +183,29 @@ class IndexParamsTest {
     assertThat(buildError(IndexType.SCANN, "sub_dim", "3")).contains("a multiple of sub_dim");
     assertThat(buildError(IndexType.HNSW_PRQ, "nrq", "17"))
         .contains("param 'nrq' (17) should be in range [1, 16]");
-    assertThat(searchError(IndexType.IVF_RABITQ, 10, "rbq_bits_query", "9"))
+    assertThat(searchError(IndexType.IVF_RABITQ, "rbq_bits_query", "9"))
         .contains("param 'rbq_bits_query' (9) should be in range [0, 8]");
-    assertThat(searchError(IndexType.HNSW_SQ, 10, "refine_k", "0.5"))
+    assertThat(searchError(IndexType.HNSW_SQ, "refine_k", "0.5"))
         .contains("param 'refine_k' (0.5) should be in range [1.000000, 34028");
-    assertThat(searchError(IndexType.HNSW_SQ, 10, "refine_k", "\"\"")).contains("invalid float");
-    assertThat(searchError(IndexType.SCANN, 10, "reorder_k", "9"))
-        .contains("reorder_k(9) should be larger than k(10)");
-    assertThat(searchError(IndexType.HNSW_SQ, 10, "refine_k", "2.5")).isEmpty();
+    assertThat(searchError(IndexType.HNSW_SQ, "refine_k", "\"\"")).contains("invalid float");
+    assertThat(searchError(IndexType.SCANN, "reorder_k", "9")).isEmpty();
+    assertThat(searchError(IndexType.HNSW_SQ, "refine_k", "2.5")).isEmpty();
     assertThat(buildError(IndexType.DISKANN, "max_degree", "-1")).isEmpty();
-    assertThat(searchError(IndexType.DISKANN, 10, "search_list_size", "1"))
-        .contains("search_list_size(1) should be larger than k(10)");
+    assertThat(searchError(IndexType.DISKANN, "search_list_size", "1")).isEmpty();
     Map<String, String> narrow = Map.of("search_list", "3", "reorder_k", "3");
-    assertThat(
-            IndexParams.parseSearch(
-                    IndexType.DISKANN, MetricType.L2, /* k= */ 10, /* minEf= */ 1, narrow)
-                .ef())
-        .isEqualTo(3);
-    assertThat(
-            IndexParams.parseSearch(
-                    IndexType.SCANN, MetricType.L2, /* k= */ 10, /* minEf= */ 1, narrow)
-                .ef())
-        .isEqualTo(3);
+    assertThat(IndexParams.parseSearch(IndexType.DISKANN, MetricType.L2, narrow).ef()).isEqualTo(3);
+    assertThat(IndexParams.parseSearch(IndexType.SCANN, MetricType.L2, narrow).ef()).isEqualTo(3);
   }
 
   @Test
   void validatesSparseSearchParams() {
     IndexType type = IndexType.SPARSE_INVERTED_INDEX;
     for (String ratio : new String[] {"0.49", "1.4"}) {
-      assertThat(searchError(type, 10, "dim_max_score_ratio", ratio))
+      assertThat(searchError(type, "dim_max_score_ratio", ratio))
           .contains("(" + ratio + ") should be in range [0.500000, 1.300000]");
     }
-    assertThat(searchError(type, 10, "dim_max_score_ratio", "1.3")).isEmpty();
-    assertThat(searchError(type, 10, "drop_ratio_search", "1"))
+    assertThat(searchError(type, "dim_max_score_ratio", "1.3")).isEmpty();
+    assertThat(searchError(type, "drop_ratio_search", "1"))
         .contains("(1) should be in range [0.000000, 1.000000)");
   }
 }

@@ -12,7 +12,9 @@ import io.elanus.engine.index.IndexParams;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.VectorIndex;
+import java.util.List;
 import java.util.Map;
+import java.util.StringJoiner;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +23,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: immutable except for the cache of parsed parameters.
 public final class SearchSpec {
+  private static final List<String> EFFORT_KEYS =
+      List.of("ef", "search_list", "search_list_size", "nprobe", "reorder_k", "refine_k");
+  private static final int MAX_NUMBER_LENGTH = 24;
+
   private final FieldId field;
   private final MetricType metric;
   private final Column queries;
@@ -33,15 +39,12 @@ public final class SearchSpec {
   /// The limits of the search.
   ///
   /// @param k the number of hits to retrieve
-  /// @param requestedK the client's limit, against which the parameters are validated
-  /// @param minEf the smallest valid `ef`
   /// @param exhaustive whether approximate indexes are bypassed
   /// @param pageSize see [SearchParams#pageSize]
   /// @param minK see [#minK]
-  private record Limits(
-      int k, int requestedK, int minEf, boolean exhaustive, int pageSize, int minK) {
-    Limits(int k, int requestedK, int minEf, boolean exhaustive, int pageSize) {
-      this(k, requestedK, minEf, exhaustive, pageSize, /* minK= */ 0);
+  private record Limits(int k, boolean exhaustive, int pageSize, int minK) {
+    Limits(int k, boolean exhaustive, int pageSize) {
+      this(k, exhaustive, pageSize, /* minK= */ 0);
     }
   }
 
@@ -59,7 +62,7 @@ public final class SearchSpec {
         field,
         metric,
         queries,
-        new Limits(k, k, k, /* exhaustive= */ false, /* pageSize= */ 0),
+        new Limits(k, /* exhaustive= */ false, /* pageSize= */ 0),
         params,
         DataType.FLOAT_VECTOR,
         null);
@@ -82,14 +85,13 @@ public final class SearchSpec {
     this.elementFilter = elementFilter;
   }
 
-  /// Returns a copy that retrieves `newK` hits. Parameters are still validated against the original
-  /// `k`.
+  /// Returns a copy that retrieves `newK` hits.
   public SearchSpec withK(int newK) {
     return new SearchSpec(
         field,
         metric,
         queries,
-        new Limits(newK, limits.requestedK, limits.minEf, limits.exhaustive, /* pageSize= */ 0),
+        new Limits(newK, limits.exhaustive, /* pageSize= */ 0),
         params,
         elementType,
         elementFilter);
@@ -101,9 +103,7 @@ public final class SearchSpec {
   ///
   /// @param minK 0 to leave the codes unused
   public SearchSpec withKBetween(int minK, int maxK) {
-    Limits window =
-        new Limits(
-            maxK, limits.requestedK, limits.minEf, limits.exhaustive, /* pageSize= */ 0, minK);
+    Limits window = new Limits(maxK, limits.exhaustive, /* pageSize= */ 0, minK);
     return new SearchSpec(field, metric, queries, window, params, elementType, elementFilter);
   }
 
@@ -114,30 +114,13 @@ public final class SearchSpec {
 
   /// Returns a copy for an offset page that consists of the last `pageSize` of the `k` hits.
   public SearchSpec withPageSize(int pageSize) {
-    Limits page =
-        new Limits(limits.k, limits.requestedK, limits.minEf, limits.exhaustive, pageSize);
+    Limits page = new Limits(limits.k, limits.exhaustive, pageSize);
     return new SearchSpec(field, metric, queries, page, params, elementType, elementFilter);
-  }
-
-  /// Returns a copy in which `k` counts groups. A grouping search repeats until it has enough
-  /// groups, so `ef` may be below `k`.
-  public SearchSpec forGrouping() {
-    return new SearchSpec(
-        field,
-        metric,
-        queries,
-        new Limits(
-            limits.k, limits.requestedK, /* minEf= */ 1, limits.exhaustive, /* pageSize= */ 0),
-        params,
-        elementType,
-        elementFilter);
   }
 
   /// Returns a copy that bypasses approximate indexes and computes reproducible scores.
   public SearchSpec exhaustive() {
-    Limits exact =
-        new Limits(
-            limits.k, limits.requestedK, limits.minEf, /* exhaustive= */ true, /* pageSize= */ 0);
+    Limits exact = new Limits(limits.k, /* exhaustive= */ true, /* pageSize= */ 0);
     return new SearchSpec(field, metric, queries, exact, params, elementType, elementFilter);
   }
 
@@ -152,9 +135,13 @@ public final class SearchSpec {
     return limits.exhaustive;
   }
 
-  /// Returns `index`, or its exact counterpart if this search is exhaustive.
+  /// Returns the structure of `index` that serves this search. Fails as [#paramsFor] does.
   public VectorIndex searcher(VectorIndex index) {
-    return limits.exhaustive ? index.exhaustive() : index;
+    if (limits.exhaustive) {
+      return index.exhaustive();
+    }
+    VectorIndex literal = index.literal();
+    return literal == null || paramsFor(index.type()).hasTarget() ? index : literal;
   }
 
   /// Returns a copy restricted by the `element_filter` of `filter`, if it has one.
@@ -222,6 +209,19 @@ public final class SearchSpec {
     return queries.rows();
   }
 
+  /// Describes the parameters with which the client has tuned the index, such as `ef=10`.
+  public String describeRequestedEffort() {
+    StringJoiner text = new StringJoiner(", ").setEmptyValue("default");
+    for (String key : EFFORT_KEYS) {
+      String value = params.get(key);
+      // The index ignores the parameters of other types, so these can have any length.
+      if (value != null && value.length() <= MAX_NUMBER_LENGTH) {
+        text.add(key + "=" + value);
+      }
+    }
+    return text.toString();
+  }
+
   /// Returns the parameters for an index of `type`. Fails as [IndexParams#parseSearch] does.
   public SearchParams paramsFor(IndexType type) {
     for (Parsed entry = parsed; entry != null; entry = entry.next) {
@@ -230,11 +230,7 @@ public final class SearchSpec {
       }
     }
     SearchParams params =
-        IndexParams.parseSearch(type, metric, limits.requestedK, limits.minEf, this.params)
-            .withPageSize(limits.pageSize);
-    if (params.ef() > 0 && params.ef() < limits.k) {
-      params = params.withEf(limits.k);
-    }
+        IndexParams.parseSearch(type, metric, this.params).withPageSize(limits.pageSize);
     if (limits.exhaustive) {
       params = params.withReproducibleScores();
     }

@@ -255,9 +255,7 @@ class TaskResourcesTest {
       Column vectors = Objects.requireNonNull(opened.column(SegmentFixture.VECTOR));
       VectorIndex index =
           VectorIndexFormat.open(OUTPUT, MemorySegment.ofArray(store.get(OUTPUT)), vectors);
-      SearchParams params =
-          IndexParams.parseSearch(
-              index.type(), MetricType.COSINE, /* k= */ 20, /* minEf= */ 8, Map.of());
+      SearchParams params = IndexParams.parseSearch(index.type(), MetricType.COSINE, Map.of());
       TopK top = new TopK();
       int found = 0;
       for (int row = 0; row < vectors.rows(); row++) {

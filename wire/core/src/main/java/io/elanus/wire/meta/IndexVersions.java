@@ -23,7 +23,7 @@ public final class IndexVersions {
     if (index.id().isImplicit() && field.type() == DataType.JSON) {
       return 1; // A release without shredding writes a term file instead, which nothing reads.
     }
-    if (!isClustered(index, field)) {
+    if (!hasCodes(index, field)) {
       return 0;
     }
     // In version 2, AUTOINDEX has finer lists under parents.

@@ -18,8 +18,9 @@ import io.elanus.base.schema.MetricType;
 ///   multiple of `k` neighbors to retrieve per query vector, or 0 to choose adaptively.
 /// @param reproducible whether a scan must compute bit-identical scores in every process
 /// @param pageSize the number of hits that remain after the client's offset, or 0 without one
-/// @param effort AUTOINDEX: the factor by which the search misses fewer hits than at the default
-///   recall; infinite to scan all codes
+/// @param effort the factor by which the search should miss fewer hits than at the default recall
+///   target, for which `ef` and `nprobe` are only lower bounds; infinite to scan all rows; or
+///   [#LITERAL]
 public record SearchParams(
     int ef,
     int nprobe,
@@ -31,6 +32,9 @@ public record SearchParams(
     boolean reproducible,
     int pageSize,
     float effort) {
+  /// The effort of a search without a recall target, which takes its parameters literally.
+  public static final float LITERAL = 0;
+
   /// A top-k search with the index's defaults.
   public static final SearchParams DEFAULT =
       new SearchParams(/* ef= */ 0, /* nprobe= */ 0, Float.NaN, Float.NaN);
@@ -53,7 +57,7 @@ public record SearchParams(
         minHash,
         /* reproducible= */ false,
         /* pageSize= */ 0,
-        /* effort= */ 1);
+        LITERAL);
   }
 
   /// Creates parameters for dense vectors, without refinement.
@@ -143,6 +147,10 @@ public record SearchParams(
         reproducible,
         pageSize,
         newEffort);
+  }
+
+  public boolean hasTarget() {
+    return effort != LITERAL;
   }
 
   public boolean isRange() {

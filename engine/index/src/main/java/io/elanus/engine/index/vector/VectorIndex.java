@@ -46,6 +46,18 @@ public interface VectorIndex {
   /// bands define which rows match.
   VectorIndex exhaustive();
 
+  /// Returns the index that serves searches without a [recall target][SearchParams#hasTarget] in
+  /// place of this one, or null if there is no other.
+  default @Nullable VectorIndex literal() {
+    return null;
+  }
+
+  /// Describes the effort with which a search for `k` hits starts, such as `ef=128`, or returns
+  /// null if this index has none.
+  default @Nullable String describeEffort(int k, SearchParams params) {
+    return null;
+  }
+
   /// Runs [#search] for each query `q` in `[from, to)` and stores its hits in `outs[q]`.
   default void searchAll(
       Column queries,

@@ -69,7 +69,7 @@ class IvfPagingTest {
         0,
         QUERIES,
         k,
-        IndexParams.parseSearch(index.type(), index.metric(), k, k, params),
+        IndexParams.parseSearch(index.type(), index.metric(), params),
         filter,
         outs);
     return outs;

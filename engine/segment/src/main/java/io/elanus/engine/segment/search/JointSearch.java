@@ -50,9 +50,9 @@ public final class JointSearch {
   /// Returns the index through which a segment can take part in a joint search, or null. An index
   /// that is not open yet does not, so this method never blocks.
   public static @Nullable ClusteredIndex indexOf(Segment segment, SearchSpec spec) {
-    return !spec.isExhaustive()
-            && segment instanceof SealedSegment sealed
+    return segment instanceof SealedSegment sealed
             && sealed.indexIfOpen(spec.field()) instanceof ClusteredIndex index
+            && spec.searcher(index) instanceof ClusteredIndex
             && index.metric() == spec.metric()
             && columnOf(sealed, spec).type() != DataType.ARRAY_OF_VECTOR
         ? index

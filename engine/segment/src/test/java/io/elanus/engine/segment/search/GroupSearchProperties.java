@@ -240,12 +240,11 @@ class GroupSearchProperties {
             _ -> {}));
     SearchSpec spec =
         new SearchSpec(
-                SegmentFixtures.VECTOR,
-                MetricType.L2,
-                SegmentFixtures.queries(new float[SegmentFixtures.DIM]),
-                /* k= */ 50,
-                Map.of("ef", "30"))
-            .forGrouping();
+            SegmentFixtures.VECTOR,
+            MetricType.L2,
+            SegmentFixtures.queries(new float[SegmentFixtures.DIM]),
+            /* k= */ 50,
+            Map.of("ef", "30"));
     TopK[] outs = outs(1);
 
     GroupSearch.topGroups(key(GroupBy.NUMBER))

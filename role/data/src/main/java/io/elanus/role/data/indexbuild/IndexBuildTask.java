@@ -134,9 +134,10 @@ public final class IndexBuildTask {
       }
       // The seed depends only on the ids, so that a retry uses the same one.
       long seed = request.segment().id().value() * 31 + index.id().value();
+      BuildContext context = new BuildContext(seed, helpers, parallelism, workspace);
       VectorIndex built =
-          VectorIndexBuilder.build(
-              build, metric, vectors, new BuildContext(seed, helpers, parallelism, workspace));
+          VectorIndexBuilder.addCodes(
+              VectorIndexBuilder.build(build, metric, vectors, context), context);
       store.put(
           request.path(),
           channel ->

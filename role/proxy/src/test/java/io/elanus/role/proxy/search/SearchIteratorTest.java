@@ -21,7 +21,7 @@ class SearchIteratorTest {
     SearchIterator iterator =
         new SearchIterator("token", /* batchSize= */ 1, lastBound, /* tiedScore= */ null);
     return IndexParams.parseSearch(
-        IndexType.FLAT, metric, /* k= */ 2, 2, iterator.pageParams(params, metric, /* k= */ 2));
+        IndexType.FLAT, metric, iterator.pageParams(params, metric, /* k= */ 2));
   }
 
   @ParameterizedTest

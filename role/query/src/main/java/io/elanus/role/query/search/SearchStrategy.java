@@ -76,10 +76,10 @@ public final class SearchStrategy {
       spec = spec.exhaustive();
     }
     String pageSize = target.params().get(ReadRequest.Search.Target.PAGE_SIZE);
-    if (pageSize != null) {
+    if (pageSize != null && search.grouping() == null) {
       spec = spec.withPageSize(Integer.parseInt(pageSize));
     }
-    return search.grouping() == null ? spec : spec.forGrouping();
+    return spec;
   }
 
   private static @Nullable ScoreBooster boosting(

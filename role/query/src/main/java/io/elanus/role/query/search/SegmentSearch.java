@@ -405,10 +405,22 @@ public final class SegmentSearch implements SegmentWork {
       case SealedSegment sealed -> {
         VectorIndex index = sealed.index(spec.field());
         segmentSpan.with("index", index == null ? "none" : index.type().name());
+        if (index != null && !segmentSpan.equals(Span.NONE)) {
+          traceEffort(segmentSpan, index);
+        }
       }
       case GrowingSegment growing ->
           segmentSpan.with("rows.indexed", growing.indexedRows(spec.field()));
       default -> {}
+    }
+  }
+
+  private void traceEffort(Span segmentSpan, VectorIndex index) {
+    String used = spec.searcher(index).describeEffort(spec.k(), spec.paramsFor(index.type()));
+    if (used != null) {
+      segmentSpan
+          .with("effort.requested", spec.describeRequestedEffort())
+          .with("effort.used", used);
     }
   }
 

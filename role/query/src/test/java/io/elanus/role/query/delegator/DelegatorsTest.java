@@ -586,9 +586,10 @@ class DelegatorsTest {
         (ReadResponse.Hits)
             threads.await(shard.search(shard.tail.lastTick(), 5, Map.of("ef", "64"), 1000.2f));
     assertThat(hits.keys().keyAt(0)).isEqualTo(1000L);
-    assertThatThrownBy(() ->
-            threads.await(shard.search(shard.tail.lastTick(), 50, Map.of("ef", "20"), 1000.2f)))
-        .hasMessageContaining("ef(20) should be larger than k(50)");
+    var beyondEf =
+        (ReadResponse.Hits)
+            threads.await(shard.search(shard.tail.lastTick(), 50, Map.of("ef", "20"), 1000.2f));
+    assertThat(beyondEf.keys().size()).isEqualTo(50);
     stored.release();
   }
 

@@ -53,7 +53,7 @@ final class ClusteredCodec implements IndexCodec {
     ClusteredIndex index = (ClusteredIndex) built;
     Centroids centroids = index.centroids();
     int groups = index.rowIds().length() / RaBitQKernels.GROUP;
-    int type = index.type() == IndexType.AUTOINDEX ? 0 : 1;
+    int type = index.type() == IndexType.IVF_RABITQ ? 1 : 0;
     IndexFileWriter file =
         new IndexFileWriter(index, KIND, centroids.count(), groups, type, index.parents().count());
     DenseSections.writeRows(index.vectorRows(), file);
@@ -88,8 +88,10 @@ final class ClusteredCodec implements IndexCodec {
             readCentroids(file, PARAM_LISTS, CENTROIDS, LISTS, space.dim()),
             readCentroids(file, PARAM_PARENTS, PARENT_CENTROIDS, PARENTS, space.dim())),
         file.pagedSection(CODES, groups * space.groupBytes()),
-        new IntArray(file.section(ROW_IDS, groups * RaBitQKernels.GROUP * Integer.BYTES)),
-        new IntArray(file.section(POSITIONS, (long) rows.count() * Integer.BYTES)));
+        new ClusteredIndex.Order(
+            new IntArray(file.section(ROW_IDS, groups * RaBitQKernels.GROUP * Integer.BYTES)),
+            new IntArray(file.section(POSITIONS, (long) rows.count() * Integer.BYTES))),
+        /* literal= */ null);
   }
 
   private static Centroids readCentroids(

@@ -50,7 +50,7 @@ public final class ClusteredFamily extends DenseIndexFamily {
 
   /// Validates two parameters that have no effect.
   @Override
-  public float parseRefineK(IndexType type, int k, int minEf, Map<String, String> params)
+  public float parseRefineK(IndexType type, Map<String, String> params)
       throws InvalidParamException {
     IndexParamParser.searchInt(
         params, "rbq_bits_query", /* defaultValue= */ 0, /* min= */ 0, /* max= */ 8);

@@ -12,6 +12,7 @@ import io.elanus.engine.index.vector.dense.CodeBounds;
 import io.elanus.engine.index.vector.dense.DenseIndex;
 import io.elanus.engine.index.vector.dense.VectorRows;
 import io.elanus.engine.index.vector.flat.FlatIndex;
+import io.elanus.engine.index.vector.ivf.IvfIndex;
 import io.elanus.engine.index.vector.kernel.RaBitQKernels;
 import io.elanus.engine.index.vector.rabitq.RaBitQSpace;
 import java.util.List;
@@ -19,6 +20,9 @@ import org.jspecify.annotations.Nullable;
 
 /// The inverted lists of one segment. A list is a range of groups of RaBitQ codes, relative to its
 /// centroid. The outliers of the vectors are in no list.
+///
+/// The codes also accompany the graph or the lists of every other approximate type, which is then
+/// their [#literal] index, and whose type they report.
 ///
 /// Immutable.
 public final class ClusteredIndex implements DenseIndex {
@@ -42,9 +46,14 @@ public final class ClusteredIndex implements DenseIndex {
   private final int[] rowsBefore;
 
   private final boolean hasUnequalLengths;
+  private final float ownCosine;
+  private final @Nullable DenseIndex literal;
 
   /// The centroids of the lists, and those of their parents, of which small indexes have none.
   record Levels(Centroids lists, Centroids parents) {}
+
+  /// The row at each position, and its inverse.
+  record Order(IntArray rowIds, IntArray positions) {}
 
   ClusteredIndex(
       IndexType type,
@@ -52,16 +61,17 @@ public final class ClusteredIndex implements DenseIndex {
       RaBitQSpace space,
       Levels levels,
       PagedMemory codes,
-      IntArray rowIds,
-      IntArray positions) {
+      Order order,
+      @Nullable DenseIndex literal) {
     this.type = type;
     this.rows = rows;
     this.space = space;
     this.centroids = levels.lists;
     this.parents = levels.parents;
     this.codes = codes;
-    this.rowIds = rowIds;
-    this.positions = positions;
+    this.rowIds = order.rowIds;
+    this.positions = order.positions;
+    this.literal = literal;
     rowsBefore = new int[centroids.count() + 1];
     for (int list = 0; list < centroids.count(); list++) {
       int start = RaBitQKernels.GROUP * centroids.firstGroup(list);
@@ -72,6 +82,22 @@ public final class ClusteredIndex implements DenseIndex {
       rowsBefore[list + 1] = rowsBefore[list] + end - start;
     }
     hasUnequalLengths = compareLengths();
+    ownCosine = averageOwnCosine();
+  }
+
+  private float averageOwnCosine() {
+    double sum = 0;
+    for (int list = 0; list < centroids.count(); list++) {
+      double squaredNorm = centroids.squaredNorm(list) + Float.MIN_NORMAL;
+      double cosine = Math.sqrt(squaredNorm / (squaredNorm + Math.pow(centroids.radius(list), 2)));
+      sum += cosine * (rowsBefore[list + 1] - rowsBefore[list]);
+    }
+    return (float) (sum / rows.count());
+  }
+
+  /// Returns the cosine between the points of a typical row and of its own centroid.
+  float ownCosine() {
+    return ownCosine;
   }
 
   private boolean compareLengths() {
@@ -96,7 +122,40 @@ public final class ClusteredIndex implements DenseIndex {
   /// Returns this index with what derives from the radii, which its builder sets last.
   ClusteredIndex withRadii() {
     Levels levels = new Levels(centroids, parents);
-    return new ClusteredIndex(type, rows, space, levels, codes, rowIds, positions);
+    return new ClusteredIndex(
+        type, rows, space, levels, codes, new Order(rowIds, positions), literal);
+  }
+
+  /// Returns these codes as the companion of `other`, an index of the same vectors and metric.
+  public ClusteredIndex withLiteral(DenseIndex other) {
+    Levels levels = new Levels(centroids, parents);
+    return new ClusteredIndex(
+        other.type(), rows, space, levels, codes, new Order(rowIds, positions), other);
+  }
+
+  @Override
+  public @Nullable DenseIndex literal() {
+    return literal;
+  }
+
+  /// Returns the number of lists that hold the same share of the rows as the `nprobe` requested
+  /// ones.
+  int requestedLists(SearchParams params) {
+    int count = centroids.count();
+    int nlist = literal instanceof IvfIndex lists ? lists.nlist() : count;
+    return Math.clamp(Math.ceilDiv((long) params.nprobe() * count, nlist), 0, count);
+  }
+
+  /// Returns whether a search probes a fixed number of lists instead of deciding when to stop.
+  boolean hasFixedProbes(SearchParams params) {
+    return type == IndexType.IVF_RABITQ && !params.hasTarget();
+  }
+
+  @Override
+  public String describeEffort(int k, SearchParams params) {
+    return hasFixedProbes(params)
+        ? "nprobe=" + requestedLists(params)
+        : "codes, effort=" + Math.round(100 * ClusteredSearcher.effort(k, params)) / 100.0;
   }
 
   @Override
@@ -149,7 +208,8 @@ public final class ClusteredIndex implements DenseIndex {
         + codes.unverified().byteSize()
         + rowIds.memory().byteSize()
         + positions.memory().byteSize()
-        + exhaustive().sizeBytes();
+        + exhaustive().sizeBytes()
+        + (literal == null ? 0 : literal.sizeBytes());
   }
 
   @Override

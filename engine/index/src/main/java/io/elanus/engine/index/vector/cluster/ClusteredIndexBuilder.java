@@ -183,7 +183,13 @@ final class ClusteredIndexBuilder {
       }
     }
     return new ClusteredIndex(
-        params.type(), rows, space, levels, PagedMemory.of(codes), rowIds, positions);
+        params.type(),
+        rows,
+        space,
+        levels,
+        PagedMemory.of(codes),
+        new ClusteredIndex.Order(rowIds, positions),
+        /* literal= */ null);
   }
 
   private static int[] sizesOf(IntArray lists, int count) {

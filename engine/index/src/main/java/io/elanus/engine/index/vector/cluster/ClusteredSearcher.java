@@ -2,7 +2,6 @@ package io.elanus.engine.index.vector.cluster;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.work.WorkScope;
-import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TopK;
@@ -28,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Not thread-safe.
 public final class ClusteredSearcher implements AutoCloseable {
-  /// Up to this many rows are all scanned, which takes about a tenth of a millisecond.
-  private static final int MAX_SMALL_ROWS = 32_768;
+  /// Up to this many rows are all scanned, which costs about as much as the rest of a request.
+  private static final int MAX_SMALL_ROWS = 65_536;
 
   /// Up to this many accepted rows, as a typical tenant has, are all scanned with a safe margin.
   private static final int MAX_FEW_ROWS = 4096;
@@ -62,19 +61,6 @@ public final class ClusteredSearcher implements AutoCloseable {
   private static final int MIN_SCORED_LISTS = 1024;
 
   private static final int SCORED_PER_PROBED = 24;
-
-  /// A query is like the rows if its cosine with some centroid exceeds this many times what the
-  /// best of as many random directions reaches, and this share of the cosine of a typical row with
-  /// its own centroid.
-  private static final float CHANCE_FACTOR = 1.1f;
-
-  private static final float MIN_OWN_SHARE = 0.65f;
-
-  /// The effort for other queries grows with this power of their shortfall.
-  private static final int SHORTFALL_EXPONENT = 6;
-
-  /// If a query needs this many times the effort, the lists say nothing about its hits.
-  private static final float MAX_EXTRA_EFFORT = 4;
 
   /// If the lengths of the rows differ, the hits are the longest ones under IP and the shortest
   /// ones under L2. Their tail is heavier than that of a sample.
@@ -191,24 +177,42 @@ public final class ClusteredSearcher implements AutoCloseable {
 
   /// Like [ClusteredIndex#search], over all parts.
   ///
-  /// For AUTOINDEX, `ef` scales the [effort][SearchParams#effort] by its ratio to the larger of 64
-  /// and `k`. More effort probes more lists, and rescores with a wider margin. IVF_RABITQ probes
-  /// `nprobe` lists per part.
+  /// More [effort][#effort] probes more lists, and rescores with a wider margin. `nprobe` sets the
+  /// share of the lists that is probed in any case. Without a target, IVF_RABITQ probes no others.
   public void search(Column queries, int query, int k, SearchParams params, TopK out) {
+    boolean isFixed = parts.getFirst().index().hasFixedProbes(params);
+    TopK firstPage = isFixed ? null : firstPage(queries, query, k, params);
     out.reset(k, parts.getFirst().index().metric());
     try {
-      start(scratch.candidates.start(queries, query, params, out));
-      if (parts.getFirst().index().type() == IndexType.IVF_RABITQ) {
+      QueryBatch prepared = scratch.candidates.start(queries, query, params, out);
+      if (firstPage != null) {
+        scratch.candidates.continueAfter(firstPage);
+      }
+      start(prepared);
+      if (isFixed) {
         probeFixed(k, params);
       } else {
         probe(k, params);
       }
-      probeBlurredLists();
+      // The rank of a blurred list says too little about its rows.
+      probeInReach(scratch.lists.waitingBlurred(), RaBitQQuery.SAFE_MARGIN);
       scratch.candidates.rescoreAll();
     } finally {
       Reference.reachabilityFence(this);
     }
     out.finish();
+  }
+
+  /// Repeats the search for the first page, or returns null unless a later one is requested. The
+  /// first page has no offset to reveal that others follow, so it has probed fewer lists than they
+  /// do.
+  private @Nullable TopK firstPage(Column queries, int query, int k, SearchParams params) {
+    if (params.pageSize() == 0 || k % params.pageSize() != 0 || acceptsFew) {
+      return null;
+    }
+    TopK page = new TopK();
+    search(queries, query, params.pageSize(), params.withPageSize(0), page);
+    return page.isFull() ? page : null;
   }
 
   private void start(QueryBatch query) {
@@ -319,35 +323,50 @@ public final class ClusteredSearcher implements AutoCloseable {
     return (int) Math.min(tracked, Math.max(k, MAX_TRACKED));
   }
 
-  private void probe(int k, SearchParams params) {
-    int tracked = trackedHits(k, params.pageSize());
+  /// Returns the effort of a search: that of its target, but at least the ratio of `ef` to the
+  /// larger of 64 and the limit.
+  static float effort(int k, SearchParams params) {
     int limit = params.pageSize() == 0 ? k : params.pageSize();
-    float ratio = params.ef() == 0 ? 1 : (float) params.ef() / Math.max(DEFAULT_EF, limit);
-    // Applications that were written for HNSW often pass an `ef` as small as `k`.
-    float effort =
-        Math.clamp(
-            params.effort() * Math.max(ratio, (float) Math.sqrt(ratio)),
-            1 / MAX_EFFORT,
-            MAX_EFFORT);
-    // A hit that one page loses and the next one finds shifts a row across their boundary. Hits
-    // near the last one are lost most often, and they are a larger share of a short result.
-    float extraMargin = params.pageSize() > 0 ? 1 : 0.7f / k;
-    float wanted = MARGIN + (float) Math.log(effort) / 4 + extraMargin;
+    float effort = params.hasTarget() ? params.effort() : 1;
+    if (params.ef() > 0) {
+      float ratio = (float) Math.max(params.ef(), limit) / Math.max(DEFAULT_EF, limit);
+      // Even without a target, a small `ef` counts less, because many applications pass `k`.
+      effort = Math.max(ratio, params.hasTarget() ? effort : (float) Math.sqrt(ratio));
+    }
+    return Math.clamp(effort, 1 / MAX_EFFORT, MAX_EFFORT);
+  }
+
+  private void probe(int k, SearchParams params) {
+    int requested = 0;
+    for (Part part : parts) {
+      requested += part.index().requestedLists(params);
+    }
+    float effort = requested == firstLists[scanners.length] ? MAX_EFFORT : effort(k, params);
+    // Hits near the last one are lost most often, and they are a larger share of a short result.
+    float wanted = MARGIN + (float) Math.log(effort) / 4 + 0.7f / k;
     float widest = RaBitQQuery.SAFE_MARGIN;
-    float margin = acceptsFew ? widest : Math.clamp(wanted, isSmall ? SMALL_MARGIN : 1, widest);
+    // A hit that one page loses and the next one finds would shift a row across their boundary.
+    float margin =
+        acceptsFew || params.pageSize() > 0
+            ? widest
+            : Math.clamp(wanted, isSmall ? SMALL_MARGIN : 1, widest);
+    int tracked = trackedHits(k, params.pageSize());
     scratch.cutoff.reset(tracked, scratch.candidates.floor());
-    int[] first = nextLists(MIN_FETCHED_LISTS);
-    float extraEffort = isSmall ? 1 : extraEffort();
-    if (isSmall || effort == MAX_EFFORT || extraEffort > MAX_EXTRA_EFFORT) {
+    scratch.cutoff.setEffort(effort * tailEffort(tracked));
+    boolean scansAll = isSmall || effort == MAX_EFFORT;
+    if (scansAll) {
       scratch.cutoff.disable();
     }
-    scratch.cutoff.setEffort(effort * extraEffort * tailEffort(tracked));
-    for (int i = 0; i < Math.min(MIN_LISTS, first.length); i++) {
+    int[] first = nextLists(Math.max(MIN_FETCHED_LISTS, requested));
+    for (int i = 0; i < Math.min(Math.max(MIN_LISTS, requested), first.length); i++) {
       scan(first, i, margin);
     }
     probeUntilCutoff(margin);
-    if (!isSmall && effort < MAX_EFFORT && !hasUnprobedLists()) {
-      WorkScope.countUnguidedQuery();
+    if (!scansAll) {
+      probeUnguidedParts(margin);
+      if (!hasUnprobedLists()) {
+        WorkScope.countUnguidedQuery();
+      }
     }
   }
 
@@ -367,18 +386,26 @@ public final class ClusteredSearcher implements AutoCloseable {
     return effort;
   }
 
-  /// Returns the factor by which a query that is unlike the rows raises the effort. If the rows
-  /// cluster by something that the query lacks, its hits can be in any list, and the rows that the
-  /// search has seen give no sign of them.
-  private float extraEffort() {
-    int dim = parts.getFirst().index().space().dim();
-    float chance =
-        CHANCE_FACTOR * (float) Math.sqrt(2 * Math.log(firstLists[scanners.length]) / dim);
-    float resemblance = 0;
+  /// Scans the rest of each part whose centroids the query does not resemble. If its rows cluster
+  /// by something that the query lacks, its hits can be in any list, and the rows that the search
+  /// has seen give no sign of them. The centroids of other parts are no evidence about this one.
+  private void probeUnguidedParts(float margin) {
+    ListQueue lists = scratch.lists;
+    ListQueue parents = scratch.parents;
+    scratch.cutoff.disable();
     for (ListScanner scanner : scanners) {
-      resemblance = Math.max(resemblance, scanner.resemblance(chance, MIN_OWN_SHARE));
+      // The parts share the budget for centroids, so the best one may not have been scored yet.
+      for (int i = 0; i < parentOrder.length && !scanner.isGuided(); i++) {
+        if (!parents.isTaken(parentOrder[i]) && scanner.owns(parents.id(parentOrder[i]))) {
+          WorkScope.checkCancelled();
+          parents.take(parentOrder[i]);
+          scanner.expand(parents.id(parentOrder[i]), lists);
+        }
+      }
+      if (!scanner.isGuided()) {
+        probeInReach(waitingLists().filter(entry -> scanner.owns(lists.id(entry))), margin);
+      }
     }
-    return resemblance < 1 ? (float) Math.pow(resemblance, -SHORTFALL_EXPONENT) : 1;
   }
 
   /// Probes in rounds, each of which at most doubles the lists, and ends early if it is expected to
@@ -400,13 +427,12 @@ public final class ClusteredSearcher implements AutoCloseable {
     }
   }
 
-  /// Probes the remaining [blurred][Centroids#isBlurred] lists that could hold a hit, because their
-  /// rank says too little about their rows.
-  private void probeBlurredLists() {
-    int[] blurred = scratch.lists.waitingBlurred().filter(this::isInReach).toArray();
-    for (int i = 0; i < blurred.length; i++) {
-      if (isInReach(blurred[i])) {
-        scan(blurred, i, RaBitQQuery.SAFE_MARGIN);
+  /// Probes those of the waiting `entries` that could hold a hit, whatever their rank.
+  private void probeInReach(IntStream entries, float margin) {
+    int[] reachable = entries.filter(this::isInReach).toArray();
+    for (int i = 0; i < reachable.length; i++) {
+      if (isInReach(reachable[i])) {
+        scan(reachable, i, margin);
       }
     }
   }

@@ -36,6 +36,12 @@ final class ListScanner {
   /// The centroid of a smaller list resembles its rows by chance.
   private static final int MIN_TYPICAL_ROWS = 16;
 
+  /// A query is like the rows if its cosine with some centroid exceeds this share of what the best
+  /// of as many random directions reaches, and this share of [ClusteredIndex#ownCosine].
+  static float MIN_CHANCE_SHARE = 0.87f;
+
+  static float MIN_OWN_SHARE = 0.52f;
+
   /// The number of centroids that are scored together.
   private static final int BATCH = 64;
 
@@ -62,11 +68,8 @@ final class ListScanner {
   private final float[] bounds = new float[GROUP];
   private final RaBitQQuery query;
 
-  // Over the scored lists: the largest cosine between the query's point and a centroid, and the sum
-  // of the typical cosines between the rows and their own centroid.
-  private float bestCosine;
-  private float ownCosines;
-  private int typicalRows;
+  /// The largest projection of the query's point on the direction of a scored centroid.
+  private float bestProjection;
 
   ListScanner(
       ClusteredSearcher.Part part,
@@ -135,9 +138,7 @@ final class ListScanner {
   /// Prepares a query, and adds the rows that no list covers to `candidates`. Adds the parents to
   /// their queue, or else all lists to theirs. Both are numbered from the index's first list.
   void start(QueryBatch queries, Candidates candidates, ListQueue parents, ListQueue lists) {
-    bestCosine = 0;
-    ownCosines = 0;
-    typicalRows = 0;
+    bestProjection = 0;
     if (!query.prepare(index.space(), rows(), queries.address(0), queries.factor(0))) {
       for (int row = 0; row < index.rows(); row++) {
         addUnbounded(row, candidates);
@@ -179,9 +180,11 @@ final class ListScanner {
           if (centroids.isBlurred(batch[i])) {
             queue.markBlurred();
           }
-          // The resemblance is judged before the first list is scanned.
-          if (queue.taken() == 0 && rowCount >= (acceptedLanes == null ? MIN_TYPICAL_ROWS : 1)) {
-            compareDirections(batch[i], rowCount, dots[i]);
+          if (rowCount >= (acceptedLanes == null ? MIN_TYPICAL_ROWS : 1)) {
+            float norm = (float) Math.sqrt(centroids.squaredNorm(batch[i]) + Float.MIN_NORMAL);
+            if (dots[i] > bestProjection * norm) {
+              bestProjection = dots[i] / norm;
+            }
           }
         }
       }
@@ -218,20 +221,16 @@ final class ListScanner {
     queue.add(firstList + number, rowCount, dot, mean, spread + Float.MIN_NORMAL, priority);
   }
 
-  private void compareDirections(int list, int rowCount, float dot) {
-    float squaredNorm = centroids.squaredNorm(list) + Float.MIN_NORMAL;
-    float radius = centroids.radius(list);
-    float cosine = dot / (float) Math.sqrt(squaredNorm);
-    bestCosine = cosine > bestCosine ? cosine : bestCosine;
-    ownCosines += rowCount * (float) Math.sqrt(squaredNorm / (squaredNorm + radius * radius));
-    typicalRows += rowCount;
+  /// Returns whether the query resembles one of the scored centroids as the rows do.
+  boolean isGuided() {
+    double chance = Math.sqrt(2 * Math.log(centroids.count()) / index.space().dim());
+    double minCosine = Math.max(MIN_CHANCE_SHARE * chance, MIN_OWN_SHARE * index.ownCosine());
+    return bestProjection >= minCosine * Math.sqrt(query.squaredDistanceTo(0, 0));
   }
 
-  /// Returns how much the query resembles the nearest of the scored centroids, relative to what
-  /// shows that it is like the rows: `chance`, and `share` of their cosine with their own centroid.
-  float resemblance(float chance, float share) {
-    float cosine = bestCosine / (float) Math.sqrt(query.squaredDistanceTo(0, 0));
-    return typicalRows == 0 ? 0 : cosine / Math.max(chance, share * ownCosines / typicalRows);
+  /// Returns whether the list or the parent with this id belongs to this index.
+  boolean owns(int id) {
+    return id >= firstList && id < firstList + centroids.count();
   }
 
   private void addUnbounded(int row, Candidates candidates) {
@@ -269,10 +268,7 @@ final class ListScanner {
   ///
   /// @param listIds in ascending order
   void prefetch(int[] listIds) {
-    int[] own =
-        IntStream.of(listIds)
-            .filter(id -> id >= firstList && id < firstList + centroids.count())
-            .toArray();
+    int[] own = IntStream.of(listIds).filter(this::owns).toArray();
     index.codes().prefetch(own.length, i -> startOf(own[i]), i -> endOf(own[i]));
   }
 

@@ -15,6 +15,11 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Not thread-safe: each scan uses its own instance.
 public final class ExactScan {
+  private static final long MAX_CHEAP_BYTES = 2 << 20;
+
+  /// A shorter row takes about as long to score as one of this size.
+  private static final long MIN_ROW_BYTES = 32;
+
   /// The target size of one tile of rows.
   private static final int TILE_BYTES = 128 << 10;
 
@@ -51,6 +56,11 @@ public final class ExactScan {
     scratch.ensureBatch(tileRows);
     this.similarities = scratch.similarities;
     this.ids = scratch.ids;
+  }
+
+  /// Returns whether a scan of all rows costs about as much as the rest of a request, or less.
+  public static boolean isCheap(VectorRows rows) {
+    return rows.count() * Math.max(MIN_ROW_BYTES, rows.strideBytes()) <= MAX_CHEAP_BYTES;
   }
 
   /// Returns the rows per tile, rounded down to a multiple of 4 because the kernels score four rows

@@ -293,7 +293,7 @@ public final class MaxSimSearcher {
       double ratio = Math.sqrt(Arrays.stream(sum).map(x -> x * x).sum()) / lengths;
       // Vectors that sum to zero, or whose lengths overflow, get the full margin.
       double agreement = ratio > 0 ? Math.max(MIN_AGREEMENT, ratio) : 1;
-      double effort = params.effort() * Math.max(1, params.ef() / 64.0);
+      double effort = Math.max(params.hasTarget() ? params.effort() : 1, params.ef() / 64.0);
       double margin = agreement * Math.max(1, MARGIN + Math.log(effort) / 2);
       return (float) Math.min(margin, CodeBounds.STRICT_MARGIN);
     }

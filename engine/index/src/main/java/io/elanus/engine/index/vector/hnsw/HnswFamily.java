@@ -121,19 +121,16 @@ public final class HnswFamily extends DenseIndexFamily {
   }
 
   @Override
-  public int parseEf(IndexType type, int k, int minEf, Map<String, String> params)
-      throws InvalidParamException {
+  public int parseEf(IndexType type, Map<String, String> params) throws InvalidParamException {
     String key = "ef";
     if (type == IndexType.DISKANN) {
       key = params.containsKey("search_list") ? "search_list" : "search_list_size";
     }
-    // The default is up to the index.
-    int ef = IndexParamParser.candidateCount(params, key, Integer.MAX_VALUE, k, minEf);
-    return params.containsKey(key) ? ef : 0;
+    return IndexParamParser.candidateCount(params, key);
   }
 
   @Override
-  public float parseRefineK(IndexType type, int k, int minEf, Map<String, String> params)
+  public float parseRefineK(IndexType type, Map<String, String> params)
       throws InvalidParamException {
     return type == IndexType.HNSW || type == IndexType.DISKANN
         ? 1

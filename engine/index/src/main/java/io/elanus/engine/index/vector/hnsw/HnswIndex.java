@@ -33,13 +33,25 @@ import org.jspecify.annotations.Nullable;
 /// scans, because the graph does not reach short vectors. A traversal that exceeds its visit limit
 /// or finds too few hits falls back to a scan.
 ///
+/// A search with a recall target uses the graph only if the vectors have no clustered codes. It
+/// then raises `ef`, and ranks by the original vectors, because no `ef` makes up for coarse
+/// quantization.
+///
 /// Immutable.
 public final class HnswIndex implements DenseIndex {
   /// The default `ef`, unless `k` is larger.
   private static final int DEFAULT_EF = 16;
 
-  /// Users of AUTOINDEX expect a high recall without tuning.
+  /// The `ef` with which a graph like that of AUTOINDEX meets the default recall target.
   private static final int AUTO_DEFAULT_EF = 128;
+
+  /// A search with a target has at least this many candidates per hit.
+  private static final int CANDIDATES_PER_HIT = 3;
+
+  /// A graph that was built with fewer neighbors or candidates needs a larger `ef`.
+  private static final int ADEQUATE_M = 16;
+
+  private static final int ADEQUATE_EF_CONSTRUCTION = 100;
 
   /// Must not exceed the initial batch capacity of [SearchScratch].
   private static final int RESCORE_BATCH = 64;
@@ -136,9 +148,7 @@ public final class HnswIndex implements DenseIndex {
     SearchScratch scratch = SearchScratch.POOL.acquire();
     out.reset(k, rows.metric());
     scratch.queries.set(rows, queries, query, out);
-    int reranked = quantized == null ? k : rerankCount(quantized, k, k, params);
-    int defaultEf = isAuto ? AUTO_DEFAULT_EF : DEFAULT_EF;
-    int ef = Math.max(Math.max(k, reranked), params.ef() > 0 ? params.ef() : defaultEf);
+    int ef = ef(k, params);
     try {
       boolean isDone = !scratch.queries.isExtreme(0) && searchGraph(scratch, params, accepted, ef);
       if (isDone && isDistantQuery(scratch.pool, ef)) {
@@ -157,6 +167,30 @@ public final class HnswIndex implements DenseIndex {
     out.finish();
     scratch.queries.clear();
     SearchScratch.POOL.release(scratch);
+  }
+
+  /// Returns the number of candidates. One that reaches the number of rows selects a scan.
+  private int ef(int k, SearchParams params) {
+    int reranked = quantized == null ? k : rerankCount(quantized, k, k, params);
+    int defaultEf = isAuto && !params.hasTarget() ? AUTO_DEFAULT_EF : DEFAULT_EF;
+    int requested = Math.max(Math.max(k, reranked), params.ef() > 0 ? params.ef() : defaultEf);
+    if (!params.hasTarget()) {
+      return requested;
+    }
+    double quality =
+        Math.min(1.0, (double) graph.m / ADEQUATE_M)
+            * Math.min(1.0, (double) graph.efConstruction / ADEQUATE_EF_CONSTRUCTION);
+    double adequate = Math.max(AUTO_DEFAULT_EF, (double) CANDIDATES_PER_HIT * k);
+    long needed =
+        ExactScan.isCheap(rows)
+            ? rows()
+            : Math.round(params.effort() * adequate / (quality * quality));
+    return Math.max(requested, (int) Math.min(needed, rows()));
+  }
+
+  @Override
+  public String describeEffort(int k, SearchParams params) {
+    return "ef=" + ef(k, params);
   }
 
   /// Returns whether all `ef` candidates are almost equally far from the query. It then lies far
@@ -185,7 +219,7 @@ public final class HnswIndex implements DenseIndex {
     boolean isUnfiltered = accepted == null && !params.isRange();
     HnswSearcher searcher = new HnswSearcher(graph, rows, scratch);
     searcher.setQuery(scratch.queries.address(0), scratch.queries.factor(0));
-    if (isUnfiltered && quantized != null) {
+    if (isUnfiltered && quantized != null && !params.hasTarget()) {
       searcher.useQuantized(quantized);
       searcher.descend(0);
       searcher.searchLevel0(ef);

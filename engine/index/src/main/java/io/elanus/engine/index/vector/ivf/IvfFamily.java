@@ -88,15 +88,12 @@ public final class IvfFamily extends DenseIndexFamily {
 
   /// Parses SCANN's `reorder_k`, the number of candidates to rescore.
   @Override
-  public int parseEf(IndexType type, int k, int minEf, Map<String, String> params)
-      throws InvalidParamException {
-    return type == IndexType.SCANN && params.containsKey("reorder_k")
-        ? IndexParamParser.candidateCount(params, "reorder_k", k, k, minEf)
-        : 0;
+  public int parseEf(IndexType type, Map<String, String> params) throws InvalidParamException {
+    return type == IndexType.SCANN ? IndexParamParser.candidateCount(params, "reorder_k") : 0;
   }
 
   @Override
-  public float parseRefineK(IndexType type, int k, int minEf, Map<String, String> params)
+  public float parseRefineK(IndexType type, Map<String, String> params)
       throws InvalidParamException {
     return type == IndexType.IVF_SQ8 ? QuantizationParams.parseRefineK(params) : 1;
   }

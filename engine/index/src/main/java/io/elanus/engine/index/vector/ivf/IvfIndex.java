@@ -35,12 +35,18 @@ import org.jspecify.annotations.Nullable;
 /// With [QuantizedVectors], the codes rank the rows and [StableRescorer] rescores the best
 /// candidates with the original vectors. A range search always reads the original vectors.
 ///
+/// A search with a recall target uses these lists only if the vectors have no clustered codes. It
+/// then raises `nprobe`, and also reads the original vectors.
+///
 /// Immutable.
 public final class IvfIndex implements DenseIndex {
   public static final int DEFAULT_NPROBE = 8;
 
   /// The minimum average list size. Milvus uses the same value.
   private static final int MIN_ROWS_PER_LIST = 39;
+
+  /// The default recall target needs about this many times the square root of `nlist` lists.
+  private static final int PROBES_PER_ROOT = 5;
 
   private static final int MAX_LISTS_OUT_OF_RANGE = 2;
 
@@ -110,7 +116,7 @@ public final class IvfIndex implements DenseIndex {
       if (scratch.queries.isExtreme(0) || isScanCheaper(accepted, nprobe, k)) {
         ExactScan.scan(rows, params, accepted, scratch);
       } else {
-        if (codes != null && !params.isRange()) {
+        if (codes != null && !params.isRange() && !params.hasTarget()) {
           probeQuantized(scratch, codes, params, accepted, nprobe, out);
         } else {
           probe(scratch, params, accepted, nprobe, out);
@@ -128,7 +134,21 @@ public final class IvfIndex implements DenseIndex {
   }
 
   private int nprobe(SearchParams params) {
-    return Math.min(params.nprobe() > 0 ? params.nprobe() : DEFAULT_NPROBE, lists.nlist);
+    if (params.hasTarget() && ExactScan.isCheap(rows)) {
+      return lists.nlist;
+    }
+    long needed = Math.round(PROBES_PER_ROOT * Math.sqrt(params.effort() * lists.nlist));
+    return Math.clamp(
+        Math.max(needed, params.nprobe() > 0 ? params.nprobe() : DEFAULT_NPROBE), 1, lists.nlist);
+  }
+
+  public int nlist() {
+    return lists.nlist;
+  }
+
+  @Override
+  public String describeEffort(int k, SearchParams params) {
+    return "nprobe=" + nprobe(params);
   }
 
   private boolean isScanCheaper(@Nullable RowSet accepted, int nprobe, int k) {

@@ -58,11 +58,7 @@ public interface IndexFamily {
   }
 
   /// Parses the search parameter for `SearchParams.ef`; returns 0 if the family has none.
-  ///
-  /// @param k the requested number of hits
-  /// @param minEf the smallest accepted candidate list size, usually `k`
-  default int parseEf(IndexType type, int k, int minEf, Map<String, String> params)
-      throws InvalidParamException {
+  default int parseEf(IndexType type, Map<String, String> params) throws InvalidParamException {
     return 0;
   }
 
@@ -71,9 +67,8 @@ public interface IndexFamily {
     return 0;
   }
 
-  /// Parses the search parameter for `SearchParams.refineK`; returns 1 if `type` has none. The
-  /// arguments are those of [#parseEf].
-  default float parseRefineK(IndexType type, int k, int minEf, Map<String, String> params)
+  /// Parses the search parameter for `SearchParams.refineK`; returns 1 if `type` has none.
+  default float parseRefineK(IndexType type, Map<String, String> params)
       throws InvalidParamException {
     return 1;
   }

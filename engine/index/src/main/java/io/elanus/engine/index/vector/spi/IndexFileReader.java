@@ -49,6 +49,7 @@ public final class IndexFileReader {
   private final MemorySegment bytes;
   private final PagedMemory pages;
   private final @Nullable UnaryOperator<DbException> onLateCorruption;
+  private final Column column;
   private final Column vectors;
   private final MetricType metric;
 
@@ -66,6 +67,7 @@ public final class IndexFileReader {
       Column column,
       @Nullable UnaryOperator<DbException> onLateCorruption) {
     this.key = key;
+    this.column = column;
     this.bytes = NativeMemory.toNative(file);
     this.pages = PagedMemory.of(bytes);
     this.onLateCorruption = onLateCorruption;
@@ -127,6 +129,16 @@ public final class IndexFileReader {
   /// Returns the codec's header parameter at `index`, from 0 to 5.
   public int param(int index) {
     return intAt(PARAMS_OFFSET + 4L * index);
+  }
+
+  /// Opens the file that is appended to this one, or returns null if there is none. Throws as the
+  /// constructor does.
+  public @Nullable IndexFileReader appended() {
+    if (!hasSection(IndexFileLayout.APPENDED)) {
+      return null;
+    }
+    MemorySegment rest = bytes.asSlice(offsetOf(IndexFileLayout.APPENDED, /* length= */ 0));
+    return new IndexFileReader(key, rest, column, onLateCorruption);
   }
 
   /// Returns whether the file has a section with this id.
@@ -221,16 +233,22 @@ public final class IndexFileReader {
   /// Verifies the checksums of a file's header and sections, which needs no column. Throws as the
   /// constructor does.
   public static void verify(String key, ByteSource file) {
-    int headerBytes = (int) Math.min(file.sizeBytes(), IndexFileLayout.headerBytes(MAX_SECTIONS));
-    MemorySegment header = MemorySegment.ofArray(file.read(0, headerBytes));
+    verify(key, file, /* start= */ 0);
+  }
+
+  private static void verify(String key, ByteSource file, long start) {
+    int headerBytes =
+        Math.clamp(file.sizeBytes() - start, 0, IndexFileLayout.headerBytes(MAX_SECTIONS));
+    MemorySegment header = MemorySegment.ofArray(file.read(start, headerBytes));
     checkHeader(key, header);
     for (int i = 0; i < header.get(INT, SECTION_COUNT_OFFSET); i++) {
       long entry =
           IndexFileLayout.SECTION_TABLE_OFFSET + (long) IndexFileLayout.SECTION_ENTRY_BYTES * i;
-      int checksum =
-          file.checksum(
-              header.get(LONG, entry + ENTRY_START_OFFSET),
-              header.get(LONG, entry + ENTRY_LENGTH_OFFSET));
+      long offset = start + header.get(LONG, entry + ENTRY_START_OFFSET);
+      if (header.get(INT, entry) == IndexFileLayout.APPENDED && start == 0 && offset > 0) {
+        verify(key, file, offset);
+      }
+      int checksum = file.checksum(offset, header.get(LONG, entry + ENTRY_LENGTH_OFFSET));
       if (checksum != header.get(INT, entry + ENTRY_CHECKSUM_OFFSET)) {
         throw corrupt(key, "checksum of section " + header.get(INT, entry) + " does not match");
       }

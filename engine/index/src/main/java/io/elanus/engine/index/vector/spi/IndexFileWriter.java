@@ -26,6 +26,7 @@ public final class IndexFileWriter {
   private final int kind;
   private final int[] params;
   private final List<Section> sections = new ArrayList<>();
+  private @Nullable IndexFileWriter appended;
 
   /// @param covered if this is a checksum table, the section from which [#writeTo] fills it
   private record Section(int id, MemorySegment bytes, @Nullable MemorySegment covered) {}
@@ -53,13 +54,21 @@ public final class IndexFileWriter {
     sections.add(new Section(IndexFileLayout.tableId(id), table, bytes));
   }
 
+  /// Ends this file with another one, which [IndexFileReader#appended] opens. No section may
+  /// follow.
+  public IndexFileWriter append(IndexFileWriter other) {
+    addSection(IndexFileLayout.APPENDED, MemorySegment.NULL);
+    appended = other;
+    return this;
+  }
+
   /// Returns the size of the file.
   public long sizeBytes() {
     long offset = IndexFileLayout.headerBytes(sections.size());
     for (Section section : sections) {
       offset = align(offset) + section.bytes().byteSize();
     }
-    return offset;
+    return offset + (appended == null ? 0 : appended.sizeBytes());
   }
 
   /// Writes the file at the channel's position and leaves the channel open.
@@ -83,6 +92,9 @@ public final class IndexFileWriter {
         writeFully(out, bytes.asSlice(from, length).asByteBuffer());
       }
       offset += padding + bytes.byteSize();
+    }
+    if (appended != null) {
+      appended.writeTo(out, isEmbeddingList);
     }
   }
 

@@ -12,18 +12,13 @@ import java.util.Map;
 public final class IndexParamParser {
   private IndexParamParser() {}
 
-  /// Parses a search parameter that sizes a candidate list, such as `ef`.
-  ///
-  /// @param k the requested number of hits, for the error message
-  /// @param min the smallest accepted value, usually `k`
-  public static int candidateCount(
-      Map<String, String> params, String key, int defaultValue, int k, int min)
+  /// Parses a search parameter that sizes a candidate list, such as `ef`, or returns 0 if it is not
+  /// set. Unlike in Milvus, it may be below the number of hits, to which the index then raises it.
+  public static int candidateCount(Map<String, String> params, String key)
       throws InvalidParamException {
-    int count = searchInt(params, key, defaultValue, 1, Integer.MAX_VALUE);
-    if (count < min) {
-      throw new InvalidParamException(key + "(" + count + ") should be larger than k(" + k + ")");
-    }
-    return count;
+    return params.containsKey(key)
+        ? searchInt(params, key, /* defaultValue= */ 0, /* min= */ 1, Integer.MAX_VALUE)
+        : 0;
   }
 
   /// Parses an integer build parameter.

@@ -63,7 +63,7 @@ class ClusteredSearcherTest {
 
   private static Outcome measure(VectorIndex index, TestVectors data, String target) {
     Map<String, String> raw = Map.of(PropertyKeys.SEARCH_RECALL, target);
-    SearchParams params = IndexParams.parseSearch(IndexType.AUTOINDEX, MetricType.L2, 10, 10, raw);
+    SearchParams params = IndexParams.parseSearch(IndexType.AUTOINDEX, MetricType.L2, raw);
     TestVectors queries = data.slice(ROWS, ROWS + QUERIES);
     try (var _ = WorkScope.cancelledBy(new Cancellation())) {
       double recall = TestVectors.recall(index, data.slice(0, ROWS), queries, 10, params, null);

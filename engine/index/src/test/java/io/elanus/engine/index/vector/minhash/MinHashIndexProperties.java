@@ -234,8 +234,6 @@ class MinHashIndexProperties {
             IndexParams.parseSearch(
                     IndexType.MINHASH_LSH,
                     MetricType.MHJACCARD,
-                    /* k= */ 10,
-                    10,
                     Map.of("mh_search_with_jaccard", "\"True\""))
                 .minHash())
         .isEqualTo(
@@ -243,8 +241,7 @@ class MinHashIndexProperties {
                 /* bandCount= */ 1, /* elementBytes= */ 1, /* scoreByJaccard= */ true));
     assertThatExceptionOfType(DbException.class)
         .isThrownBy(() ->
-            IndexParams.parseSearch(
-                IndexType.FLAT, MetricType.MHJACCARD, /* k= */ 10, 10, Map.of("radius", "0.5")))
+            IndexParams.parseSearch(IndexType.FLAT, MetricType.MHJACCARD, Map.of("radius", "0.5")))
         .withMessageContaining("minhash not support range search");
     assertThatExceptionOfType(DbException.class)
         .isThrownBy(() ->
