@@ -37,8 +37,8 @@ public enum IndexType {
   SPARSE_WAND,
   /// Locality-sensitive hashing of MinHash signatures.
   MINHASH_LSH,
-  /// Lets the server choose. Dense vectors get the structure of [#IVF_RABITQ], with a search effort
-  /// that adapts to each query. Binary and low-dimensional vectors get an HNSW graph.
+  /// Lets the server choose. Dense vectors get the structure of [#IVF_RABITQ], with as many lists
+  /// as suit the segment. Binary and low-dimensional vectors get an HNSW graph.
   AUTOINDEX;
 
   /// Returns the type with this case-sensitive name, or null if there is none.

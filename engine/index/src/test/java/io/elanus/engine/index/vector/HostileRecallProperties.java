@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.IndexParams;
 import io.elanus.engine.index.VectorIndexBuilder;
+import io.elanus.testkit.Scale;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -18,7 +19,7 @@ class HostileRecallProperties {
   private static final long SEED = Long.getLong("elanus.seed", 1);
 
   /// Enough for AUTOINDEX to probe only some of its lists.
-  private static final int LARGE_ROWS = 33_000;
+  private static final int LARGE_ROWS = 65_700;
 
   private static VectorIndex build(IndexType type, MetricType metric, HostileVectors data) {
     BuildParams params =
@@ -44,14 +45,15 @@ class HostileRecallProperties {
   private static void assertRowsFindThemselves(VectorIndex index, SearchParams params) {
     TopK out = new TopK();
     int missed = 0;
-    for (int row = 0; row < index.rows(); row++) {
+    int step = index.rows() < LARGE_ROWS ? 1 : Scale.of(7, 1);
+    for (int row = 0; row < index.rows(); row += step) {
       index.search(index.vectors(), row, /* k= */ 1, params, null, out);
       // Under COSINE, a zero vector scores 0 with every row.
       boolean isBest =
           out.scoreAt(0) == 0 || (index.metric().isLargerBetter() && out.scoreAt(0) > 0.999_999f);
       missed += isBest || out.rowAt(0) == row ? 0 : 1;
     }
-    assertThat(missed).as("seed %d", SEED).isLessThanOrEqualTo(index.rows() / 2000);
+    assertThat(missed).as("seed %d", SEED).isLessThanOrEqualTo(index.rows() / step / 2000);
   }
 
   @ParameterizedTest

@@ -28,7 +28,10 @@ import org.jspecify.annotations.Nullable;
 /// Not thread-safe.
 public final class ClusteredSearcher implements AutoCloseable {
   /// Up to this many rows are all scanned, which costs about as much as the rest of a request.
-  private static final int MAX_SMALL_ROWS = 65_536;
+  private static final int MAX_SCANNED_ROWS = 65_536;
+
+  /// Up to this many rows, that cost also allows for [#SMALL_MARGIN].
+  private static final int MAX_SMALL_ROWS = MAX_SCANNED_ROWS / 2;
 
   /// Up to this many accepted rows, as a typical tenant has, are all scanned with a safe margin.
   private static final int MAX_FEW_ROWS = 4096;
@@ -41,7 +44,7 @@ public final class ClusteredSearcher implements AutoCloseable {
   /// 0.3% of them.
   private static final float MARGIN = 2;
 
-  /// The narrowest margin if all rows are scanned. It loses fewer than one hit in a thousand.
+  /// The narrowest margin for a small shard. It loses fewer than one hit in a thousand.
   private static final float SMALL_MARGIN = 3;
 
   /// Offset pages up to this one probe the same lists, and so do those up to its square.
@@ -61,6 +64,10 @@ public final class ClusteredSearcher implements AutoCloseable {
   private static final int MIN_SCORED_LISTS = 1024;
 
   private static final int SCORED_PER_PROBED = 24;
+
+  /// The resemblance that a query needs for the lists to guide it grows with this power of the
+  /// effort.
+  private static final double STRICTNESS_EXPONENT = 1 / 16.0;
 
   /// If the lengths of the rows differ, the hits are the longest ones under IP and the shortest
   /// ones under L2. Their tail is heavier than that of a sample.
@@ -353,7 +360,8 @@ public final class ClusteredSearcher implements AutoCloseable {
     int tracked = trackedHits(k, params.pageSize());
     scratch.cutoff.reset(tracked, scratch.candidates.floor());
     scratch.cutoff.setEffort(effort * tailEffort(tracked));
-    boolean scansAll = isSmall || effort == MAX_EFFORT;
+    boolean scansAll =
+        acceptsFew || firstIds[scanners.length] <= MAX_SCANNED_ROWS || effort == MAX_EFFORT;
     if (scansAll) {
       scratch.cutoff.disable();
     }
@@ -362,11 +370,8 @@ public final class ClusteredSearcher implements AutoCloseable {
       scan(first, i, margin);
     }
     probeUntilCutoff(margin);
-    if (!scansAll) {
-      probeUnguidedParts(margin);
-      if (!hasUnprobedLists()) {
-        WorkScope.countUnguidedQuery();
-      }
+    if (!scansAll && (probeUnguidedParts(effort, margin) || !hasUnprobedLists())) {
+      WorkScope.countUnguidedQuery();
     }
   }
 
@@ -389,23 +394,29 @@ public final class ClusteredSearcher implements AutoCloseable {
   /// Scans the rest of each part whose centroids the query does not resemble. If its rows cluster
   /// by something that the query lacks, its hits can be in any list, and the rows that the search
   /// has seen give no sign of them. The centroids of other parts are no evidence about this one.
-  private void probeUnguidedParts(float margin) {
+  ///
+  /// @return whether such parts hold most of the rows
+  private boolean probeUnguidedParts(float effort, float margin) {
+    double strictness = Math.pow(effort, STRICTNESS_EXPONENT);
+    int unguidedRows = 0;
     ListQueue lists = scratch.lists;
     ListQueue parents = scratch.parents;
     scratch.cutoff.disable();
     for (ListScanner scanner : scanners) {
       // The parts share the budget for centroids, so the best one may not have been scored yet.
-      for (int i = 0; i < parentOrder.length && !scanner.isGuided(); i++) {
+      for (int i = 0; i < parentOrder.length && !scanner.isGuided(strictness); i++) {
         if (!parents.isTaken(parentOrder[i]) && scanner.owns(parents.id(parentOrder[i]))) {
           WorkScope.checkCancelled();
           parents.take(parentOrder[i]);
           scanner.expand(parents.id(parentOrder[i]), lists);
         }
       }
-      if (!scanner.isGuided()) {
+      if (!scanner.isGuided(strictness)) {
         probeInReach(waitingLists().filter(entry -> scanner.owns(lists.id(entry))), margin);
+        unguidedRows += scanner.rows().count();
       }
     }
+    return unguidedRows > firstIds[scanners.length] / 2;
   }
 
   /// Probes in rounds, each of which at most doubles the lists, and ends early if it is expected to

@@ -36,11 +36,9 @@ final class ListScanner {
   /// The centroid of a smaller list resembles its rows by chance.
   private static final int MIN_TYPICAL_ROWS = 16;
 
-  /// A query is like the rows if its cosine with some centroid exceeds this share of what the best
-  /// of as many random directions reaches, and this share of [ClusteredIndex#ownCosine].
-  static float MIN_CHANCE_SHARE = 0.87f;
-
-  static float MIN_OWN_SHARE = 0.52f;
+  /// A query is like the rows if its cosine with some centroid exceeds what the best of as many
+  /// random directions reaches, and this share of [ClusteredIndex#ownCosine].
+  private static final float MIN_OWN_SHARE = 0.65f;
 
   /// The number of centroids that are scored together.
   private static final int BATCH = 64;
@@ -222,9 +220,11 @@ final class ListScanner {
   }
 
   /// Returns whether the query resembles one of the scored centroids as the rows do.
-  boolean isGuided() {
+  ///
+  /// @param strictness scales the cosine that this takes
+  boolean isGuided(double strictness) {
     double chance = Math.sqrt(2 * Math.log(centroids.count()) / index.space().dim());
-    double minCosine = Math.max(MIN_CHANCE_SHARE * chance, MIN_OWN_SHARE * index.ownCosine());
+    double minCosine = strictness * Math.max(chance, MIN_OWN_SHARE * index.ownCosine());
     return bestProjection >= minCosine * Math.sqrt(query.squaredDistanceTo(0, 0));
   }
 

@@ -21,6 +21,7 @@ import io.elanus.engine.index.vector.TestVectors;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.TypedVectors;
 import io.elanus.engine.index.vector.VectorIndex;
+import io.elanus.testkit.Scale;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -54,8 +55,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Tests AUTOINDEX on small and large segments: files, ranges, element types and values at the
 /// limits of float32.
 class ClusteredIndexTest {
+  /// Enough for a search to probe only some of the lists.
+  private static final int LARGE_ROWS = 65_700;
+
   private static final HostileVectors FAMILIES =
-      HostileVectors.families(/* seed= */ 2, 33_000, 0.02);
+      HostileVectors.families(/* seed= */ 2, LARGE_ROWS, 0.02);
   private static final VectorIndex LARGE = build(MetricType.L2, FAMILIES.column());
 
   private static VectorIndex build(MetricType metric, Column vectors) {
@@ -205,7 +209,8 @@ class ClusteredIndexTest {
   /// The lists say almost nothing about these rows, so the search must not stop early.
   @Test
   void findsNeighborsAmongRandomVectors() {
-    Column vectors = TestVectors.clustered(/* seed= */ 5, 33_000, 64, /* clusters= */ 1).column();
+    Column vectors =
+        TestVectors.clustered(/* seed= */ 5, LARGE_ROWS, 64, /* clusters= */ 1).column();
 
     assertThat(recall(build(MetricType.L2, vectors), 10, SearchParams.DEFAULT, null))
         .isGreaterThan(0.95);
@@ -216,10 +221,10 @@ class ClusteredIndexTest {
   @Tag("full")
   void findsNeighborsAmongCopiesOfRandomVectors(double noise) {
     SplittableRandom random = new SplittableRandom(1);
-    float[][] rows = new float[40_050][32];
+    float[][] rows = new float[LARGE_ROWS + 50][32];
     for (int row = 0; row < rows.length; row++) {
       for (int i = 0; i < 32; i++) {
-        boolean isCopy = row >= 800 && row < 40_000;
+        boolean isCopy = row >= 800 && row < LARGE_ROWS;
         rows[row][i] =
             (float)
                 (isCopy
@@ -228,12 +233,17 @@ class ClusteredIndexTest {
       }
     }
     TestVectors all = TestVectors.of(rows);
-    TestVectors base = all.slice(0, 40_000);
+    TestVectors base = all.slice(0, LARGE_ROWS);
     VectorIndex index = build(MetricType.L2, base.column());
 
     assertThat(
             TestVectors.recall(
-                index, base, all.slice(40_000, 40_050), 100, SearchParams.DEFAULT, null))
+                index,
+                base,
+                all.slice(LARGE_ROWS, LARGE_ROWS + 50),
+                100,
+                SearchParams.DEFAULT,
+                null))
         .isGreaterThan(0.97);
   }
 
@@ -242,7 +252,7 @@ class ClusteredIndexTest {
   @Tag("full")
   void offsetPagesRarelyRepeatHits() {
     SplittableRandom random = new SplittableRandom(1);
-    float[][] rows = new float[33_000][32];
+    float[][] rows = new float[LARGE_ROWS][32];
     for (float[] row : rows) {
       for (int i = 0; i < row.length; i++) {
         row[i] = (float) random.nextGaussian() / (2 + i / 4f);
@@ -321,7 +331,8 @@ class ClusteredIndexTest {
   @Test
   @Tag("full")
   void parallelBuildOfOrderedPointsFindsItsRows() {
-    float[][] points = new float[40_000][];
+    int step = Scale.of(5, 1);
+    float[][] points = new float[LARGE_ROWS][];
     Arrays.setAll(points, i -> Arrays.copyOf(new float[] {i, i % 7}, 32));
     try (ExecutorService pool = Executors.newFixedThreadPool(3)) {
       for (BuildParams params : List.of(BuildParams.auto(), BuildParams.hnsw(16, 100))) {
@@ -329,11 +340,11 @@ class ClusteredIndexTest {
             VectorIndexBuilder.build(
                 params, MetricType.L2, TestVectors.column(points), new BuildContext(1, pool, 4));
         long missed =
-            IntStream.range(0, points.length)
+            IntStream.iterate(0, row -> row < points.length, row -> row + step)
                 .filter(row -> search(index, row, 1, SearchParams.DEFAULT, null).getFirst() != row)
                 .count();
         // The graph depends on the schedule of the threads, and a repair can divert another search.
-        assertThat(missed).as("%s", params.type()).isLessThan(points.length / 1000);
+        assertThat(missed).as("%s", params.type()).isLessThan(points.length / step / 1000);
       }
     }
   }
@@ -372,7 +383,7 @@ class ClusteredIndexTest {
 
   @Test
   void indexOfIdenticalRowsReturnsTheFirstAcceptedOnes() {
-    float[][] rows = new float[33_000][];
+    float[][] rows = new float[LARGE_ROWS][];
     Arrays.fill(rows, Arrays.copyOf(new float[] {1, 2, 3}, 32));
     VectorIndex index = build(MetricType.COSINE, TestVectors.column(rows));
     RowSet filter = TestVectors.randomSet(/* seed= */ 1, rows.length, 0.5);

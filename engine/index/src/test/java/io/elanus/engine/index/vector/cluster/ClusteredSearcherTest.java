@@ -106,10 +106,47 @@ class ClusteredSearcherTest {
     }
     TestVectors data = TestVectors.of(rows);
 
-    Outcome outcome = measure(build(data, BuildContext.singleThreaded(1)), data, "0.97");
+    VectorIndex index = build(data, BuildContext.singleThreaded(1));
+
+    Outcome outcome = measure(index, data, "0.97");
 
     assertThat(outcome.recall).isGreaterThan(0.97);
     assertThat(outcome.unguided).isGreaterThan(QUERIES * 9 / 10);
+    assertThat(recallBesideASegmentLikeTheQueries(index, data.slice(ROWS, ROWS + 20)))
+        .isGreaterThan(0.97);
+  }
+
+  /// The other segment has a cluster in the direction of each query, but none of its hits.
+  private static double recallBesideASegmentLikeTheQueries(VectorIndex index, TestVectors queries) {
+    SplittableRandom random = new SplittableRandom(5);
+    int count = queries.rows.length;
+    float[][] rows = new float[128 * count][queries.dim];
+    for (int row = 0; row < rows.length; row++) {
+      for (int i = 0; i < queries.dim; i++) {
+        rows[row][i] = queries.rows[row % count][i] + 2 * (float) random.nextGaussian();
+      }
+    }
+    VectorIndex other =
+        VectorIndexBuilder.build(
+            BuildParams.auto(),
+            MetricType.L2,
+            TestVectors.column(rows),
+            BuildContext.singleThreaded(1));
+    List<ClusteredSearcher.Part> parts =
+        List.of(
+            new ClusteredSearcher.Part((ClusteredIndex) index, null),
+            new ClusteredSearcher.Part((ClusteredIndex) other, null));
+    int found = 0;
+    TopK out = new TopK();
+    try (ClusteredSearcher searcher = ClusteredSearcher.open(parts)) {
+      for (int query = 0; query < count; query++) {
+        searcher.search(queries.column(), query, 10, SearchParams.DEFAULT, out);
+        for (int row : TestVectors.rowsOf(out)) {
+          found += row / 10 == query ? 1 : 0;
+        }
+      }
+    }
+    return found / (10.0 * count);
   }
 
   /// Every query probes the list of the copies first, but learns nothing from its many rows.
@@ -156,7 +193,7 @@ class ClusteredSearcherTest {
   }
 
   @Test
-  void twentyOffsetPagesRarelyRepeatHits() {
+  void twentyOffsetPagesRepeatNoHit() {
     int repeated = 0;
     TopK out = new TopK();
     for (int row = 0; row < 20; row++) {
@@ -169,7 +206,7 @@ class ClusteredSearcherTest {
       repeated += 200 - seen.size();
     }
 
-    assertThat(repeated).isLessThanOrEqualTo(20 * 200 / 100);
+    assertThat(repeated).isZero();
   }
 
   @Test
