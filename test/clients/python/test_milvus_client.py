@@ -111,14 +111,14 @@ def test_quantized_indexes(client, name, index):
     client.load_collection(name)
     query = [0.5] * 8
     expected = [r["id"] for r in sorted(data, key=lambda r: l2(r["v"], query))]
-    params = {"ef": 200, "nprobe": 76, "refine_k": 20, "reorder_k": 200, "search_list": 200}
+    params = {"ef": 200, "nprobe": 76, "refine_k": 20, "reorder_k": 200, "search_list": 200, "elanus.search.recall": 0}
     hits = client.search(name, data=[query], limit=10, search_params={"params": params})[0]
     assert len({h["id"] for h in hits} & set(expected[:10])) >= 8
     assert all(abs(h["distance"] - l2(data[h["id"]]["v"], query)) < 1e-4 for h in hits)
     near = client.search(name, data=[query], limit=50, search_params={"params": {**params, "radius": 0.3, "range_filter": 0.1}})[0]
     assert near and all(0.1 <= h["distance"] < 0.3 for h in near)
     if index[0] != "IVF_PQ":
-        invalid = {"refine_k": 0.5, "reorder_k": 1, "search_list": 1}
+        invalid = {"refine_k": 0.5, "reorder_k": -1, "search_list": -1}
         with pytest.raises(MilvusException, match="refine_k|reorder_k|search_list"):
             client.search(name, data=[query], limit=10, search_params={"params": invalid})
 
@@ -337,14 +337,12 @@ def test_search_aggregation(client, name):
         client.search(name, [query], search_aggregation=aggregation.SearchAggregation(fields=["real"], size=1))
 
 
-def test_grouping_search_allows_ef_below_limit(client, name):
+def test_ef_below_limit_is_raised(client, name):
     create_collection(client, name, index_type="HNSW")
     client.insert(name, rows(600))
     options = {"limit": 50, "search_params": {"params": {"ef": 30}}}
     assert len(client.search(name, [[0.5] * 8], group_by_field="extra", **options)[0]) == 50
-    with pytest.raises(MilvusException) as error:
-        client.search(name, [[0.5] * 8], **options)
-    assert "ef(30) should be larger than k(50)" in str(error.value)
+    assert len(client.search(name, [[0.5] * 8], **options)[0]) == 50
 
 
 def test_rerank_functions_and_search_by_keys(client, name):
@@ -1157,7 +1155,7 @@ def test_recall_target_is_a_property_and_a_search_parameter(client, name):
     client.insert(name, [{"id": i, "vector": vector} for i, vector in enumerate(vectors)])
     client.alter_collection_properties(name, {key: 0.9})
     assert client.describe_collection(name)["properties"][key] == "0.9"
-    for params in {}, {key: 0.99}:
+    for params in {}, {key: 0.99}, {key: 0.99, "ef": 10}, {key: 0}:
         assert client.search(name, [vectors[7]], limit=1, search_params={"params": params})[0][0]["id"] == 7
     with pytest.raises(MilvusException, match="0.5 to 1"):
         client.alter_collection_properties(name, {key: 95})

@@ -24,7 +24,8 @@ public final class PropertyKeys {
   /// How far back a collection can be read, in seconds; 0 rejects reads of the past.
   public static final String HISTORY_SECONDS = "elanus.history.seconds";
 
-  /// The recall that searches of an AUTOINDEX aim at, from 0.5 to 1. Also a search parameter.
+  /// The recall that searches aim at, from 0.5 to 1, or 0 to take their parameters literally. Also
+  /// a search parameter, a property of a database and a setting.
   public static final String SEARCH_RECALL = "elanus.search.recall";
 
   /// Whether loaded data is memory-mapped. Also valid on fields and indexes.
@@ -155,12 +156,13 @@ public final class PropertyKeys {
     return Booleans.isTrue(properties.get(PARTITION_KEY_ISOLATION));
   }
 
-  /// Returns those properties of a database that restrict requests: the force-deny switches that
-  /// are on, and [#DATABASE_DISK_QUOTA].
+  /// Returns those properties of a database that govern requests: the force-deny switches that are
+  /// on, [#DATABASE_DISK_QUOTA] and [#SEARCH_RECALL].
   public static Map<String, String> databaseQuotas(Map<String, String> properties) {
     Map<String, String> quotas = new TreeMap<>();
     properties.forEach((key, value) -> {
       if (key.equals(DATABASE_DISK_QUOTA)
+          || key.equals(SEARCH_RECALL)
           || (key.startsWith(FORCE_DENY_PREFIX) && Booleans.isTrue(value))) {
         quotas.put(key, value);
       }

@@ -204,6 +204,8 @@ class OldDataDirectoryIT {
         Map.of(
             "common.security.authorizationEnabled", String.valueOf(authorization),
             "rootCoord.dmlChannelNum", "2",
+            // With a target, so few rows would be scanned and the stored graphs never read.
+            "elanus.search.recall", "0",
             "indexCoord.segment.minSegmentNumRowsToEnableIndex", "32",
             "dataCoord.compaction.enableAutoCompaction", "false",
             "dataCoord.gc.dropTolerance", "0",

@@ -25,28 +25,39 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// Compares the recall that the server reports for a poor index with one that the test computes.
+/// Samples of the longer vectors scan their codes. The shorter ones have no codes, and enough
+/// values that a sample needs more than one slice.
+@ParameterizedClass
+@CsvSource({"8000, 64", "46000, 31"})
 @Timeout(300)
 @Tag("simd")
 @Tag("full")
 class RecallIT {
   private static final Gson GSON = new Gson();
 
-  /// Enough values that a sample of all queries needs more than one slice.
-  private static final int ROWS = 8000;
+  /// The size of the first sample.
+  private static final int QUERIES = 16;
 
-  private static final int DIM = 64;
-  private static final int QUERIES = 64;
   private static final int K = 10;
 
   private final Random random = new Random(1);
-  private final int[][] rows = vectors(ROWS);
-  private final int[][] queries = vectors(QUERIES);
+  private final int dim;
+  private final int[][] rows;
+  private final int[][] queries;
+
+  RecallIT(int rowCount, int dim) {
+    this.dim = dim;
+    this.rows = vectors(rowCount);
+    this.queries = vectors(QUERIES);
+  }
 
   /// Most of the variance lies in a few dimensions, so that one list holds some of the true hits.
   private int[][] vectors(int count) {
-    int[][] vectors = new int[count][DIM];
+    int[][] vectors = new int[count][dim];
     for (int[] vector : vectors) {
       Arrays.setAll(vector, i -> random.nextInt(i < 8 ? 1000 : 10));
     }
@@ -57,14 +68,21 @@ class RecallIT {
   void calculatedAndSampledRecallMatchTheTrueOne(@TempDir Path directory) throws Exception {
     Map<String, String> settings =
         Map.of(
-            "proxy.port", "0", "common.http.managementPort", "0", "elanus.recall.timeShare", "1");
+            "proxy.port",
+            "0",
+            "common.http.managementPort",
+            "0",
+            "elanus.recall.timeShare",
+            "1",
+            "elanus.search.recall",
+            "0");
     try (StandaloneNode node = StandaloneNode.start(directory, Settings.of(settings));
         RestClient rest = new RestClient(node.uri())) {
       fill(rest, new BackgroundWork(node.managementPort()));
 
       JsonObject calculated = search(rest, "'limit':10", ",'enable_recall_calculation':true");
       List<Double> expected = trueRecalls(calculated);
-      double mean = expected.stream().mapToDouble(Double::doubleValue).average().orElseThrow();
+      double mean = mean(expected);
       assertThat(mean).isBetween(0.2, 0.8);
       assertThat(recallsOf(calculated)).isEqualTo(expected);
       assertThat(
@@ -84,9 +102,19 @@ class RecallIT {
           .contains("elanus_proxy_sampled_recall{collection_id=\"" + sample.get("collectionId"))
           .doesNotContain("poor");
 
+      // The target corrects the same nprobe, at once or through the effort.
+      String target = ",'elanus.search.recall':0.97";
+      while (mean(trueRecalls(search(rest, "'limit':10", target))) < 0.95) {
+        assertThat(dim).as("only vectors without codes need a correction").isLessThan(32);
+      }
+
       rest.postOk("collections/drop", "{'collectionName':'poor'}");
       assertThat(get(rest, node, "/metrics")).doesNotContain("elanus_proxy_sampled_recall");
     }
+  }
+
+  private static double mean(List<Double> values) {
+    return values.stream().mapToDouble(Double::doubleValue).average().orElseThrow();
   }
 
   private void fill(RestClient rest, BackgroundWork background) {
@@ -97,9 +125,9 @@ class RecallIT {
           {'fieldName':'id','dataType':'Int64','isPrimary':true},
           {'fieldName':'v','dataType':'FloatVector','elementTypeParams':{'dim':%d}}]}}\
         """
-            .formatted(DIM));
+            .formatted(dim));
     List<Map<String, Object>> data =
-        IntStream.range(0, ROWS)
+        IntStream.range(0, rows.length)
             .mapToObj(i -> Map.<String, Object>of("id", i, "v", rows[i]))
             .toList();
     rest.postOk("entities/insert", GSON.toJsonTree(Map.of("collectionName", "poor", "data", data)));
@@ -150,7 +178,7 @@ class RecallIT {
 
   private static int distance(int[] a, int[] b) {
     int sum = 0;
-    for (int i = 0; i < DIM; i++) {
+    for (int i = 0; i < a.length; i++) {
       sum += (a[i] - b[i]) * (a[i] - b[i]);
     }
     return sum;

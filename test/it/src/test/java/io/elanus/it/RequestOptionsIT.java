@@ -243,6 +243,35 @@ class RequestOptionsIT {
   }
 
   @Test
+  void inheritsTheRecallTargetAtOnce() {
+    createWithRows();
+    String keys = "'propertyKeys':['elanus.search.recall']";
+    assertRecallTarget("'ef':1", "0.97");
+
+    ok("databases/alter", "'dbName':'default','properties':{'elanus.search.recall':0}");
+    assertRecallTarget("", "0.0");
+    ok("collections/alter_properties", "'properties':{'elanus.search.recall':0.9}");
+    assertRecallTarget("", "0.9");
+    assertRecallTarget("'ef':1,'elanus.search.recall':0.99", "0.99");
+    assertRecallTarget("'elanus.search.recall':0", "0.0");
+
+    ok("collections/drop_properties", keys);
+    assertRecallTarget("", "0.0");
+    ok("databases/drop_properties", "'dbName':'default'," + keys);
+    assertRecallTarget("", "0.97");
+    assertRejected(
+        "databases/alter",
+        "'dbName':'default','properties':{'elanus.search.recall':0.4}",
+        "0.5 to 1");
+  }
+
+  private void assertRecallTarget(String params, String target) {
+    String search = "'data':[[0,0]],'explain':true,'searchParams':{" + params + "}";
+    assertThat(rest.post("entities/search", body(search)).toString())
+        .contains("\"recall.target\":\"" + target + "\"");
+  }
+
+  @Test
   void rejectsRowSelectorsThatARouteDoesNotHave() {
     createWithRows();
     for (String member : List.of("'partitionNames':['p']", "'id':[1]", "'limit':1")) {

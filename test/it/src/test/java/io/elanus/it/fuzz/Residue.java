@@ -91,6 +91,7 @@ enum Residue {
         .setPlaceholderGroup(
             PlaceholderGroup.newBuilder().addPlaceholders(vector).build().toByteString())
         .addSearchParams(pair("anns_field", "HNSW"))
+        .addSearchParams(pair("elanus.search.recall", 0)) // A target would scan so few rows.
         .addSearchParams(pair("topk", 1));
   }
 }

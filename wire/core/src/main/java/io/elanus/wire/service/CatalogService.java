@@ -211,7 +211,7 @@ public interface CatalogService {
   ///
   /// @param meta its catalog record
   /// @param aliases the aliases that resolve to it
-  /// @param databaseQuotas the force-deny and disk quota properties of its database
+  /// @param databaseQuotas the force-deny, disk quota and recall properties of its database
   /// @param writeDenial why the coordinator has no room for more of its segments, or null. Caches
   ///   are invalidated when it appears, but not when it ends.
   /// @param fence why the whole cluster rejects writes, or null; cached like `writeDenial`

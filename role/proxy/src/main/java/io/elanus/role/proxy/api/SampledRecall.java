@@ -5,8 +5,8 @@ package io.elanus.role.proxy.api;
 /// @param recall the moving average, from 0 to 1
 /// @param queries the number of query vectors that have been measured
 /// @param target the collection's recall target
-/// @param effort the highest effort of a recent client, which is normally 1
-/// @param shortfall the largest amount by which the recall of a recent client is known to be below
+/// @param effort the highest effort of a recent user, which is normally 1
+/// @param shortfall the largest amount by which the recall of a recent user is known to be below
 ///   its target; 0 if there is none
 public record SampledRecall(
     String database,

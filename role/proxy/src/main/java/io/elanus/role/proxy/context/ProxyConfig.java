@@ -2,12 +2,14 @@ package io.elanus.role.proxy.context;
 
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Key;
+import io.elanus.base.error.DbException;
 import io.elanus.base.schema.PropertyKeys;
 import io.elanus.common.inference.ModelConfig;
 import io.elanus.role.proxy.access.AccessConfig;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.quota.QuotaConfig;
 import io.elanus.role.proxy.validation.ReadLimits;
+import io.elanus.role.proxy.validation.RequestParams;
 import java.time.Duration;
 
 /// The settings of the proxy. Keys follow Milvus's configuration.
@@ -15,6 +17,7 @@ public record ProxyConfig(
     Schema schema,
     Requests requests,
     Timing timing,
+    Recall recall,
     Rest rest,
     AccessConfig access,
     QuotaConfig quotas,
@@ -137,7 +140,20 @@ public record ProxyConfig(
               doc =
                   "Maximum number of calls per second with which all proxies together fill their"
                       + " collection and route caches from the coordinator. Further calls wait.")
-          int maxLookupRate,
+          int maxLookupRate) {}
+
+  /// The recall target, and the sampling that enforces it.
+  public record Recall(
+      @Key(
+              value = PropertyKeys.SEARCH_RECALL,
+              min = "0",
+              max = "1",
+              defaultValue = "0.97",
+              doc =
+                  "Recall that searches of approximate dense indexes aim at, from 0.5 to 1, unless"
+                      + " the search, its collection or its database sets another. 0 takes"
+                      + " parameters such as `ef` and `nprobe` literally.")
+          double target,
       @Key(
               value = "elanus.recall.timeShare",
               min = "0",
@@ -148,21 +164,28 @@ public record ProxyConfig(
                       + " recall of live searches. For a limited time, it is 3 times as large"
                       + " while a recall is unknown, and 20 times while it is corrected. 0 disables"
                       + " sampling, and with it the correction of the search effort.")
-          double recallShare,
+          double timeShare,
       @Key(
               value = "elanus.recall.maxReadRate",
               min = "0.01",
               defaultValue = "2",
               unit = "MB",
               doc = "Average disk reads per second that each proxy may cause by sampling recall.")
-          double recallReadMb,
+          double maxReadMb,
       @Key(
               value = "elanus.recall.initialEffort",
               min = "0.015625",
               max = "64",
               defaultValue = "1",
               doc = Key.INTERNAL)
-          double initialEffort) {}
+          double initialEffort) {
+    public Recall {
+      if (RequestParams.tryParseRecall(Double.toString(target)) == null) {
+        throw DbException.invalid(
+            PropertyKeys.SEARCH_RECALL + " must be " + RequestParams.RECALL_VALUES);
+      }
+    }
+  }
 
   /// Returns the read limits of a collection, which are higher if its `query_mode` is `large_topk`.
   public ReadLimits limits(CachedCollection collection) {

@@ -130,7 +130,7 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
     ShardReader shardReader = new ShardReader(deps, readSteps);
     this.recall =
         new RecallSampler(
-            shardReader, config.timing(), threads.clock(), memory, environment.metrics());
+            shardReader, config.recall(), threads.clock(), memory, environment.metrics());
     Rng iteratorRng = environment.rng().split("proxy/search-iterator");
     SearchPlanner planner = new SearchPlanner(config, iteratorRng, memory.requestCache());
     this.quotas =
@@ -232,7 +232,7 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
     } else if (request.equals(InvalidateCache.ACCESS)) {
       access.invalidate();
     } else {
-      // Without collection names, the database's quotas may have changed.
+      // Without collection names, the database's properties may have changed.
       if (request.names().isEmpty()) {
         collections.invalidateDatabase(request.database());
       }

@@ -195,15 +195,13 @@ public final class HybridSearchTask {
 
     private CompletableFuture<ReducedHits> searchOne(
         SearchPlan plan, List<FieldId> fields, ReadRequest.Guarantee guarantee) {
-      if (rerank.offset() > 0) {
-        // Like those of a plain search, pages must not depend on the proxy's current effort.
-        return executor.search(context, collection, plan, fields, guarantee);
-      }
       SearchPlan tuned = sampler.withEffort(context, collection, plan);
       return executor
           .search(context, collection, tuned, fields, guarantee)
           .thenApply(result -> {
-            sampler.onSearch(context, collection, tuned, result);
+            if (rerank.offset() == 0) {
+              sampler.onSearch(context, collection, tuned, result);
+            }
             return result;
           });
     }

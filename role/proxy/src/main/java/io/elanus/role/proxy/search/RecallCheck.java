@@ -82,20 +82,32 @@ final class RecallCheck {
     return this;
   }
 
-  /// Returns the recall of each query, which is 1 if there is nothing to find.
-  List<Float> recalls() {
-    List<Float> recalls = new ArrayList<>(counts.length);
+  /// The result of one query.
+  ///
+  /// @param recall from 0 to 1; 1 if there is nothing to find
+  /// @param missesBest whether a missed row is better than the first hit
+  record Outcome(float recall, boolean missesBest) {}
+
+  /// Returns the outcome of each query.
+  List<Outcome> outcomes() {
+    List<Outcome> outcomes = new ArrayList<>(counts.length);
     int start = 0;
     for (int q = 0; q < counts.length; q++) {
       int expected = Math.min(k, counts[q] + missed[q].length);
-      recalls.add(expected == 0 ? 1 : (float) trueHits(q, start) / expected);
+      float recall = expected == 0 ? 1 : (float) trueHits(q, start, k) / expected;
+      boolean missesBest = expected > 0 && trueHits(q, start, /* depth= */ 1) == 0;
+      outcomes.add(new Outcome(recall, missesBest));
       start += counts[q];
     }
-    return recalls;
+    return outcomes;
   }
 
-  /// Returns the number of a query's hits that fewer than `k` rows precede.
-  private int trueHits(int q, int start) {
+  List<Float> recalls() {
+    return outcomes().stream().map(Outcome::recall).toList();
+  }
+
+  /// Returns the number of a query's hits that fewer than `depth` rows precede.
+  private int trueHits(int q, int start, int depth) {
     int betterMissed = 0;
     for (int rank = 0; rank < counts[q]; rank++) {
       float distance = sign * scores[start + rank];
@@ -103,7 +115,7 @@ final class RecallCheck {
       while (betterMissed < missed[q].length && missed[q][betterMissed] < bound) {
         betterMissed++;
       }
-      if (rank + betterMissed >= k) {
+      if (rank + betterMissed >= depth) {
         return rank;
       }
     }

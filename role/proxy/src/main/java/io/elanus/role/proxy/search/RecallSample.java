@@ -6,18 +6,20 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.base.work.WorkCounts;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.read.ReducedHits;
+import io.elanus.role.proxy.search.EffortController.Measurement;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadRequest;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// Live queries that differ only in their vectors, and the steps that measure their recall. The
-/// first step repeats the search. Each further one searches a slice of the rows exactly, at the
-/// same timestamp. With clustered codes, it scans all codes for a few of the queries instead, which
-/// costs the same and reads few vectors from the disk. No step leaves anything behind on the
-/// shards.
+/// first step repeats the search. If its effort is raised, the second one repeats it with the next
+/// lower effort. Each further one searches a slice of the rows exactly, at the same timestamp. With
+/// clustered codes, it scans all codes for a few of the queries instead, which costs the same and
+/// reads few vectors from the disk. No step leaves anything behind on the shards.
 ///
 /// Not thread-safe. A step must complete before the next method is called.
 final class RecallSample {
@@ -33,9 +35,13 @@ final class RecallSample {
   private final SearchPlan shape;
   private final boolean scansCodes;
   private final ColumnBuilder vectors;
+
+  /// The efforts to measure, and a check for each one whose search has run.
+  private final List<Double> efforts;
+
+  private final List<RecallCheck> checks = new ArrayList<>();
   private int queryCount;
   private @Nullable SearchPlan plan;
-  private @Nullable RecallCheck check;
   private HybridTs readTs = HybridTs.ZERO;
   private int slices;
   private int nextSlice;
@@ -43,6 +49,8 @@ final class RecallSample {
   /// Creates a sample without queries for searches like `search`.
   RecallSample(SearchPlan search, boolean scansCodes) {
     this.scansCodes = scansCodes;
+    double effort = search.effort();
+    this.efforts = effort > 1 ? List.of(effort, EffortController.lower(effort)) : List.of(effort);
     this.vectors = new ColumnBuilder(search.queries().type(), search.queries().dim(), 1);
     // The request's own vectors may lie in a network buffer, which must not be retained.
     Column none = new ColumnBuilder(search.queries().type(), search.queries().dim(), 0).build();
@@ -80,11 +88,12 @@ final class RecallSample {
   CompletableFuture<WorkCounts> step(
       CallContext context, CachedCollection collection, SearchExecutor executor, HybridTs minTs) {
     SearchPlan search = Objects.requireNonNull(plan);
-    RecallCheck started = check;
-    if (started == null) {
-      var snapshot = new ReadRequest.Guarantee(minTs, minTs);
+    HybridTs ts = checks.isEmpty() ? minTs : readTs;
+    var snapshot = new ReadRequest.Guarantee(ts, ts);
+    if (checks.size() < efforts.size()) {
+      SearchPlan repeated = search.withEffort(efforts.get(checks.size()));
       return executor
-          .search(context, collection, search, List.of(), snapshot)
+          .search(context, collection, repeated, List.of(), snapshot)
           .thenApply(this::start);
     }
     int index = nextSlice++;
@@ -94,9 +103,9 @@ final class RecallSample {
             ? search.forAllCodes().withQueries(queries(firstQuery, nextSlice * queryCount / slices))
             : search.forExactSlice(index, slices);
     return executor
-        .search(context, collection, slice, List.of(), new ReadRequest.Guarantee(readTs, readTs))
+        .search(context, collection, slice, List.of(), snapshot)
         .thenApply(exact -> {
-          started.add(exact.hits(), firstQuery);
+          checks.forEach(check -> check.add(exact.hits(), firstQuery));
           return exact.stats().work();
         });
   }
@@ -111,7 +120,7 @@ final class RecallSample {
   }
 
   private WorkCounts start(ReducedHits found) {
-    check = new RecallCheck(found, shape.window().depth());
+    checks.add(new RecallCheck(found, shape.window().depth()));
     readTs = found.readTs();
     long values = found.stats().searchedRows() * shape.queries().dim();
     if (scansCodes) {
@@ -124,8 +133,14 @@ final class RecallSample {
     return found.stats().work();
   }
 
-  /// Returns the recall of each query, or null if steps remain.
-  @Nullable List<Float> recalls() {
-    return check == null || nextSlice < slices ? null : check.recalls();
+  /// Returns the result, or null if steps remain.
+  @Nullable Measurement result() {
+    if (checks.isEmpty() || nextSlice < slices) {
+      return null;
+    }
+    return new Measurement(
+        efforts.getFirst(),
+        checks.getFirst().outcomes(),
+        checks.size() > 1 ? checks.getLast().outcomes() : List.of());
   }
 }

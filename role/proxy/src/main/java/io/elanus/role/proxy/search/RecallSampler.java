@@ -1,7 +1,5 @@
 package io.elanus.role.proxy.search;
 
-import static io.elanus.wire.service.ReadRequest.Search.Target.EFFORT;
-
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
@@ -27,9 +25,11 @@ import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyConfig;
 import io.elanus.role.proxy.read.ReducedHits;
 import io.elanus.role.proxy.read.ShardReader;
-import io.elanus.role.proxy.search.EffortController.Client;
+import io.elanus.role.proxy.search.EffortController.Group;
+import io.elanus.role.proxy.search.EffortController.Measurement;
 import io.elanus.role.proxy.search.EffortController.Urgency;
 import io.elanus.wire.meta.IndexMeta;
+import io.elanus.wire.meta.IndexVersions;
 import io.elanus.wire.service.CallContext;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
@@ -37,11 +37,11 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.OptionalDouble;
+import java.util.Map;
 import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -56,7 +56,7 @@ import org.slf4j.LoggerFactory;
 /// arrive whenever its queue has room, so every query is equally likely to be measured. One step of
 /// one [RecallSample] runs at a time, and the collections take turns. The pause after a step is in
 /// proportion to its duration and its disk reads. Only a live search starts a step, so an idle
-/// server does no work. A client with an [Urgency] may start *urgent* steps in between.
+/// server does no work. A search with an [Urgency] may start *urgent* steps in between.
 ///
 /// Thread-safe.
 public final class RecallSampler {
@@ -79,25 +79,28 @@ public final class RecallSampler {
 
   private static final int HIGH_FACTOR = 20;
 
-  /// The time for which a collection can run steps of high urgency. It regains that time at the
+  /// The time for which a user can run steps of high urgency on a collection. It is regained at the
   /// normal share, so in the long run urgent steps cost no more than the others.
   private static final Duration URGENT_BURST = Duration.ofMinutes(10);
 
   /// The heap for a partition id in a list.
   private static final int PARTITION_BYTES = 32;
 
-  /// The heap for a hit and for the score of a missed row.
+  /// The heap for a hit and for the score of a missed row, at two efforts.
   private static final int HIT_BYTES = 32;
 
   /// The average gives each query at least the inverse of this as its weight. Its standard error is
   /// then at most 0.011, and 0.003 for a typical index.
   private static final int AVERAGED_QUERIES = 1000;
 
+  /// Keeps sums of times from overflowing.
+  private static final double MAX_PAUSE_NANOS = 1e15;
+
   private static final Duration MIN_PAUSE = Duration.ofMillis(1);
   private static final Duration STEP_TIMEOUT = Duration.ofSeconds(30);
 
   private final SearchExecutor executor;
-  private final ProxyConfig.Timing config;
+  private final ProxyConfig.Recall config;
   private final Clock clock;
   private final MemoryPool memory;
   private final SharedCache cache;
@@ -110,6 +113,7 @@ public final class RecallSampler {
   private final SequencedMap<CollectionId, Tracked> collections = new LinkedHashMap<>();
 
   private final Shares trackedByDatabase = new Shares();
+  private final Shares bytesByUser = new Shares();
 
   @GuardedBy("this")
   private long queuedBytes;
@@ -129,16 +133,12 @@ public final class RecallSampler {
   /// A sample in a collection's queue, and the heap that it may come to hold.
   private static final class Queued {
     final RecallSample sample;
-
-    /// The client of each query; empty if the queries have no recall target.
-    final List<Client> clients = new ArrayList<>();
-
-    final OptionalDouble effort;
+    final Group group;
     long bytes;
 
-    Queued(RecallSample sample, OptionalDouble effort) {
+    Queued(RecallSample sample, Group group) {
       this.sample = sample;
-      this.effort = effort;
+      this.group = group;
     }
   }
 
@@ -148,11 +148,11 @@ public final class RecallSampler {
     volatile CachedCollection collection;
     final ArrayDeque<Queued> queue = new ArrayDeque<>();
     final List<Meter> gauges = new ArrayList<>();
-    final Shares queuedBySender = new Shares();
+    final Shares queuedByUser = new Shares();
     int queuedQueries;
 
-    /// The duration of the urgent steps that the collection has not made up for yet.
-    double urgentNanos;
+    /// By user, the time at which the normal share will have made up for the user's urgent steps.
+    final Map<String, Long> repaidNanos = new HashMap<>();
 
     int averagedQueries;
     long searchedNanos;
@@ -166,17 +166,18 @@ public final class RecallSampler {
     }
   }
 
+  /// `urgentUser` is the user who is charged for an urgent step, and null for any other step.
   private record Step(
       Tracked tracked,
       RecallSample sample,
       HybridTs minTs,
-      boolean isUrgent,
+      @Nullable String urgentUser,
       Cancellation cancellation) {}
 
   /// Creates a sampler whose queues are charged to the request cache of `budget`.
   public RecallSampler(
       ShardReader shardReader,
-      ProxyConfig.Timing config,
+      ProxyConfig.Recall config,
       Clock clock,
       MemoryBudget budget,
       MeterRegistry registry) {
@@ -193,43 +194,39 @@ public final class RecallSampler {
     this.nextHighNanos = nextStepNanos;
   }
 
-  /// Returns `plan` with the current effort of its client.
+  /// Returns `plan` with the current effort of its group. An iterator is exact and needs none.
   SearchPlan withEffort(CallContext context, CachedCollection collection, SearchPlan plan) {
-    Client client = efforts.isNeutral() ? null : Client.of(context.caller(), collection, plan);
-    double effort = client == null ? 1 : efforts.effortOf(client);
-    return effort == 1 ? plan : plan.withParam(EFFORT, Double.toString(effort));
+    return efforts.isNeutral() || plan.options().iterating()
+        ? plan
+        : plan.withEffort(efforts.effortOf(Group.of(context.caller(), collection, plan)));
   }
 
   /// Notes a successful search, and starts a step if one is due. Does not wait for the step.
   void onSearch(
       CallContext context, CachedCollection collection, SearchPlan plan, ReducedHits result) {
-    if (config.recallShare() == 0 || !isMeasurable(plan, result.metric())) {
+    if (config.timeShare() == 0 || !isMeasurable(plan, result.metric())) {
       return;
     }
     Step step;
     synchronized (this) {
       long now = clock.nanoTime();
       Tracked tracked = collections.get(collection.id());
-      if (tracked == null && result.stats().work().scannedCandidates() > 0) {
+      // A raised effort can make a search exact, and must still be lowered some day.
+      if (tracked == null && (result.stats().work().scannedCandidates() > 0 || plan.effort() > 1)) {
         tracked = track(collection, now);
       }
       if (tracked == null) {
         return;
       }
-      Client client =
-          RecallTarget.isWatched(collection, result.index())
-              ? Client.of(context.caller(), collection, plan)
-              : null;
-      Urgency urgency = client == null ? Urgency.NONE : efforts.onSearch(client, now);
+      Group group = Group.of(context.caller(), collection, plan);
+      Urgency urgency = efforts.onSearch(group, now);
       tracked.collection = collection;
-      double regained = (now - tracked.searchedNanos) * config.recallShare();
-      tracked.urgentNanos = Math.clamp(tracked.urgentNanos - regained, 0, tracked.urgentNanos);
       tracked.searchedNanos = now;
       tracked.readTs = result.readTs();
-      enqueue(tracked, plan, client, result.index());
+      enqueue(tracked, plan, group, result.index());
       step = running == null && now - nextStepNanos >= 0 ? nextStep() : null;
-      if (running == null && mayHurry(tracked, urgency, now)) {
-        step = start(tracked, /* isUrgent= */ true);
+      if (running == null && mayHurry(tracked, group.user(), urgency, now)) {
+        step = start(tracked, group.user());
       }
     }
     if (step != null) {
@@ -238,15 +235,17 @@ public final class RecallSampler {
   }
 
   @GuardedBy("this")
-  private boolean mayHurry(Tracked tracked, Urgency urgency, long now) {
+  private boolean mayHurry(Tracked tracked, String user, Urgency urgency, long now) {
     return urgency != Urgency.NONE
         && now - (urgency == Urgency.HIGH ? nextHighNanos : nextLowNanos) >= 0
         && tracked.queuedQueries >= MIN_QUEUED_QUERIES
-        && tracked.urgentNanos < URGENT_BURST.toNanos() * (HIGH_FACTOR * config.recallShare());
+        && tracked.repaidNanos.getOrDefault(user, now) - now < HIGH_FACTOR * URGENT_BURST.toNanos();
   }
 
+  /// An offset page repeats the search of the first page, whose recall is the one to correct.
   private static boolean isMeasurable(SearchPlan plan, MetricType metric) {
     return plan.hasRecall(metric)
+        && plan.window().offset() == 0
         && !plan.queries().type().isVariableWidth()
         && !plan.options().params().containsKey("radius");
   }
@@ -269,13 +268,14 @@ public final class RecallSampler {
   }
 
   @GuardedBy("this")
-  private void enqueue(Tracked tracked, SearchPlan plan, @Nullable Client client, IndexMeta index) {
-    int count = Math.min(plan.nq(), MAX_QUEUED_QUERIES - tracked.queuedQueries);
-    if (client != null && count > 0) {
-      // A flood leaves room for other clients, and a small first sample yields an early result.
-      int limit = tracked.measuredQueries == 0 ? MIN_QUEUED_QUERIES : MAX_QUEUED_QUERIES / 2;
-      count = Math.min(count, limit - (int) tracked.queuedBySender.of(client.sender()));
+  private void enqueue(Tracked tracked, SearchPlan plan, Group group, IndexMeta index) {
+    int own = (int) tracked.queuedByUser.of(group.user());
+    // A user gets half of the room that the others leave, so that floods do not fill the queue.
+    int limit = Math.ceilDiv(MAX_QUEUED_QUERIES - (tracked.queuedQueries - own), 2);
+    if (tracked.measuredQueries == 0) {
+      limit = Math.min(limit, MIN_QUEUED_QUERIES); // A small first sample yields an early result.
     }
+    int count = Math.min(plan.nq(), limit - own);
     if (count <= 0) {
       return;
     }
@@ -284,21 +284,20 @@ public final class RecallSampler {
             + 2L * plan.filter().text().length()
             + (long) PARTITION_BYTES * plan.options().partitions().size()
             + SharedStrings.heapBytes(plan.options().params());
-    if (queuedBytes + bytes > maxQueuedBytes) {
+    if (!bytesByUser.hasRoom(group.user(), bytes, maxQueuedBytes)) {
       return;
     }
     Queued queued =
-        tracked.queue.stream().filter(each -> each.sample.accepts(plan)).findFirst().orElse(null);
+        tracked.queue.stream()
+            .filter(each -> each.group.equals(group) && each.sample.accepts(plan))
+            .findFirst()
+            .orElse(null);
     int added = 0;
     // The copies outlive the request, so they are not charged to it.
     try (var _ = WorkScope.detached()) {
       if (queued == null) {
-        double effort = Double.parseDouble(plan.options().params().getOrDefault(EFFORT, "1"));
-        boolean isClustered = RecallTarget.isClustered(index, plan.field());
-        queued =
-            new Queued(
-                new RecallSample(plan, isClustered),
-                isClustered ? OptionalDouble.of(effort) : OptionalDouble.empty());
+        boolean hasCodes = IndexVersions.hasCodes(index, plan.field());
+        queued = new Queued(new RecallSample(plan, hasCodes), group);
       }
       for (; added < count; added++) {
         queued.sample.add(plan.queries(), added);
@@ -312,16 +311,14 @@ public final class RecallSampler {
       }
       queued.bytes += bytes;
       tracked.queuedQueries += added;
-      charge(bytes);
-      if (client != null) {
-        queued.clients.addAll(Collections.nCopies(added, client));
-        tracked.queuedBySender.add(client.sender(), added);
-      }
+      tracked.queuedByUser.add(group.user(), added);
+      charge(group, bytes);
     }
   }
 
   @GuardedBy("this")
-  private void charge(long bytes) {
+  private void charge(Group group, long bytes) {
+    bytesByUser.add(group.user(), bytes);
     queuedBytes += bytes;
     cache.charge(bytes);
   }
@@ -340,14 +337,14 @@ public final class RecallSampler {
       return null;
     }
     collections.putLast(tracked.collection.id(), tracked);
-    return start(tracked, /* isUrgent= */ false);
+    return start(tracked, /* urgentUser= */ null);
   }
 
   @GuardedBy("this")
-  private Step start(Tracked tracked, boolean isUrgent) {
+  private Step start(Tracked tracked, @Nullable String urgentUser) {
     RecallSample sample = tracked.queue.getFirst().sample;
     sample.seal();
-    running = new Step(tracked, sample, tracked.readTs, isUrgent, new Cancellation());
+    running = new Step(tracked, sample, tracked.readTs, urgentUser, new Cancellation());
     return running;
   }
 
@@ -381,15 +378,19 @@ public final class RecallSampler {
   private synchronized void finish(
       Step step, long nanos, WorkCounts work, @Nullable Throwable failure) {
     running = null;
-    double diskPause = 1e9 * work.diskReadBytes() / (config.recallReadMb() * (1 << 20));
-    double period = nanos / config.recallShare();
+    double diskPause = 1e9 * work.diskReadBytes() / (config.maxReadMb() * (1 << 20));
+    double period = nanos / config.timeShare();
     nextLowNanos = endOfPause(nextLowNanos, period / LOW_FACTOR - nanos, diskPause);
     nextHighNanos = endOfPause(nextHighNanos, period / HIGH_FACTOR - nanos, diskPause);
     // Other collections keep their turns after an urgent step, but all steps count as disk reads.
-    nextStepNanos = endOfPause(nextStepNanos, step.isUrgent ? 0 : period - nanos, diskPause);
+    nextStepNanos =
+        endOfPause(nextStepNanos, step.urgentUser != null ? 0 : period - nanos, diskPause);
     Tracked tracked = step.tracked;
-    if (step.isUrgent) {
-      tracked.urgentNanos += nanos;
+    if (step.urgentUser != null) {
+      long now = clock.nanoTime();
+      tracked.repaidNanos.values().removeIf(repaid -> repaid - now <= 0);
+      long repaid = tracked.repaidNanos.getOrDefault(step.urgentUser, now);
+      tracked.repaidNanos.put(step.urgentUser, repaid + (long) Math.min(period, MAX_PAUSE_NANOS));
     }
     if (collections.get(tracked.collection.id()) != tracked) {
       return;
@@ -400,14 +401,17 @@ public final class RecallSampler {
           .addKeyValue("reason", Futures.unwrap(failure).getMessage())
           .log("recall sample discarded");
     }
-    List<Float> recalls = failure == null ? step.sample.recalls() : List.of();
-    if (recalls != null) {
-      Queued queued = tracked.queue.removeFirst();
-      charge(-queued.bytes);
-      queued.clients.forEach(client -> tracked.queuedBySender.add(client.sender(), -1));
-      tracked.queuedQueries -= step.sample.queryCount();
-      recalls.forEach(recall -> record(tracked, recall));
-      if (failure == null && efforts.record(queued.clients, recalls, queued.effort)) {
+    Measurement result = failure == null ? step.sample.result() : null;
+    if (failure == null && result == null) {
+      return;
+    }
+    Queued queued = tracked.queue.removeFirst();
+    charge(queued.group, -queued.bytes);
+    tracked.queuedByUser.add(queued.group.user(), -step.sample.queryCount());
+    tracked.queuedQueries -= step.sample.queryCount();
+    if (result != null) {
+      result.outcomes().forEach(outcome -> record(tracked, outcome.recall()));
+      if (efforts.record(queued.group, result)) {
         tracked.averagedQueries = 0; // Earlier queries would hide the effect of the change.
       }
     }
@@ -416,8 +420,7 @@ public final class RecallSampler {
   /// Returns the end of the longer pause, or `previousEnd` if that is later.
   private long endOfPause(long previousEnd, double cpuNanos, double diskNanos) {
     long now = clock.nanoTime();
-    // The cap keeps the sum from overflowing.
-    long pause = (long) Math.min(Math.max(cpuNanos, diskNanos), 1e15);
+    long pause = (long) Math.min(Math.max(cpuNanos, diskNanos), MAX_PAUSE_NANOS);
     return now + Math.max(Math.max(pause, previousEnd - now), MIN_PAUSE.toNanos());
   }
 
@@ -443,8 +446,8 @@ public final class RecallSampler {
           tracked,
           "recall_target",
           "Recall target of the collection",
-          () -> RecallTarget.of(tracked.collection));
-      export(tracked, "search_effort", "Highest effort of a client", () -> efforts.maxEffort(id));
+          () -> RecallTarget.inherited(tracked.collection, config.target()));
+      export(tracked, "search_effort", "Highest effort of a user", () -> efforts.maxEffort(id));
       export(
           tracked, "recall_shortfall", "Largest gap to a target", () -> efforts.maxShortfall(id));
     }
@@ -463,7 +466,7 @@ public final class RecallSampler {
   private void remove(Tracked tracked) {
     collections.remove(tracked.collection.id());
     trackedByDatabase.add(tracked.database, -1);
-    charge(-tracked.queue.stream().mapToLong(queued -> queued.bytes).sum());
+    tracked.queue.forEach(queued -> charge(queued.group, -queued.bytes));
     tracked.gauges.forEach(registry::remove);
   }
 
@@ -478,7 +481,7 @@ public final class RecallSampler {
                 tracked.collection.id().value(),
                 tracked.recall,
                 tracked.measuredQueries,
-                RecallTarget.of(tracked.collection),
+                RecallTarget.inherited(tracked.collection, config.target()),
                 efforts.maxEffort(tracked.collection.id()),
                 efforts.maxShortfall(tracked.collection.id())))
         .sorted(Comparator.comparingLong(SampledRecall::collectionId))

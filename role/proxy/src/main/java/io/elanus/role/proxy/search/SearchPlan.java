@@ -52,6 +52,7 @@ record SearchPlan(
       boolean iterating,
       String metric,
       Map<String, String> params,
+      RecallTarget recall,
       ReadRequest.@Nullable Boosting boosting) {}
 
   /// Returns a copy with `boosting`, or this plan if it is null.
@@ -79,6 +80,7 @@ record SearchPlan(
             /* iterating= */ false,
             options.metric,
             options.params,
+            options.recall,
             boosting),
         iterator,
         grouping);
@@ -130,8 +132,8 @@ record SearchPlan(
     return forReranking().withParams(params);
   }
 
-  /// Like [#forExactSlice] for all rows, but scans the codes of an AUTOINDEX instead of the
-  /// vectors. That misses about one hit in 5,000 at worst.
+  /// Like [#forExactSlice] for all rows, but scans the clustered codes instead of the vectors. That
+  /// misses about one hit in 5,000 at worst.
   SearchPlan forAllCodes() {
     Map<String, String> params = new TreeMap<>(options.params);
     params.remove("ef");
@@ -139,6 +141,17 @@ record SearchPlan(
     params.put(PropertyKeys.SEARCH_RECALL, "1.0");
     params.put(ReadRequest.Search.Target.SLICE, "0/1");
     return forReranking().withParams(params);
+  }
+
+  /// Returns the factor by which the shards are to exceed their estimate of the necessary work.
+  double effort() {
+    String text = options.params.get(ReadRequest.Search.Target.EFFORT);
+    return text == null ? 1 : Double.parseDouble(text);
+  }
+
+  SearchPlan withEffort(double effort) {
+    return withParam(
+        ReadRequest.Search.Target.EFFORT, effort == 1 ? null : Double.toString(effort));
   }
 
   boolean calculatesRecall() {
@@ -175,6 +188,7 @@ record SearchPlan(
             options.iterating,
             options.metric,
             params,
+            options.recall,
             options.boosting),
         iterator,
         grouping);

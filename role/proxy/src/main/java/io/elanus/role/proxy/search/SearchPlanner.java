@@ -106,19 +106,15 @@ public final class SearchPlanner {
     checkElementFilter(filter, elementLevel ? collection.schema().structOf(field) : null);
     checkIsolation(collection, filter);
     partitions = ReadScopes.prunePartitions(collection, filter, partitions);
-    TextFunction function = collection.functions().of(field);
-    Column queries =
-        function == null
-            ? QueryVectors.decode(request.queries(), field)
-            : function.encodeQueries(
-                QueryVectors.decodeStrings(request.queries(), function.type()),
-                RequestParams.getString(params, SearchPlan.ANALYZER_NAME));
+    Column queries = queries(collection, request, field);
     long declared = request.queries().declaredCount();
     if (declared != 0 && declared != queryCount) {
       throw DbException.invalid(
           "nq does not match the number of query vectors", declared, queryCount);
     }
     Map<String, String> searchParams = indexParams(params);
+    double inherited = RecallTarget.inherited(collection, config.recall().target());
+    RecallTarget recall = RecallTarget.resolve(params, searchParams, inherited);
     if (window.offset() > 0 && grouping == null) {
       searchParams.put(ReadRequest.Search.Target.PAGE_SIZE, Integer.toString(window.topK()));
     }
@@ -133,10 +129,22 @@ public final class SearchPlanner {
                 iterating,
                 RequestParams.getString(params, IndexParamKeys.METRIC_TYPE),
                 searchParams,
+                recall,
                 /* boosting= */ null),
             iterator,
             grouping)
         .withBoosting(BoostParser.parse(request.functionScore(), collection, filters));
+  }
+
+  /// Returns the query vectors, which the function of the field, if any, derives from texts.
+  private static Column queries(
+      CachedCollection collection, SearchRequest request, FieldSchema field) {
+    TextFunction function = collection.functions().of(field);
+    return function == null
+        ? QueryVectors.decode(request.queries(), field)
+        : function.encodeQueries(
+            QueryVectors.decodeStrings(request.queries(), function.type()),
+            RequestParams.getString(request.params(), SearchPlan.ANALYZER_NAME));
   }
 
   /// Returns the members of the JSON object `params` in a modifiable map.
@@ -148,7 +156,6 @@ public final class SearchPlanner {
     searchParams.remove(History.AS_OF);
     searchParams.remove(AsOf.TRAVEL_TIMESTAMP);
     searchParams.remove(ReadRequest.Search.Target.PAGE_SIZE);
-    RecallTarget.parse(params, searchParams);
     if (!UnsupportedOptionValidator.asksForRecall(searchParams)) {
       searchParams.remove(UnsupportedOptionValidator.CALCULATE_RECALL);
     }

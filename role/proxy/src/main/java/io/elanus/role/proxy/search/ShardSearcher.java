@@ -87,7 +87,7 @@ final class ShardSearcher {
               if (grouping != null) {
                 checkGroupingSupported(index[0].buildParams());
               }
-              SearchPlan tuned = RecallTarget.apply(collection, plan, index[0], context.span());
+              SearchPlan tuned = RecallTarget.apply(plan, index[0], metric[0], context.span());
               return new ReadRequest.Search(
                   new ReadRequest.Scope(
                       shard.vchannel(),
@@ -133,7 +133,7 @@ final class ShardSearcher {
         metric,
         plan.queries(),
         plan.window().depth(),
-        iterator == null ? params : iterator.pageParams(params, metric, plan.window().depth()));
+        iterator == null ? params : iterator.pageParams(params, metric));
   }
 
   private static IndexMeta index(SearchPlan plan, CollectionRoute route) {

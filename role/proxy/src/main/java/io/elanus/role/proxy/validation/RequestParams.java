@@ -9,6 +9,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Reads typed values from string parameters such as `search_params` and `query_params`.
 public final class RequestParams {
+  /// Describes the valid recall targets in error messages.
+  public static final String RECALL_VALUES = "0 or a number from 0.5 to 1";
+
   /// Whether a read skips growing segments.
   public static final String IGNORE_GROWING = "ignore_growing";
 
@@ -52,10 +55,10 @@ public final class RequestParams {
     }
   }
 
-  /// Parses a recall target, or returns null unless it is a number from 0.5 to 1.
+  /// Parses a recall target, or returns null unless it is one of [#RECALL_VALUES].
   public static @Nullable Double tryParseRecall(String text) {
     Double value = tryParseDouble(text);
-    return value != null && value >= 0.5 && value <= 1 ? value : null;
+    return value != null && (value == 0 || (value >= 0.5 && value <= 1)) ? value : null;
   }
 
   /// Returns the flag `ignore_growing`, whose value may be quoted as in JSON. Throws

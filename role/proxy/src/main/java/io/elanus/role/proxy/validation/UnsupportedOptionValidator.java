@@ -94,7 +94,6 @@ public final class UnsupportedOptionValidator {
           PropertyKeys.TTL_SECONDS,
           PropertyKeys.TTL_FIELD,
           PropertyKeys.HISTORY_SECONDS,
-          PropertyKeys.SEARCH_RECALL,
           WritePolicy.VERSION_FIELD,
           WritePolicy.VERSION_RULE,
           PropertyKeys.PARTITION_KEY_ISOLATION,
@@ -209,7 +208,7 @@ public final class UnsupportedOptionValidator {
     if (isSearchOption(key)
         && (!key.equals(PropertyKeys.SEARCH_RECALL)
             || RequestParams.tryParseRecall(value) == null)) {
-      return "expected " + PropertyKeys.SEARCH_RECALL + " with a number from 0.5 to 1";
+      return "expected " + PropertyKeys.SEARCH_RECALL + " with " + RequestParams.RECALL_VALUES;
     }
     if (BOOLEAN_KEYS.contains(key) && Booleans.parse(value) == null) {
       return "expected true or false";

@@ -198,6 +198,7 @@ final class AuthorizationTest {
             defaults.schema(),
             defaults.requests(),
             defaults.timing(),
+            defaults.recall(),
             defaults.rest(),
             access,
             defaults.quotas(),

@@ -19,6 +19,7 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.work.WorkCounts;
 import io.elanus.common.inference.InferenceRuntime;
@@ -140,7 +141,8 @@ public final class FakeCluster {
   public CompletableFuture<Void> idAllocationGate = CompletableFuture.completedFuture(null);
 
   public int fileReads;
-  String metric = "L2";
+  public Map<String, String> databaseProperties = Map.of();
+  public String metric = "L2";
   public String indexType = "HNSW";
   public boolean loaded = true;
   public List<PartitionId> loadedPartitions = List.of(DEFAULT_PARTITION);
@@ -487,7 +489,7 @@ public final class FakeCluster {
           new CollectionView(
               meta,
               List.of(),
-              Map.of(),
+              PropertyKeys.databaseQuotas(databaseProperties),
               writeDenial,
               /* fence= */ null,
               ClusterVersion.LATEST,

@@ -145,6 +145,7 @@ class ReadTasksTest {
         .containsExactly(
             Map.entry("ef", "64"),
             Map.entry(ReadRequest.Search.Target.PAGE_SIZE, "10"),
+            Map.entry("elanus.search.recall", "0.97"),
             Map.entry("radius", "\"3\""));
     assertThat(read.outputs()).containsExactly(FakeCluster.NUMBER_ID);
     assertThat(read.guarantee().readTs()).isEqualTo(new HybridTs(FakeCluster.FIRST_TS));
@@ -548,10 +549,8 @@ class ReadTasksTest {
     assertThat(longer.keys()).isEqualTo(PrimaryKeys.of(2L, 3L, 4L, 5L));
     assertThat(longer.paging().lastBound()).isEqualTo(0.75f);
     ReadRequest.Search ties = (ReadRequest.Search) cluster.reads.getLast();
-    assertThat(((ReadRequest.Search) cluster.reads.getFirst()).target().params())
-        .containsEntry("ef", "3");
     assertThat(ties.target().params())
-        .containsEntry("ef", Integer.toString(ties.target().k()))
+        .containsEntry("ef", "2")
         .containsEntry("range_filter", "0.75")
         .containsEntry("radius", Float.toString(Math.nextUp(0.75f)));
     assertThat(ties.guarantee().readTs()).isNotNull();

@@ -28,7 +28,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /// Samples a fake shard whose index finds the scores 1, 3, 5 and 7 and misses 2, 4 and 4.5, so its
-/// recall is 0.5. The rows form two slices.
+/// recall is 0.5. The rows form two slices. The searches have no target, so no step is urgent.
 class RecallSamplerTest {
   private static final CallContext CONTEXT = CallContext.background("test");
   private static final Duration LONG_PAUSE = Duration.ofMinutes(1);
@@ -87,7 +87,7 @@ class RecallSamplerTest {
             new ReadTarget("default", "c", List.of(), "", Map.of(), List.of()),
             new SearchRequest.Queries(
                 DataType.FLOAT_VECTOR, Collections.nCopies(nq, new byte[8]), nq),
-            Map.of("topk", "4"),
+            Map.of("topk", "4", "elanus.search.recall", "0"),
             new Consistency(/* useDefault= */ false, ConsistencyLevel.STRONG, 0));
     cluster.threads.await(node.clientApi().search(CONTEXT, request));
     cluster.threads.pump();

@@ -11,6 +11,7 @@ import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
+import io.elanus.base.id.CollectionId;
 import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.work.WorkCounts;
@@ -50,7 +51,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /// Searches a modeled index, which misses each true hit at the rate that the target and the effort
 /// allow, times the *hardness* in the query's first component. A third of the queries has all the
-/// misses.
+/// misses. The best row is missed at a quarter of that rate, and also at the rate `bestLoss`.
 @Tag("full")
 class SearchEffortTest {
   private static final int K = 10;
@@ -66,6 +67,7 @@ class SearchEffortTest {
   private long rows = 4000;
   private Duration interval = Duration.ofSeconds(2);
   private DoubleUnaryOperator gain = effort -> effort;
+  private DoubleUnaryOperator bestLoss = _ -> 0;
   private Duration step = Duration.ofMillis(10);
   private int steps;
   private final Set<Map<String, String>> references = new HashSet<>();
@@ -102,13 +104,16 @@ class SearchEffortTest {
       double hardness = search.target().queries().floatVectorAt(hit / K)[0];
       double rate = 3 * hardness * allowed / gain.applyAsDouble(effort(params));
       boolean misses = slice == null && random.nextInt(3) == 0;
-      for (int rank = 0, end = hit + K; hit < end; rank++) {
-        if (!misses || rank >= K || random.nextDouble() >= rate) {
+      boolean losesBest =
+          slice == null && random.nextDouble() < bestLoss.applyAsDouble(effort(params));
+      for (int rank = losesBest ? 1 : 0, end = hit + K; hit < end; rank++) {
+        if (!misses || rank >= K || random.nextDouble() >= (rank == 0 ? rate / 4 : rate)) {
           keys[hit] = rank;
           scores[hit++] = rank;
         }
       }
     }
+    int scanned = effort(params) == 64 ? 0 : 1; // Like a graph that yields to an exact scan.
     ReadResponse.Cost cost = FakeCluster.cost(search);
     return new ReadResponse.Hits(
         counts,
@@ -116,7 +121,7 @@ class SearchEffortTest {
         scores,
         new ColumnBatch(keys.length, Map.of()),
         rows,
-        new ReadResponse.Cost(cost.readTs(), 0, cost.waited(), 0, new WorkCounts(1, 0, 0)));
+        new ReadResponse.Cost(cost.readTs(), 0, cost.waited(), 0, new WorkCounts(scanned, 0, 0)));
   }
 
   private static double effort(Map<String, String> params) {
@@ -138,13 +143,13 @@ class SearchEffortTest {
         STRONG);
   }
 
-  private static CallContext from(Object origin) {
-    return CallContext.background("test").withCaller(new Caller("", Operation.SEARCH, "", origin));
+  private static CallContext from(String user) {
+    return CallContext.background("test").withCaller(new Caller(user, Operation.SEARCH, ""));
   }
 
   /// Returns the parameters that the shard has received.
-  private Map<String, String> send(Object origin, SearchRequest request) {
-    cluster.threads.await(node.clientApi().search(from(origin), request));
+  private Map<String, String> send(String user, SearchRequest request) {
+    cluster.threads.await(node.clientApi().search(from(user), request));
     return received();
   }
 
@@ -160,8 +165,8 @@ class SearchEffortTest {
   }
 
   /// Returns the effort of the search.
-  private double search(Object origin, double hardness, String... params) {
-    return effort(send(origin, request(hardness, "", params)));
+  private double search(String user, double hardness, String... params) {
+    return effort(send(user, request(hardness, "", params)));
   }
 
   private double hybridSearch(double hardness, String key, String value) {
@@ -174,7 +179,11 @@ class SearchEffortTest {
   }
 
   private void run(int minutes, IntConsumer searches) {
-    long end = cluster.threads.clock().nanoTime() + Duration.ofMinutes(minutes).toNanos();
+    run(Duration.ofMinutes(minutes), searches);
+  }
+
+  private void run(Duration duration, IntConsumer searches) {
+    long end = cluster.threads.clock().nanoTime() + duration.toNanos();
     for (int i = 0; cluster.threads.clock().nanoTime() < end; i++) {
       cluster.threads.advance(interval);
       searches.accept(i);
@@ -192,16 +201,37 @@ class SearchEffortTest {
     node.invalidate(from(""), change).join();
   }
 
+  private void alterDatabase(Map<String, String> properties) {
+    cluster.databaseProperties = properties;
+    var change = new ProxyCacheService.InvalidateCache("default", List.of(), new CollectionId(0));
+    node.invalidate(from(""), change).join();
+  }
+
+  private void configure(String key, String value) {
+    Settings settings = Settings.of(Map.of(key, value));
+    node = cluster.node(cluster.services(), ConfigBinder.bind(ProxyConfig.class, settings));
+  }
+
   @Test
-  void prefersTheParameterThenEfThenTheProperty() {
+  void prefersTheSearchThenTheCollectionThenTheDatabaseThenTheServer() {
+    assertThat(send()).isEqualTo(Map.of(SEARCH_RECALL, "0.97"));
+    configure(SEARCH_RECALL, "0.8");
+    assertThat(send()).isEqualTo(Map.of(SEARCH_RECALL, "0.8"));
+    alterDatabase(Map.of(SEARCH_RECALL, "0"));
     assertThat(send()).isEmpty();
     alter(256, Map.of(SEARCH_RECALL, "0.9"));
 
     assertThat(send()).isEqualTo(Map.of(SEARCH_RECALL, "0.9"));
-    assertThat(send("params", "{'ef':64}")).isEqualTo(Map.of("ef", "64"));
+    assertThat(send("params", "{'ef':64}")).isEqualTo(Map.of("ef", "64", SEARCH_RECALL, "0.9"));
     assertThat(send(SEARCH_RECALL, "1")).isEqualTo(Map.of(SEARCH_RECALL, "1.0"));
-    assertThat(send("params", "{'elanus.search.recall':'0.97'}"))
-        .isEqualTo(Map.of(SEARCH_RECALL, "0.97"));
+    assertThat(send(SEARCH_RECALL, "0")).isEmpty();
+    assertThat(send("params", "{'ef':64,'elanus.search.recall':'0.97'}"))
+        .isEqualTo(Map.of("ef", "64", SEARCH_RECALL, "0.97"));
+
+    alter(256, Map.of());
+    assertThat(send()).isEmpty();
+    alterDatabase(Map.of());
+    assertThat(send()).isEqualTo(Map.of(SEARCH_RECALL, "0.8"));
   }
 
   @Test
@@ -209,7 +239,9 @@ class SearchEffortTest {
     for (String value : List.of("0.49", "1.01", "NaN", "high", "[1]")) {
       assertThatThrownBy(() -> send(SEARCH_RECALL, value)).hasMessageContaining("0.5 to 1");
     }
-    assertThatThrownBy(() -> send(SEARCH_RECALL, "0.9", "params", "{'ef':64}"))
+    assertThatThrownBy(() -> configure(SEARCH_RECALL, "0.3")).hasMessageContaining("0.5 to 1");
+    assertThat(send(SEARCH_RECALL, "0", "params", "{'drop_ratio_search':0.2}")).hasSize(1);
+    assertThatThrownBy(() -> send(SEARCH_RECALL, "0.9", "params", "{'drop_ratio_search':0.2}"))
         .hasMessageContaining("cannot be combined");
     assertThatThrownBy(() -> send(SEARCH_RECALL, "0.9", "params", "{'elanus.search.recall':1}"))
         .hasMessageContaining("differs");
@@ -222,38 +254,62 @@ class SearchEffortTest {
   }
 
   @Test
-  void searchesTheGraphOfAnAutoindexExactlyForAHighTarget() {
-    alter(8, Map.of());
+  void acceptsOnlyAnInheritedTargetOrZeroForMinHash() {
+    cluster.indexType = "MINHASH_LSH";
+    cluster.metric = "MHJACCARD";
 
-    assertThat(send(SEARCH_RECALL, "0.97")).isEmpty();
-    assertThat(send(SEARCH_RECALL, "0.99")).containsOnlyKeys(EXHAUSTIVE);
+    assertThat(send()).doesNotContainKey(SEARCH_RECALL);
+    assertThat(send(SEARCH_RECALL, "0")).doesNotContainKey(SEARCH_RECALL);
+    assertThatThrownBy(() -> send(SEARCH_RECALL, "0.9")).hasMessageContaining("MINHASH_LSH index");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"HNSW, 256", "HNSW, 8", "IVF_PQ, 8", "AUTOINDEX, 8"})
+  void correctsAGrossShortfallOfAnyIndexWithinSeconds(String type, int dim) {
+    cluster.indexType = type;
+    alter(dim, Map.of());
+    interval = Duration.ofMillis(50);
+
+    run(Duration.ofSeconds(10), _ -> search("a", 10, "params", "{'ef':10}"));
+
+    assertThat(search("a", 10, "params", "{'ef':10}")).isGreaterThanOrEqualTo(8);
+    assertThat(references).allMatch(params -> params.containsKey(EXHAUSTIVE) == (dim < 32));
   }
 
   @Test
-  void rejectsTheParameterAndOnlyWatchesThePropertyForOtherIndexes() {
-    cluster.indexType = "HNSW";
-    run(5, _ -> search("a", HARD));
+  void onlySamplesLiteralSearches() {
+    configure(SEARCH_RECALL, "0");
+
+    run(5, _ -> assertThat(send("a", request(HOPELESS, ""))).isEmpty());
+
+    assertThat(status().recall()).isLessThan(0.9);
     assertThat(status().shortfall()).isZero();
-    alter(256, Map.of(SEARCH_RECALL, "0.98"));
-
-    run(5, _ -> assertThat(send("a", request(HARD, ""))).isEmpty());
-
-    assertThat(status().shortfall()).isPositive();
     assertThat(status().effort()).isEqualTo(1);
-    assertThatThrownBy(() -> send(SEARCH_RECALL, "0.9")).hasMessageContaining("HNSW index");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0.05, 100", "0.05, 20", "0.19, 100"})
+  void findsTheBestRowWithinFiveMinutes(double loss, int intervalMs) {
+    rows = 500_000; // A step measures two queries.
+    interval = Duration.ofMillis(intervalMs);
+    bestLoss = effort -> effort == 64 ? 0 : loss / Math.pow(effort, 0.1);
+
+    run(5, _ -> search("a", 0.1));
+
+    run(2, _ -> assertThat(search("a", 0.1)).isEqualTo(64));
   }
 
   @ParameterizedTest
   @CsvSource({"1, 1700000", "16, 170000"})
-  void reachesTheTargetOfALargeCollectionWithinTenMinutes(int connections, long size) {
+  void reachesTheTargetOfALargeCollectionWithinTenMinutes(int users, long size) {
     rows = size;
     interval = Duration.ofMillis(100);
     step = Duration.ofMillis(18); // The time to scan 1.7 million codes.
 
-    run(10, i -> search(i % connections, HARD));
+    run(10, i -> search("user" + i % users, HARD));
 
     // A recall of 0.91 has become at least 0.965, at no more than thrice the necessary effort.
-    assertThat(search(0, HARD)).isBetween(HARD * 0.03 / 0.035, 3 * HARD);
+    assertThat(search("user0", HARD)).isBetween(HARD * 0.03 / 0.035, 3 * HARD);
   }
 
   @Test
@@ -268,20 +324,18 @@ class SearchEffortTest {
 
   @Test
   void recoversFromAnEffortThatIsForcedTooLow() {
-    Settings settings = Settings.of(Map.of("elanus.recall.initialEffort", "0.015625"));
-    node = cluster.node(cluster.services(), ConfigBinder.bind(ProxyConfig.class, settings));
+    configure("elanus.recall.initialEffort", "0.015625");
     assertThat(search("a", EASY)).isEqualTo(1 / 64.0);
 
     run(10, _ -> search("a", EASY));
 
     assertThat(search("a", EASY)).isEqualTo(1);
-    assertThat(search("new", EASY)).isEqualTo(1);
     assertThat(status().recall()).isGreaterThan(0.97);
     assertThat(status().shortfall()).isZero();
   }
 
   @Test
-  void reportsAShortfallAtTheHighestEffortUntilItsClientLeaves() {
+  void reportsAShortfallAtTheHighestEffortUntilItsUserLeaves() {
     run(10, _ -> search("odd", HOPELESS));
     assertThat(status().effort()).isEqualTo(64);
     assertThat(status().shortfall()).isGreaterThan(0.1);
@@ -294,10 +348,12 @@ class SearchEffortTest {
 
   @Test
   void lowersTheEffortToOneWhenItIsNoLongerNeeded() {
-    run(5, _ -> search("a", 30));
-    assertThat(status().effort()).isGreaterThan(16);
+    run(5, _ -> search("a", HOPELESS));
+    assertThat(status().effort()).isEqualTo(64);
+    alter(256, Map.of("comment", "changed"));
 
-    run(60, _ -> assertThat(search("a", 0.1)).isGreaterThanOrEqualTo(1));
+    interval = Duration.ofMillis(100);
+    run(10, _ -> assertThat(search("a", 0.1)).isGreaterThanOrEqualTo(1));
 
     assertThat(status().effort()).isEqualTo(1);
   }
@@ -316,7 +372,8 @@ class SearchEffortTest {
           }
         });
 
-    assertThat(efforts.stream().skip(1).filter(effort -> effort < 3)).hasSizeBetween(1, 5);
+    assertThat(efforts.stream().skip(1).filter(effort -> effort < 3)).isEmpty();
+    assertThat(efforts.getLast()).isBetween(3.0, 6.0);
   }
 
   @Test
@@ -333,56 +390,51 @@ class SearchEffortTest {
   }
 
   @Test
-  void reportsTheShortfallOfShortConnectionsAndLimitsUrgentSampling() {
+  void limitsTheUrgentSamplingOfEachUser() {
     rows = 1_700_000;
-    interval = Duration.ofMillis(100);
-    run(18, i -> search(i, HOPELESS));
+    interval = Duration.ofSeconds(1);
+    step = Duration.ofMillis(100);
+    // Every new target is urgent, because nothing is known about it.
+    IntConsumer odd =
+        _ -> {
+          long period = cluster.threads.clock().nanoTime() / Duration.ofMinutes(1).toNanos();
+          search("odd", HOPELESS, SEARCH_RECALL, Double.toString(0.9 + period % 1000 * 1e-5));
+        };
+    run(240, odd);
     steps = 0;
 
-    run(2, i -> search(-1 - i, HOPELESS));
+    run(20, odd);
+    assertThat(step.multipliedBy(steps)).isLessThanOrEqualTo(Duration.ofMillis(12_500));
 
-    assertThat(step.multipliedBy(steps)).isLessThanOrEqualTo(Duration.ofMillis(1250));
-    assertThat(status().shortfall()).isPositive();
+    run(10, _ -> search("a", HOPELESS));
+    assertThat(search("a", HOPELESS)).isEqualTo(64);
   }
 
   @Test
-  void doesNotChargeOtherClientsForAFloodOfOddQueries() {
-    run(5, _ -> search("odd", HOPELESS));
-
+  void neitherChargesNorStarvesOtherUsersDuringAFloodOfOddQueries() {
     run(
-        10,
-        i -> {
-          for (int flood = 0; flood < 5; flood++) {
-            assertThat(search("odd", HOPELESS)).isEqualTo(64);
+        15,
+        _ -> {
+          for (int flood = 0; flood < 20; flood++) {
+            search("odd" + flood % 4, HOPELESS);
           }
           assertThat(search("a", EASY)).isEqualTo(1);
-          assertThat(search(i, EASY)).isEqualTo(1);
+          search("b", 10);
         });
+
+    assertThat(search("odd0", HOPELESS)).isEqualTo(64);
+    assertThat(search("b", 10)).isBetween(8.0, 40.0);
+    assertThat(search("new", EASY)).isEqualTo(1);
   }
 
   @Test
-  void doesNotChargeOldOrNewClientsForAFloodOnManyConnections() {
-    run(3, _ -> search("a", EASY));
-
-    run(
-        10,
-        i -> {
-          search(i % 4, HOPELESS);
-          assertThat(search("new" + i, EASY)).isEqualTo(1);
-          assertThat(search("a", EASY)).isEqualTo(1);
-        });
-
-    assertThat(status().effort()).isEqualTo(64);
-  }
-
-  @Test
-  void separatesFiltersTargetsAndEfOnOneConnection() {
+  void separatesTheFiltersAndTargetsOfOneUser() {
     run(
         10,
         _ -> {
           send("a", request(HOPELESS, "id > 0"));
           search("a", HOPELESS, SEARCH_RECALL, "0.99");
-          assertThat(search("a", HOPELESS, "params", "{'ef':10}")).isEqualTo(1);
+          assertThat(search("a", HOPELESS, SEARCH_RECALL, "0")).isEqualTo(1);
           assertThat(search("a", EASY)).isEqualTo(1);
         });
 
@@ -391,16 +443,18 @@ class SearchEffortTest {
   }
 
   @Test
-  void raisesHybridSearchesButNoPagesAndSurvivesDdl() {
+  void learnsFromFirstPagesForAllPagesAndSurvivesDdl() {
     run(
         10,
         _ -> {
-          hybridSearch(HOPELESS, "offset", "0");
           assertThat(hybridSearch(HOPELESS, "offset", "5")).isEqualTo(1);
           assertThat(search("a", HOPELESS, "topk", "5", "offset", "5")).isEqualTo(1);
         });
+    run(10, _ -> hybridSearch(HOPELESS, "offset", "0"));
     alter(256, Map.of("comment", "changed"));
 
     assertThat(hybridSearch(HOPELESS, "offset", "0")).isEqualTo(64);
+    assertThat(hybridSearch(HOPELESS, "offset", "5")).isEqualTo(64);
+    assertThat(search("a", HOPELESS, "topk", "5", "offset", "5")).isEqualTo(64);
   }
 }

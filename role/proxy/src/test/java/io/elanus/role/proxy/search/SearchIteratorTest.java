@@ -20,8 +20,7 @@ class SearchIteratorTest {
       float lastBound, MetricType metric, Map<String, String> params) {
     SearchIterator iterator =
         new SearchIterator("token", /* batchSize= */ 1, lastBound, /* tiedScore= */ null);
-    return IndexParams.parseSearch(
-        IndexType.FLAT, metric, iterator.pageParams(params, metric, /* k= */ 2));
+    return IndexParams.parseSearch(IndexType.FLAT, metric, iterator.pageParams(params, metric));
   }
 
   @ParameterizedTest

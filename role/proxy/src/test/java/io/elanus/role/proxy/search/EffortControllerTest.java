@@ -1,0 +1,103 @@
+package io.elanus.role.proxy.search;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.FieldId;
+import io.elanus.role.proxy.search.EffortController.Group;
+import io.elanus.role.proxy.search.EffortController.Measurement;
+import io.elanus.role.proxy.search.RecallCheck.Outcome;
+import io.elanus.testkit.ManualClock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.function.DoubleUnaryOperator;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// Simulates searches for ten hits that meet their target on average, but lose the best row at a
+/// rate that depends on the effort. Each trial has its own user.
+class EffortControllerTest {
+  private static final int TRIALS = 100;
+  private static final int SAMPLE_QUERIES = 25;
+
+  private final Random random = new Random(1);
+  private final EffortController controller = new EffortController(1, new ManualClock());
+
+  private static Group group(String user, double target) {
+    return new Group(new CollectionId(1), new FieldId(100), user, target, /* isFiltered= */ false);
+  }
+
+  private List<Outcome> sample(double loss) {
+    return Stream.generate(() -> random.nextDouble() < loss)
+        .limit(SAMPLE_QUERIES)
+        .map(isLost -> new Outcome(isLost || random.nextInt(10) == 0 ? 0.9f : 1, isLost))
+        .toList();
+  }
+
+  /// Returns the effort after each sample.
+  private List<Double> measure(Group group, int queries, DoubleUnaryOperator loss) {
+    List<Double> efforts = new ArrayList<>();
+    for (int i = 0; i < queries; i += SAMPLE_QUERIES) {
+      double effort = controller.effortOf(group);
+      List<Outcome> lower =
+          effort > 1 ? sample(loss.applyAsDouble(EffortController.lower(effort))) : List.of();
+      controller.record(group, new Measurement(effort, sample(loss.applyAsDouble(effort)), lower));
+      efforts.add(controller.effortOf(group));
+    }
+    return efforts;
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0.05, 0", "0.05, 0.1", "0.05, 0.3", "0.1, 0.3", "0.19, 0.1", "0.19, 0.5"})
+  void findsTheBestRowAndKeepsFindingIt(double initialLoss, double exponent) {
+    DoubleUnaryOperator loss =
+        effort -> effort == 64 ? 0 : initialLoss / Math.pow(effort, exponent);
+    List<Double> later = new ArrayList<>();
+    for (int trial = 0; trial < TRIALS; trial++) {
+      Group group = group("user" + trial, 0.97);
+
+      // Fewer queries than five minutes at ten searches per second.
+      assertThat(loss.applyAsDouble(measure(group, 2500, loss).getLast())).isLessThan(0.03);
+      later.addAll(measure(group, 5000, loss));
+    }
+
+    assertThat(later.stream().filter(effort -> loss.applyAsDouble(effort) > 0.03).count())
+        .isLessThan(later.size() / 200);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0.005, 0", "0.01, 0.01"})
+  void hardlyEverRaisesTheEffortForOrdinaryLosses(double loss, double maxShare) {
+    List<Double> efforts = measure(group("a", 0.97), 500_000, effort -> loss / effort);
+
+    double raised = (double) efforts.stream().filter(effort -> effort > 1).count();
+    assertThat(raised / efforts.size()).isLessThanOrEqualTo(maxShare);
+  }
+
+  @Test
+  void lowersTheEffortByHalvesWhenTheLossesEnd() {
+    Group group = group("a", 0.97);
+    measure(group, 500, _ -> 0.19);
+
+    assertThat(measure(group, 5000, _ -> 0.005).stream().distinct())
+        .containsExactly(64.0, 32.0, 16.0, 8.0, 4.0, 2.0, 1.0);
+  }
+
+  @Test
+  void evictsTheOldestGroupOfTheUserWhoHasTheMost() {
+    Group modest = group("a", 0.97);
+    Group oldest = group("odd", 0.97);
+    measure(modest, 500, _ -> 0.19);
+    measure(oldest, 500, _ -> 0.19);
+
+    for (int i = 0; i < 4100; i++) {
+      measure(group("odd", 0.5 + i * 1e-5), SAMPLE_QUERIES, _ -> 0);
+    }
+
+    assertThat(controller.effortOf(modest)).isEqualTo(64);
+    assertThat(controller.effortOf(oldest)).isEqualTo(1);
+  }
+}
