@@ -83,7 +83,6 @@ final class ClientConnection extends ChannelDuplexHandler {
   private int pauses;
   private int openRequests;
   private boolean usedSinceCheck;
-  private boolean isReused;
 
   /// The memory of the writes since the last flush, without their payload.
   private long unflushedBytes;
@@ -129,14 +128,6 @@ final class ClientConnection extends ChannelDuplexHandler {
   /// Returns the client's IP address.
   String host() {
     return host;
-  }
-
-  /// Returns the [origin][io.elanus.wire.access.Caller#origin] of a new HTTP request. That of the
-  /// first one is the address, because many clients open a connection for each request.
-  Object nextOrigin() {
-    Object origin = isReused ? channel.id() : address;
-    isReused = true;
-    return origin;
   }
 
   Address address() {

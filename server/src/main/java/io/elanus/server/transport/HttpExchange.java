@@ -9,7 +9,6 @@ import io.elanus.base.memory.Reservation;
 import io.elanus.base.trace.Span;
 import io.elanus.frontend.rest.RestHandler;
 import io.elanus.wire.access.Caller;
-import io.elanus.wire.access.Operation;
 import io.elanus.wire.http.HttpAdmission;
 import io.elanus.wire.http.HttpCall;
 import io.elanus.wire.http.HttpHandler;
@@ -373,7 +372,7 @@ final class HttpExchange implements RequestScope.Carrier {
             Span.NONE,
             scope.cancellation(),
             scope.heap(),
-            new Caller("", Operation.UNKNOWN, "", client.nextOrigin()));
+            Caller.NONE);
     return new HttpCall(head.method().name(), uri.path(), query, headers, NO_BODY, context);
   }
 

@@ -143,22 +143,6 @@ class HttpConnectionTest {
   }
 
   @Test
-  void attributesOnlyTheFirstRequestOfAConnectionToItsAddress() {
-    FakePort port = new FakePort();
-    EmbeddedChannel reused = port.connect();
-    for (EmbeddedChannel connection : List.of(port.connect(), reused, reused, reused)) {
-      sendHeaders(connection, 0);
-      connection.runPendingTasks();
-      port.respondToLast();
-      readOutput(connection);
-    }
-
-    var address = new ClientConnection.Address("");
-    assertThat(port.calls.stream().map(call -> call.context().caller().origin()))
-        .containsExactly(address, address, reused.id(), reused.id());
-  }
-
-  @Test
   void pausesLargeUploadWhileServingSmallOnes() {
     FakePort port = new FakePort();
     EmbeddedChannel first = port.connect();

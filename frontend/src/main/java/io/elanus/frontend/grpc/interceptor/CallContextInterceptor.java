@@ -13,7 +13,6 @@ import io.elanus.wire.service.CallContext;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
-import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
@@ -78,7 +77,6 @@ public final class CallContextInterceptor implements ServerInterceptor {
         tracer.equals(Tracer.NONE)
             ? Span.NONE
             : tracer.begin("Proxy-" + method, headers.get(TRACE_PARENT));
-    Object origin = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
     CallContext callContext =
         new CallContext(
             Deadline.after(clock, timeout),
@@ -88,7 +86,7 @@ public final class CallContextInterceptor implements ServerInterceptor {
             span,
             resources.cancellation(),
             resources.heap(),
-            new Caller("", Operation.of(method), "", origin == null ? "" : origin));
+            new Caller("", Operation.of(method), ""));
     String database = headers.get(DB_NAME);
     Context context =
         current.withValues(

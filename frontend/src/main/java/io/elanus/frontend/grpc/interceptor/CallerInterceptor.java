@@ -4,6 +4,7 @@ import io.elanus.frontend.grpc.CallGate;
 import io.elanus.role.proxy.api.PermissionDenied;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.access.Caller;
+import io.elanus.wire.access.Operation;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.Context;
@@ -36,13 +37,10 @@ public final class CallerInterceptor implements ServerInterceptor {
       gate.admit("");
       return next.startCall(call, headers);
     }
-    Caller anonymous = CallContextInterceptor.current().caller();
+    Operation operation = CallContextInterceptor.current().caller().operation();
     Caller caller =
         new Caller(
-            AuthenticationInterceptor.user(),
-            anonymous.operation(),
-            CallContextInterceptor.database(""),
-            anonymous.origin());
+            AuthenticationInterceptor.user(), operation, CallContextInterceptor.database(""));
     CallContext context = CallContextInterceptor.current().withCaller(caller);
     Context scope = CallContextInterceptor.with(context);
     return GuardedListener.of(

@@ -34,7 +34,7 @@ public record RestCall(
         database,
         int64AsNumber,
         user,
-        context.withCaller(new Caller(user, operation, connected, context.caller().origin())));
+        context.withCaller(new Caller(user, operation, connected)));
   }
 
   /// Returns a copy that is traced under `span`.

@@ -13,15 +13,10 @@ import io.elanus.wire.proto.milvus.ListCredUsersRequest;
 import io.elanus.wire.proto.milvus.ListCredUsersResponse;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.service.CallContext;
-import io.grpc.Attributes;
-import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,9 +30,6 @@ import org.junit.jupiter.api.Test;
 /// The test completes `authentication` with the verdict. `events` records the events that reach the
 /// service, and `closed` the statuses with which the call is closed.
 class AuthenticationInterceptorTest {
-  private static final SocketAddress REMOTE =
-      new InetSocketAddress(InetAddress.getLoopbackAddress(), 4711);
-
   private final CompletableFuture<Boolean> authentication = new CompletableFuture<>();
   private final List<Status.Code> closed = new ArrayList<>();
   private final List<String> events = new ArrayList<>();
@@ -52,7 +44,6 @@ class AuthenticationInterceptorTest {
         @Override
         public CompletableFuture<Boolean> authenticate(
             CallContext context, Credentials credentials, Peer peer) {
-          assertThat(context.caller().origin()).isEqualTo(REMOTE);
           return authentication;
         }
 
@@ -64,11 +55,6 @@ class AuthenticationInterceptorTest {
       };
 
   private final class Call extends ServerCall<ListCredUsersRequest, ListCredUsersResponse> {
-    @Override
-    public Attributes getAttributes() {
-      return Attributes.newBuilder().set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, REMOTE).build();
-    }
-
     @Override
     public void request(int messages) {}
 

@@ -22,7 +22,6 @@ public final class Caller {
   private final String user;
   private final Operation operation;
   private final String database;
-  private final Object origin;
   private final Map<Name, Long> bindings = new ConcurrentHashMap<>(4);
 
   /// A collection name or alias; with a null `collection`, the name of the database itself.
@@ -32,12 +31,6 @@ public final class Caller {
   ///
   /// @param database the database that the client is connected to
   public Caller(String user, Operation operation, String database) {
-    this(user, operation, database, /* origin= */ "");
-  }
-
-  /// Creates a caller with an [#origin].
-  public Caller(String user, Operation operation, String database, Object origin) {
-    this.origin = origin;
     this.user = user;
     this.operation = operation;
     this.database = database;
@@ -54,13 +47,6 @@ public final class Caller {
 
   public String database() {
     return database;
-  }
-
-  /// Returns a value that is equal for the requests of one connection, or an empty string if the
-  /// request did not come from a client of this process. It tells clients apart, but proves
-  /// nothing.
-  public Object origin() {
-    return origin;
   }
 
   /// Records an authorized resolution. The first binding of a name is final.
@@ -83,6 +69,6 @@ public final class Caller {
 
   /// Returns the same caller without bindings, to authorize a request from scratch.
   public Caller unbound() {
-    return new Caller(user, operation, database, origin);
+    return new Caller(user, operation, database);
   }
 }
