@@ -50,11 +50,11 @@ groups:
         annotations:
           summary: "Searches of the collection {{ $labels.collection_id }} stay below their recall target."
       - alert: ElanusSearchEffortExhausted
-        expr: max by (job, collection_id) (elanus_proxy_recall_shortfall > 0 and elanus_proxy_search_effort >= 64)
+        expr: max by (job, collection_id) (elanus_proxy_search_effort) >= 64
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "Searches of the collection {{ $labels.collection_id }} miss their recall target at the highest effort."
+          summary: "Searches of the collection {{ $labels.collection_id }} scan all rows to meet their recall target."
       - alert: ElanusShardLagging
         expr: max by (job, channel_name) (milvus_querynode_consume_tt_lag_ms) > 10000
         for: 5m

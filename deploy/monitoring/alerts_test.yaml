@@ -74,13 +74,13 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: elanus}
             exp_annotations: {summary: "The 99th percentile of the read latency of elanus exceeds one second."}
-  # The effort cannot help collection 1, corrects collection 2, and does not suffice for collection 3.
+  # The effort cannot help collection 1, corrects collection 2, and is at its maximum for collection 3.
   - interval: 1m
     input_series:
       - {series: 'elanus_proxy_recall_shortfall{job="elanus",collection_id="1"}', values: 0x10 0.05x20}
       - {series: 'elanus_proxy_search_effort{job="elanus",collection_id="1"}', values: 1x30}
       - {series: 'elanus_proxy_recall_shortfall{job="elanus",collection_id="2"}', values: 0x10 0.05x4 0x15}
-      - {series: 'elanus_proxy_search_effort{job="elanus",collection_id="2"}', values: 1x10 8x4 64x15}
+      - {series: 'elanus_proxy_search_effort{job="elanus",collection_id="2"}', values: 1x10 8x4 32x15}
       - {series: 'elanus_proxy_recall_shortfall{job="elanus",collection_id="3"}', values: 0x10 0.05x20}
       - {series: 'elanus_proxy_search_effort{job="elanus",collection_id="3"}', values: 1x10 8x4 64x15}
     alert_rule_test:
@@ -90,7 +90,7 @@ tests:
         eval_time: 19m
         exp_alerts:
           - exp_labels: {severity: warning, job: elanus, collection_id: "3"}
-            exp_annotations: {summary: "Searches of the collection 3 miss their recall target at the highest effort."}
+            exp_annotations: {summary: "Searches of the collection 3 scan all rows to meet their recall target."}
       - alertname: ElanusRecallBelowTarget
         eval_time: 28m
         exp_alerts:

@@ -171,26 +171,34 @@ def reads_that_wait_for_the_future(site):
         yield
 
 
-@scenario("RecallBelowTarget", "SearchEffortExhausted")
-def poor_index(site):
-    """The rule takes the highest effort and the largest shortfall in a collection, which here are those of different fields."""
+def search_with_effort(site, effort, until):
+    """Searches an index that has no codes and is too large for a scan, until the metric `until` is positive."""
     def vectors(count):
-        return [[rng.random() for _ in range(32)] for _ in range(count)]
+        return [[rng.randrange(100) for _ in range(31)] for _ in range(count)]
 
-    rng, server = random.Random(1), site.standalone("elanus.recall.timeShare=1", "elanus.recall.initialEffort=64", **simd_environment())
-    indexes = {"good": {"indexType": "AUTOINDEX"}, "poor": {"indexType": "IVF_FLAT", "params": {"nlist": 64}}}
-    fields = [{"fieldName": name, "dataType": "FloatVector", "elementTypeParams": {"dim": 32}} for name in indexes]
-    server.rest("collections/create", collectionName="notes", indexParams=[{"fieldName": name, "metricType": "L2"} | index
-                                                                           for name, index in indexes.items()],
-                schema={"fields": [{"fieldName": "id", "dataType": "Int64", "isPrimary": True}, *fields]})
-    server.rest("collections/alter_properties", collectionName="notes", properties={"elanus.search.recall": "0.97"})
-    server.rest("entities/insert", collectionName="notes", data=[{"id": i, "good": v, "poor": v} for i, v in enumerate(vectors(6000))])
+    rng = random.Random(1)
+    server = site.standalone("elanus.recall.timeShare=1", f"elanus.recall.initialEffort={effort}", **simd_environment())
+    server.rest("collections/create", collectionName="notes",
+                indexParams=[{"fieldName": "v", "metricType": "L2", "indexType": "IVF_FLAT", "params": {"nlist": 64}}],
+                schema={"fields": [{"fieldName": "id", "dataType": "Int64", "isPrimary": True},
+                                   {"fieldName": "v", "dataType": "FloatVector", "elementTypeParams": {"dim": 31}}]})
+    server.rest("entities/insert", collectionName="notes", data=[{"id": i, "v": v} for i, v in enumerate(vectors(20_000))])
     flush(server, "notes")
     yield
-    while True:
-        field = "poor" if server.metric("elanus_proxy_search_effort") == [64] else "good"
-        server.rest("entities/search", collectionName="notes", annsField=field, data=vectors(16), searchParams={"params": {"nprobe": 1}})
+    while not any(server.metric(until)):
+        server.rest("entities/search", collectionName="notes", data=vectors(16), searchParams={"params": {"nprobe": 1}})
         yield
+
+
+@scenario("RecallBelowTarget")
+def unconfirmed_correction(site):
+    """The searches end before a sample can show that the raised effort suffices."""
+    yield from search_with_effort(site, 1 / 64, until="elanus_proxy_recall_shortfall")
+
+
+@scenario("SearchEffortExhausted")
+def highest_effort(site):
+    yield from search_with_effort(site, 64, until="elanus_proxy_search_effort")
 
 
 @scenario("IndexFailed", "TasksFailing", "FlushFailing")
