@@ -276,27 +276,16 @@ public final class Fusion {
         : score;
   }
 
-  /// Normalizes a score with Milvus's formulas. Like Milvus, it treats every metric other than
-  /// COSINE, IP and BM25 as a distance. This reverses the order of MHJACCARD, MAX_SIM,
-  /// MAX_SIM_COSINE and MAX_SIM_IP, for which larger is better.
+  /// Maps a score to the range 0 to 1, in which larger is better, with Milvus's formulas.
   private static double normalize(float score, MetricType metric) {
+    if (!metric.isLargerBetter()) {
+      return 1 - 2 * Math.atan(score) / Math.PI;
+    }
     return switch (metric) {
       case COSINE -> (1 + score) / 2.0;
-      case IP -> 0.5 + Math.atan(score) / Math.PI;
       case BM25 -> 2 * Math.atan(score) / Math.PI;
-      case L2,
-          HAMMING,
-          JACCARD,
-          SUBSTRUCTURE,
-          SUPERSTRUCTURE,
-          MHJACCARD,
-          MAX_SIM,
-          MAX_SIM_COSINE,
-          MAX_SIM_IP,
-          MAX_SIM_L2,
-          MAX_SIM_HAMMING,
-          MAX_SIM_JACCARD ->
-          1 - 2 * Math.atan(score) / Math.PI;
+      // This suits any range. MAX_SIM_COSINE, for example, is a sum and can exceed 1.
+      default -> 0.5 + Math.atan(score) / Math.PI;
     };
   }
 }

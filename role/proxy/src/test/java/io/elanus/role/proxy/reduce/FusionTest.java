@@ -21,6 +21,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /// Tests the rerankers and the post-processing of hits.
 class FusionTest {
@@ -120,6 +122,47 @@ class FusionTest {
     assertThat(fused.scores()[0]).isCloseTo(0.75f, within(1e-6f));
     assertThat(fused.scores()[1])
         .isCloseTo((float) (1 - 2 * Math.atan(1) / Math.PI), within(1e-6f));
+  }
+
+  @ParameterizedTest
+  @EnumSource(MetricType.class)
+  void ranksBestHitFirstWithWeightsAndDecay(MetricType metric) {
+    Fusion.Input search =
+        metric.isLargerBetter()
+            ? input(metric, keys(3, 1, 2), 0.9f, 0.5f, 0.1f)
+            : input(metric, keys(3, 1, 2), 0.1f, 0.5f, 0.9f);
+    // All rows are within the offset, so none of them decays.
+    DecayScorer.Shape shape =
+        new DecayScorer.Shape(/* origin= */ 0, /* scale= */ 1, /* offset= */ 300, /* decay= */ 0.5);
+    Fusion.Page page = new Fusion.Page(/* offset= */ 0, /* limit= */ 10, /* grouping= */ null);
+    for (MetricType other : MetricType.values()) {
+      // The second search scores all rows alike, so the first one decides.
+      List<Fusion.Input> searches = List.of(search, input(other, keys(1, 2, 3), 0.5f, 0.5f, 0.5f));
+      for (boolean normalized : List.of(false, true)) {
+        for (Fusion.Scorer scorer :
+            List.of(
+                new Fusion.Scorer.Weighted(List.of(0.3, 0.7), normalized),
+                new DecayScorer(
+                    FIELD, DecayScorer.Curve.EXP, shape, normalized, Fusion.ScoreMode.SUM))) {
+          assertThat(Fusion.fuse(searches, scorer, /* nq= */ 1, page).keys())
+              .as("with %s and %s", other, scorer)
+              .isEqualTo(PrimaryKeys.of(3L, 1L, 2L));
+        }
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"IP", "MAX_SIM", "MAX_SIM_COSINE", "MAX_SIM_IP"})
+  void normalizesUnboundedSimilaritiesToTheUnitRange(MetricType metric) {
+    RankedRows fused =
+        Fusion.fuse(
+            List.of(input(metric, keys(1, 2, 3), 1000f, 1f, -1000f)),
+            new Fusion.Scorer.Weighted(List.of(1.0), /* normalized= */ true),
+            /* nq= */ 1,
+            new Fusion.Page(/* offset= */ 0, /* limit= */ 10, /* grouping= */ null));
+
+    assertThat(fused.scores()).containsExactly(new float[] {1, 0.75f, 0}, within(1e-3f));
   }
 
   /// Returns the expected factor for origin 250, scale 200, offset 50 and decay 0.25.
