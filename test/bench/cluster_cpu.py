@@ -27,7 +27,7 @@ from pymilvus import DataType, MilvusClient
 from pymilvus.client.types import ResourceGroupConfig
 from pymilvus.grpc_gen import common_pb2, milvus_pb2, milvus_pb2_grpc, schema_pb2
 
-from harness.bench.server import running_server
+from harness.bench.server import disable_recall_target, running_server
 from harness.cli import new_parser, report
 from harness.usage import machine_cpu_seconds, process_tree, thread_cpu_ns
 
@@ -146,6 +146,7 @@ def measure_searches(deployments, args):
         deployment.create(NAME)
         deployment.insert(rows)
         deployment.index("HNSW", M=16, efConstruction=100)
+        disable_recall_target(deployment.client, NAME)
         deployment.client.load_collection(NAME)
         deployment.search(itertools.islice(itertools.cycle(requests), args.warmup), clients=4)
     measure_idle(deployments)

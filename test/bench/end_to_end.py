@@ -17,6 +17,7 @@ from harness.bench import collection
 from harness.bench.clients import ClientProcess, search_concurrently
 from harness.bench.collection import NAME, TIMEOUT_S, TOP_K
 from harness.bench.dataset import Dataset, exact_neighbors
+from harness.bench.server import disable_recall_target
 from harness.bench.stats import Latencies, hit_ids, recall
 from harness.bench.workloads import QueryByKey, Search, SteadyInsert, bounded_range
 from harness.cli import report, server_parser
@@ -65,6 +66,7 @@ class Benchmark:
         """Inserts half of the rows in batches of 1,000 and half in batches of 10,000."""
         self.client.drop_collection(NAME)
         collection.create(self.client, NAME, self.data.dim)
+        disable_recall_target(self.client, NAME)
         half = len(self.base) // 2
         self._measure_writes(self.client.insert, self._rows, range(half), 1000)
         self._measure_writes(self.client.insert, self._rows, range(half, len(self.base)), 10_000)

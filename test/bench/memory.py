@@ -17,6 +17,7 @@ import numpy as np
 from pymilvus import DataType, MilvusClient
 
 from harness.bench.dataset import Dataset, exact_neighbors
+from harness.bench.server import disable_recall_target
 from harness.bench.stats import hit_ids, recall
 from harness.cli import report, server_parser
 from harness.usage import Usage, process_tree
@@ -60,6 +61,7 @@ def create_collection(client, dim):
     schema.add_field("vector", DataType.FLOAT_VECTOR, dim=dim)
     schema.add_field("word", DataType.VARCHAR, max_length=256)
     client.create_collection(NAME, schema=schema)
+    disable_recall_target(client, NAME)
 
 
 def insert(client, data, rows):

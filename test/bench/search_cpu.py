@@ -14,6 +14,7 @@ import numpy as np
 from pymilvus import DataType, MilvusClient
 from pymilvus.grpc_gen import common_pb2, milvus_pb2, milvus_pb2_grpc, schema_pb2
 
+from harness.bench.server import disable_recall_target
 from harness.cli import new_parser
 from harness.process import free_port
 from harness.server import Server
@@ -43,6 +44,7 @@ class Build:
         index = client.prepare_index_params()
         index.add_index("v", index_type="HNSW", metric_type="L2", params={"M": 16, "efConstruction": 100})
         client.create_index("c", index)
+        disable_recall_target(client, "c")
         client.load_collection("c")
 
     def search(self, request):

@@ -22,7 +22,7 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 
 from harness.bench.dataset import normalize
-from harness.bench.server import running_server
+from harness.bench.server import RECALL_TARGET, running_server
 from harness.cli import new_parser, report
 from harness.process import free_port
 
@@ -115,6 +115,8 @@ def main():
                 # The first measurement is that of a new JVM, and the last that of a warm one.
                 runner.sweep("Elanus AUTOINDEX", ["milvusautoindex", "--uri", server.uri], [None] * 3)
             if "hnsw" in args.systems:
+                # VectorDBBench creates the collection itself, so the target is turned off for the database.
+                server.client.alter_database_properties("default", {RECALL_TARGET: 0})
                 runner.sweep("Elanus HNSW", ["milvushnsw", "--uri", server.uri, *HNSW], args.efs)
         if "zvec" in args.systems:
             runner.sweep("zvec", ["zvec", "--path", directory / "zvec", *HNSW], args.efs)

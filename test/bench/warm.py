@@ -5,7 +5,7 @@
 
 DATA is written by make_data.py, embed_data.py or make_sentences.py. SYSTEM is one of:
   elanus        a server with default settings and AUTOINDEX
-  elanus-hnsw   the same with an HNSW index
+  elanus-hnsw   the same with an HNSW index, searched without a recall target
   qdrant        Qdrant's engine in this process (needs qdrant-edge-py): HNSW with 8-bit scalar quantization
   faiss         Faiss in this process (needs faiss-cpu): IVF with RaBitQ fast scan, refined with the vectors
 
@@ -26,7 +26,7 @@ from pymilvus import DataType
 
 from default_settings import cores_used
 from harness.bench.dataset import Dataset, exact_neighbors, normalize
-from harness.bench.server import running_server
+from harness.bench.server import RECALL_TARGET, running_server
 from harness.bench.stats import Latencies, hit_ids
 from harness.cli import new_parser, report
 from harness.process import wait_for
@@ -47,10 +47,11 @@ class Elanus:
         self.args, self.pid, self.client = args, server.pid, server.client
         if args.system == "elanus-hnsw":
             self.index = {"index_type": "HNSW", "params": {"M": 16, "efConstruction": 100}}
-            self.efforts = [{"ef": ef} for ef in (32, 64, 128, 256)]
+            self.efforts = [{"ef": ef, RECALL_TARGET: 0} for ef in (32, 64, 128, 256)]
         else:
             self.index = {"index_type": "AUTOINDEX"}
-            self.efforts = [{}, *({"elanus.search.recall": target} for target in (0.9, 0.95, 0.99)), {"ef": 128}, {"ef": 256}]
+            self.efforts = [{}, *({RECALL_TARGET: target} for target in (0.9, 0.95, 0.99)),
+                            *({"ef": ef, RECALL_TARGET: 0} for ef in (128, 256))]
 
     def load(self, base):
         for name, rows in (FLOOR, base[:max(self.args.limit)]), (NAME, base):
@@ -134,7 +135,7 @@ def measure(pid, search, queries):
 def recall_with_ties(base, queries, results, truth, metric):
     """Counts a hit as true if it is as near as a true one, because passages with the same words have the same vector."""
     def distances(query, ids):
-        rows = np.array(base[np.asarray(ids)], np.float64)
+        rows = np.array(base[np.asarray(ids, np.int64)], np.float64)
         if metric == "L2":
             return ((rows - query) ** 2).sum(axis=1)
         return -(normalize(rows) if metric == "COSINE" else rows) @ query

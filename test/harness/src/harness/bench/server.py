@@ -1,4 +1,4 @@
-"""A standalone server that a driver starts and kills itself."""
+"""A standalone server that a driver starts and kills itself, and the options that only Elanus has."""
 import contextlib
 import os
 import shlex
@@ -6,7 +6,7 @@ import signal
 from urllib.parse import urlparse
 
 import grpc
-from pymilvus import MilvusClient
+from pymilvus import MilvusClient, MilvusException
 from pymilvus.grpc_gen import milvus_pb2, milvus_pb2_grpc
 
 from harness.process import Process, is_listening, is_running, wait_for
@@ -15,6 +15,7 @@ from harness.usage import process_tree
 
 POLL_INTERVAL_S = 0.005  # Drivers measure the time until the server is ready.
 TIMEOUT_S = 900  # The launcher may have to build the server first.
+RECALL_TARGET = "elanus.search.recall"
 
 
 class TimedServer(Server):
@@ -42,6 +43,18 @@ def restarted_server(pid, command, uri):
         _await_serving(server, urlparse(uri).port)
         with contextlib.closing(MilvusClient(uri, dedicated=True)) as client:
             yield server.pid, client
+
+
+def disable_recall_target(client, collection):
+    """Makes Elanus search the named index with exactly the given `ef` or `nprobe`. Does nothing on other servers."""
+    if not client.get_server_version(detail=True)["git_commit"].startswith("elanus"):
+        return
+    try:
+        client.alter_collection_properties(collection, {RECALL_TARGET: 0})
+    except MilvusException as error:
+        # Drivers also compare with earlier builds, which reject 0 and always take the parameters literally.
+        if RECALL_TARGET not in error.message:
+            raise
 
 
 def _await_serving(process, port):
