@@ -20,6 +20,9 @@ public final class IndexParamKeys {
   /// Milvus's offset cache switch. Only valid on `BITMAP` indexes.
   public static final String OFFSET_CACHE = "indexoffsetcache.enabled";
 
+  /// The value of [#INDEX_TYPE] that lets the server choose the structure.
+  public static final String AUTOINDEX = "AUTOINDEX";
+
   private IndexParamKeys() {}
 
   /// Returns [#INDEX_TYPE] without normalizing its case, or an empty string if it is not set.

@@ -96,7 +96,7 @@ final class IndexCalls {
     return IndexDescription.newBuilder()
         .setIndexName(status.index().name())
         .setIndexID(status.index().id().value())
-        .addAllParams(KeyValuePairs.toList(status.index().userParams()))
+        .addAllParams(KeyValuePairs.toList(status.index().describedParams()))
         .setFieldName(fieldName(status, names))
         .setIndexedRows(status.indexedRows())
         .setTotalRows(status.totalRows())

@@ -105,7 +105,7 @@ final class IndexRoutes {
 
   private static ObjectNode indexNode(DataCoordService.IndexStatus status, CollectionMeta meta) {
     FieldSchema field = meta.schema().field(status.index().fieldId());
-    Map<String, String> params = status.index().userParams();
+    Map<String, String> params = status.index().describedParams();
     ObjectNode out = NODES.objectNode();
     out.put("indexName", status.index().name());
     out.put("fieldName", field == null ? "" : field.name());

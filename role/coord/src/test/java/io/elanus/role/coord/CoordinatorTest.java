@@ -200,6 +200,7 @@ class CoordinatorTest {
             CoordConfig.DEFAULT.groups(),
             CoordConfig.DEFAULT.drops(),
             CoordConfig.DEFAULT.writes(),
+            CoordConfig.DEFAULT.indexes(),
             CoordConfig.DEFAULT.time());
 
     CoordinatorFixture.Instance instance = fixture.start();

@@ -19,6 +19,7 @@ public record CoordConfig(
     PrivilegeGroupConfig groups,
     Drops drops,
     Writes writes,
+    Indexes indexes,
     Time time) {
   public static final CoordConfig DEFAULT = ConfigBinder.defaults(CoordConfig.class);
 
@@ -150,6 +151,17 @@ public record CoordConfig(
       return properties;
     }
   }
+
+  /// The policy for new indexes.
+  public record Indexes(
+      @Key(
+              value = "elanus.index.forceAutoIndex",
+              defaultValue = "false",
+              doc =
+                  "Whether new and replaced indexes of dense vectors are built as AUTOINDEX,"
+                      + " whichever approximate type is requested. Clients still see the"
+                      + " requested type.")
+          boolean forcesAutoIndex) {}
 
   /// The recovery from a wrong clock.
   public record Time(

@@ -99,7 +99,7 @@ final class CatalogServiceImpl implements CatalogService {
     this.fences = new WriteFences(catalog, runner);
     this.partitions = new PartitionDdl(catalog, config);
     this.aliases = new AliasDdl(catalog);
-    this.indexes = new IndexDdl(catalog);
+    this.indexes = new IndexDdl(catalog, config.indexes().forcesAutoIndex());
     this.resourceGroups =
         new ResourceGroupDdl(catalog, groups.manager(), config.limits().maxResourceGroups());
     this.access = deps.access();

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Creates, alters and drops index definitions. A field has at most one index, except that a JSON
@@ -39,10 +40,16 @@ final class IndexDdl {
   private static final Set<String> ALTERABLE_PROPERTIES =
       Set.of(PropertyKeys.MMAP, IndexParamKeys.OFFSET_CACHE, PropertyKeys.WARMUP);
 
-  private final Catalog catalog;
+  /// The types of dense vector indexes whose results AUTOINDEX cannot stand in for: the exact ones,
+  /// and MinHash, whose parameters define what matches.
+  private static final Set<String> NEVER_FORCED_TYPES = Set.of("FLAT", "BIN_FLAT", "MINHASH_LSH");
 
-  IndexDdl(Catalog catalog) {
+  private final Catalog catalog;
+  private final boolean forcesAutoIndex;
+
+  IndexDdl(Catalog catalog, boolean forcesAutoIndex) {
     this.catalog = catalog;
+    this.forcesAutoIndex = forcesAutoIndex;
   }
 
   DdlPlan create(CreateIndex request) {
@@ -64,7 +71,7 @@ final class IndexDdl {
       if (replaces && sameField && samePath) {
         Map<String, String> buildParams = new TreeMap<>(request.buildParams());
         inheritProperties(index, userParams, buildParams);
-        return checkReplace(index, name, userParams, buildParams);
+        return checkReplace(index, field, name, userParams, buildParams);
       }
       if (index.name().equals(name)) {
         if (sameField && samePath && sameParams(index.userParams(), request.userParams())) {
@@ -90,8 +97,23 @@ final class IndexDdl {
                 fieldId,
                 indexName,
                 userParams,
-                request.buildParams(),
+                effectiveParams(field, request.buildParams()),
                 HybridTs.ZERO)));
+  }
+
+  /// Returns the build parameters to store, whose type is AUTOINDEX if the server forces that.
+  ///
+  /// This is decided here and not by the proxy, so that the digest of a retried request does not
+  /// depend on the setting.
+  private Map<String, String> effectiveParams(FieldSchema field, Map<String, String> requested) {
+    Map<String, String> params = new TreeMap<>(requested);
+    boolean isDense = field.type().isVector() && field.type() != DataType.SPARSE_FLOAT_VECTOR;
+    if (forcesAutoIndex
+        && isDense
+        && !NEVER_FORCED_TYPES.contains(IndexParamKeys.indexType(params))) {
+      params.put(IndexParamKeys.INDEX_TYPE, IndexParamKeys.AUTOINDEX);
+    }
+    return params;
   }
 
   /// Adds the alterable properties of `current` that its replacement does not set. The offset cache
@@ -111,9 +133,10 @@ final class IndexDdl {
   }
 
   /// Starts a replacement, which supersedes a pending one. The current parameters therefore cancel
-  /// that.
+  /// that, unless `elanus.index.forceAutoIndex` has changed, in which case they convert the index.
   private DdlPlan checkReplace(
       IndexMeta current,
+      FieldSchema field,
       String name,
       Map<String, String> userParams,
       Map<String, String> buildParams) {
@@ -125,17 +148,25 @@ final class IndexDdl {
     if (!metric.equalsIgnoreCase(newMetric)) {
       throw DbException.invalid("the metric_type of a replacement", metric, newMetric);
     }
-    IndexMeta.Replacement pending = current.replacement();
-    if (buildParams.equals(pending == null ? current.buildParams() : pending.buildParams())) {
+    Map<String, String> effective = effectiveParams(field, buildParams);
+    Predicate<IndexMeta> satisfiesRequest =
+        index ->
+            index.requestedBuildParams().equals(buildParams)
+                && index.buildParams().equals(effective);
+    if (satisfiesRequest.test(current.successor().orElse(current))) {
       return DdlPlan.NO_OP;
     }
+    // A conversion keeps the parameters in the form in which the application sent them, because
+    // its repeated CreateIndex is compared with their text.
+    boolean isConversion = current.requestedBuildParams().equals(buildParams);
+    Map<String, String> described = isConversion ? current.userParams() : userParams;
     return DdlPlan.withNewId(id ->
         new Message.AlterIndex(
             current.withReplacement(
-                buildParams.equals(current.buildParams())
+                satisfiesRequest.test(current)
                     ? null
                     : new IndexMeta.Replacement(
-                        new IndexId(id), userParams, buildParams, HybridTs.ZERO))));
+                        new IndexId(id), described, effective, HybridTs.ZERO))));
   }
 
   /// Returns the named field, or the dynamic field if the request indexes one of its keys.

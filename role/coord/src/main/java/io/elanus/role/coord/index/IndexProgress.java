@@ -3,15 +3,12 @@ package io.elanus.role.coord.index;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
-import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.service.DataCoordService.IndexStatus;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -44,22 +41,8 @@ public record IndexProgress(
       return ofFiles(index, asOf);
     }
     IndexStatus built = ofFiles(next, next.createdTs());
-    Map<String, String> params = new TreeMap<>(index.userParams());
-    params.put(
-        IndexMeta.REPLACING,
-        next.userParams().getOrDefault(IndexParamKeys.INDEX_TYPE, "AUTOINDEX"));
-    IndexMeta described =
-        new IndexMeta(
-            index.id(),
-            index.collectionId(),
-            index.fieldId(),
-            index.name(),
-            params,
-            index.buildParams(),
-            index.createdTs(),
-            index.replacement());
     return new IndexStatus(
-        described,
+        index,
         built.state() == FAILED ? FAILED : IN_PROGRESS,
         built.failReason(),
         built.totalRows(),

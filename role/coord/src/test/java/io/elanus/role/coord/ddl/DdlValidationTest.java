@@ -239,6 +239,7 @@ class DdlValidationTest {
             defaults.groups(),
             defaults.drops(),
             defaults.writes(),
+            defaults.indexes(),
             defaults.time());
     CoordinatorFixture.Instance limited = small.start();
     limited.ddl(new CreateDatabase("other", Map.of()));
@@ -281,6 +282,7 @@ class DdlValidationTest {
             defaults.groups(),
             defaults.drops(),
             defaults.writes(),
+            defaults.indexes(),
             defaults.time());
     CoordinatorFixture.Instance limited = small.start();
     var sent =

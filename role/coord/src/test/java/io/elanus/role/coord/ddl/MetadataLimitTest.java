@@ -321,6 +321,7 @@ class MetadataLimitTest {
             defaults.groups(),
             new CoordConfig.Drops(Duration.ofHours(1), /* maxCollections= */ 3),
             defaults.writes(),
+            defaults.indexes(),
             defaults.time());
     return fixture.start();
   }

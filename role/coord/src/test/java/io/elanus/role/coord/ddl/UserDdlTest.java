@@ -93,6 +93,7 @@ class UserDdlTest {
             defaults.groups(),
             defaults.drops(),
             defaults.writes(),
+            defaults.indexes(),
             defaults.time());
     Instance instance = fixture.start();
     instance.ddl(new CreateCredential("ann", "hash", ""));

@@ -1,5 +1,7 @@
 package io.elanus.role.proxy.validation;
 
+import static io.elanus.base.schema.IndexParamKeys.AUTOINDEX;
+
 import io.elanus.base.error.DbException;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
@@ -17,6 +19,7 @@ import io.elanus.engine.index.vector.VectorMetrics;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.IndexMeta;
 import java.nio.charset.StandardCharsets;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -32,13 +35,17 @@ import tools.jackson.databind.node.ObjectNode;
 /// The parameters of each vector [IndexType] are checked by the index engine. Scalar indexes never
 /// change a result, and their types differ here only in the fields that they accept.
 public final class IndexParamsResolver {
-  private static final String AUTOINDEX = "AUTOINDEX";
   private static final String PARAMS = "params";
 
   /// The keys that DescribeIndex always reports at the top level, even if they were nested in
   /// `params`.
   private static final Set<String> TOP_LEVEL_KEYS =
       Set.of(IndexParamKeys.INDEX_TYPE, IndexParamKeys.METRIC_TYPE);
+
+  /// The keys that are not part of a definition. Clients may send back those that DescribeIndex
+  /// adds.
+  private static final Set<String> TRANSIENT_KEYS =
+      Set.of(IndexMeta.REPLACE, IndexMeta.REPLACING, IndexMeta.SERVED_BY);
 
   /// The scalar index types, including Milvus's legacy aliases `Asceneding` (sic) and
   /// `marisa-trie`.
@@ -76,8 +83,7 @@ public final class IndexParamsResolver {
     params.remove(TypeParamKeys.DIM);
     params.remove(TypeParamKeys.MAX_LENGTH);
     params.values().removeIf(String::isEmpty);
-    params.remove(IndexMeta.REPLACE);
-    params.remove(IndexMeta.REPLACING);
+    params.keySet().removeAll(TRANSIENT_KEYS);
     Resolved resolved =
         field.type().isVector()
             ? resolveVectorIndex(field, params)
@@ -91,7 +97,11 @@ public final class IndexParamsResolver {
     // sent.
     Map<String, String> echo = new TreeMap<>(userParams);
     echo.keySet().removeIf(key -> nested.containsKey(key) && !TOP_LEVEL_KEYS.contains(key));
-    echo.put(PARAMS, nested.containsKey(IndexMeta.REPLACE) ? withoutReplace(inner) : inner);
+    echo.put(
+        PARAMS,
+        Collections.disjoint(nested.keySet(), TRANSIENT_KEYS)
+            ? inner
+            : withoutTransientKeys(inner));
     return new Resolved(echo, resolved.buildParams());
   }
 
@@ -102,9 +112,9 @@ public final class IndexParamsResolver {
         || (!inner.isBlank() && RequestParams.getBoolean(members(inner), IndexMeta.REPLACE));
   }
 
-  private static String withoutReplace(String json) {
+  private static String withoutTransientKeys(String json) {
     return WireJson.read(json.getBytes(StandardCharsets.UTF_8), ObjectNode.class)
-        .without(IndexMeta.REPLACE)
+        .without(TRANSIENT_KEYS)
         .toString();
   }
 

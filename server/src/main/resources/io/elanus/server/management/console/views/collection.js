@@ -72,6 +72,11 @@ function Schema({request, collection}) {
     </div>`;
 }
 
+function indexType(index) {
+  const servedBy = index.indexParams.find(param => param.key === 'elanus.servedBy');
+  return servedBy ? `${index.indexType}, served by ${servedBy.value}` : index.indexType;
+}
+
 function Indexes({request, collection}) {
   const names = collection.indexes.map(index => index.indexName);
   const state = useLoad(
@@ -81,7 +86,7 @@ function Indexes({request, collection}) {
     <${Table} rows=${indexes} empty="The collection has no index. Every vector field needs one before it can be loaded." columns=${[
       ['Name', index => index.indexName, 'key'],
       ['Field', index => index.fieldName, 'key'],
-      ['Type', index => index.indexType, 'key'],
+      ['Type', indexType, 'key'],
       ['Metric', index => index.metricType],
       ['State', index => index.indexState === 'Finished' && index.totalRows === 0 ? html`<${Badge}>Waiting for a flush<//>` :
         html`<${Badge} tone=${tones[index.indexState] ?? 'warn'}>${index.indexState}<//> ${index.failReason}`],
