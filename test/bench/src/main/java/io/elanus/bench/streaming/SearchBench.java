@@ -26,7 +26,8 @@ public final class SearchBench {
   private static final Map<String, String> INDEX =
       Map.of("index_type", "HNSW", "metric_type", "L2", "M", "16", "efConstruction", "100");
   private static final Map<String, String> PARAMS =
-      Map.of("anns_field", "v", "topk", "10", "params", "{\"ef\": 64}");
+      Map.of(
+          "anns_field", "v", "topk", "10", "params", "{\"ef\": 64, \"elanus.search.recall\": 0}");
 
   private static final ExecutorService CONTROL_POOL = Executors.newFixedThreadPool(2);
 
