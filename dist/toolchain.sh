@@ -68,11 +68,15 @@ read_pin() {
 }
 
 fail_download() {
+  local installed="Install Maven with:" mirror="a directory, and set ELANUS_DOWNLOAD_MIRROR to the path or URL of that directory"
+  [ "$tool" != jdk ] || installed="Set ELANUS_JAVA_HOME to a JDK 25 or newer, or install one with:"
+  [ -z "${ELANUS_DOWNLOAD_MIRROR:-}" ] || mirror="the directory in ELANUS_DOWNLOAD_MIRROR"
   fail "$1
-Install it with:
+$installed
     $(install_command "$tool")
-or put the following file into a directory, and set ELANUS_DOWNLOAD_MIRROR to the path or URL of that directory:
-    ${addresses##* }"
+or put the following file into $mirror:
+    ${addresses##* }
+See docs/guides/install.md for everything that a build without internet access needs."
 }
 
 # Downloads the pinned archive to the file $1 from the first address that has the right bytes.
@@ -91,7 +95,7 @@ fetch_archive() {
     fi
     if has "sha${bits}sum"; then actual=$("sha${bits}sum" <"$1"); else actual=$(shasum -a "$bits" <"$1"); fi
     if [ "${actual%% *}" = "$digest" ]; then return 0; fi
-    say "discarded the download, because its SHA-$bits is ${actual%% *} instead of $digest"
+    say "discarded the download, because its SHA-$bits is ${actual%% *} instead of $digest, which dist/downloads.txt requires"
   done
   fail_download "the download failed"
 }
