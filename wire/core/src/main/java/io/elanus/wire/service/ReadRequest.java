@@ -157,8 +157,8 @@ public sealed interface ReadRequest {
       /// A parameter with the limit of a search that has an offset, which `k` includes.
       public static final String PAGE_SIZE = "elanus.page_size";
 
-      /// A parameter from 1/64 to 64 by which an AUTOINDEX divides the miss rate that its recall
-      /// target allows; 1 if absent.
+      /// A parameter from 1/64 to 64 by which a dense index divides the miss rate that its recall
+      /// target allows; 1 if absent. At 64, it scans all rows.
       public static final String EFFORT = "elanus.search.effort";
     }
 
