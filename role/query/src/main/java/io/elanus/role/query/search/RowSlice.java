@@ -6,6 +6,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.memory.PagedMemory;
 import io.elanus.engine.index.vector.RowSet;
+import io.elanus.engine.index.vector.cluster.ClusteredIndex;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.engine.segment.Selection;
 import io.elanus.engine.segment.sealed.SealedSegment;
@@ -34,12 +35,24 @@ public record RowSlice(int index, int count) {
         new RowSlice(
             Integer.parseInt(text.substring(0, slash)),
             Integer.parseInt(text.substring(slash + 1)));
-    if (slice.count > 1) {
-      targets.forEach(target -> checkCached(target, search.target().field()));
+    FieldId field = search.target().field();
+    boolean scansCodes =
+        !search.target().params().containsKey(ReadRequest.Search.Target.EXHAUSTIVE);
+    for (SegmentTarget target : targets) {
+      if (scansCodes ? lacksCodes(target, field) : slice.count > 1) {
+        checkCached(target, field);
+      }
     }
     return targets.stream()
         .map(t -> new SegmentTarget(t.id(), t.segment(), t.readPoint(), slice))
         .toList();
+  }
+
+  /// An index file of an earlier release has no codes, so all of its vectors would be read instead.
+  private static boolean lacksCodes(SegmentTarget target, FieldId field) {
+    return target.segment() instanceof SealedSegment sealed
+        && sealed.isIndexed(field)
+        && !(sealed.indexIfOpen(field) instanceof ClusteredIndex);
   }
 
   /// Slices serve only to sample the recall, which is not worth downloading a whole column.
