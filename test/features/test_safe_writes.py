@@ -376,7 +376,7 @@ def test_an_index_is_replaced_under_searches_and_writes_despite_a_crash(simd_ser
         deadline = time.monotonic() + 600
         while True:
             client.upsert(name, [{"id": -1, "n": 0, "v": [99] * 16}])
-            found = client.search(name, queries.tolist(), limit=10, search_params={"params": {"ef": 128}})
+            found = client.search(name, queries.tolist(), limit=10, search_params={"params": {"ef": 128, "elanus.search.recall": 0}})
             assert np.mean([hit["id"] in nearest[i] for i, hits in enumerate(found) for hit in hits]) >= 0.95
             if condition(index := client.describe_index(name, "v")):
                 return index

@@ -166,7 +166,7 @@ def test_files_that_are_overwritten_after_their_first_use_are_verified_again(tmp
             file.seek(start)
             file.write(bytes(end - start))
 
-    with standalone(tmp_path) as server:
+    with standalone(tmp_path, "elanus.search.recall=0") as server:  # A target would scan so few rows without the graph.
         fields = [{"fieldName": "id", "dataType": "Int64", "isPrimary": True},
                   {"fieldName": "vector", "dataType": "FloatVector", "elementTypeParams": {"dim": 2}}]
         server.rest("collections/create", collectionName="notes", schema={"fields": fields},
@@ -200,7 +200,8 @@ def test_indexes_that_become_unreadable_under_searches_are_rebuilt(tmp_path):
         return [[rng.randrange(100) for _ in range(64)] for _ in range(count)]
 
     def search(kind):
-        return server.rest("entities/search", collectionName=kind, data=queries[kind], limit=1, filter=rng.choice(["", "id > 2000"]))
+        return server.rest("entities/search", collectionName=kind, data=queries[kind], limit=1, filter=rng.choice(["", "id > 2000"]),
+                           searchParams={"params": {"elanus.search.recall": rng.choice([0, 0.97])}})
 
     rng = random.Random(1)
     queries = {kind: vectors(kind, 10) for kind in ("HNSW", "IVF_SQ8", "AUTOINDEX", "SPARSE_INVERTED_INDEX")}

@@ -25,6 +25,7 @@ SETTINGS = {
     "rootCoord.dmlChannelNum": "2",
     "indexCoord.segment.minSegmentNumRowsToEnableIndex": "32",
     "dataCoord.compaction.enableAutoCompaction": "false",
+    "elanus.search.recall": "0",
     "proxy.maxVectorFieldNum": "32",
 }
 FLUSHED_ROWS = 64

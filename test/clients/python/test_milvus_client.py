@@ -88,7 +88,7 @@ def test_search_agrees_with_brute_force(client, name, index):
     query = [0.5] * 8
     expected = [r["id"] for r in sorted(data, key=lambda r: l2(r["v"], query))[:10]]
     hits = client.search(name, data=[query], limit=10, output_fields=["text", "extra"],
-                         search_params={"params": {"ef": 200, "nprobe": 8}})[0]
+                         search_params={"params": {"ef": 200, "nprobe": 8, "elanus.search.recall": 0}})[0]
     assert len(set(h["id"] for h in hits) & set(expected)) >= 9
     assert hits[0]["entity"]["extra"] == hits[0]["id"] * 2
     filtered = client.search(name, data=[query, query], limit=5, filter="text == 't3' and extra >= 100",
@@ -489,7 +489,7 @@ def test_vector_types(client, name, kind, metric, index, encode, score):
             client.release_collection(name)
             client.load_collection(name)
         hits = client.search(name, data=[encode(query)], limit=10, output_fields=["v"],
-                             search_params={"params": {"ef": 400, "nprobe": 64}})[0]
+                             search_params={"params": {"ef": 400, "nprobe": 64, "elanus.search.recall": 0}})[0]
         assert [h["distance"] for h in hits] == best
         assert all(h["distance"] == score(query, vectors[h["id"]]) for h in hits)
         actual, expected = hits[0]["entity"]["v"], vectors[hits[0]["id"]]
@@ -548,11 +548,11 @@ def test_added_nullable_vector_field(client, name, kind, metric, index, encode, 
             client.release_collection(name)
             client.load_collection(name)
         hits = client.search(name, data=[encode(query)], limit=10, anns_field="v", output_fields=["v"],
-                             search_params={"params": {"ef": 400, "nprobe": 64}})[0]
+                             search_params={"params": {"ef": 400, "nprobe": 64, "elanus.search.recall": 0}})[0]
         assert [h["distance"] for h in hits] == best
         assert all(h["distance"] == score(query, vectors[h["id"]]) for h in hits)
         all_hits = client.search(name, data=[encode(query)], limit=3000, anns_field="v", filter="id < 60",
-                              search_params={"params": {"ef": 4000, "nprobe": 64}})[0]
+                              search_params={"params": {"ef": 4000, "nprobe": 64, "elanus.search.recall": 0}})[0]
         assert {h["id"] for h in all_hits} <= {i for i in range(60) if vectors[i]}
         actual = client.query(name, filter="id >= -2 and id < 9", output_fields=["v", "first"])
         assert [r["id"] for r in actual if r["v"] is None] == [-2, -1, 0, 1]

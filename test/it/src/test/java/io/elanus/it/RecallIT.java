@@ -141,8 +141,10 @@ class RecallIT {
     // A range search, which is not sampled.
     String explained =
         "{'collectionName':'poor','data':[%s],'explain':true,%s}"
-            .formatted(GSON.toJson(queries[0]), "'searchParams':{'params':{'radius':1}}");
-    assertThat(rest.post("entities/search", explained).toString()).contains("IVF_FLAT");
+            .formatted(
+                GSON.toJson(queries[0]), "'searchParams':{'params':{'radius':1,'nprobe':2}}");
+    assertThat(rest.post("entities/search", explained).toString())
+        .contains("IVF_FLAT", "effort.requested", "effort.used", "nprobe=2");
   }
 
   private JsonObject search(RestClient rest, String window, String params) {

@@ -311,7 +311,7 @@ class CrashIT {
                 .limit(10)
                 .filter(filter)
                 .outputFields(List.of("ver"))
-                .searchParams(Map.of("ef", 64))
+                .searchParams(Map.of("ef", 64, "elanus.search.recall", 0))
                 .consistencyLevel(ConsistencyLevel.STRONG)
                 .build())
         .getSearchResults()

@@ -194,6 +194,10 @@ final class ReadGenerator {
       }
     }
     members.add("\"nprobe\":" + values.size(65_536));
+    if (topK % 2 == 0) {
+      // With a target, so few rows are scanned without their graph or lists.
+      members.add("\"elanus.search.recall\":0");
+    }
     if (values.oneIn(8)) {
       members.add("\"radius\":" + values.size(Integer.MAX_VALUE));
     }

@@ -164,8 +164,15 @@ class IndexRebuildTest {
     assertThat(loadedPath(2)).isEqualTo(rebuiltSmall);
   }
 
+  @Test
+  void rebuildsGraphsThatLackCodes() {
+    upgrade("HNSW", 32);
+
+    assertThat(building()).hasSize(1);
+  }
+
   @ParameterizedTest
-  @CsvSource({"AUTOINDEX,31", "HNSW,32"})
+  @CsvSource({"AUTOINDEX,31", "HNSW,31"})
   void leavesOtherIndexesAlone(String indexType, int dim) {
     upgrade(indexType, dim);
 

@@ -294,7 +294,7 @@ class ClusteredIndexTest {
   @ParameterizedTest
   @EnumSource(names = {"AUTOINDEX", "IVF_RABITQ"})
   void findsRowsThatAreFarFromTheCenterOfTheirSegment(IndexType type) {
-    int size = 16_500;
+    int size = LARGE_ROWS / 2;
     float[][] rows =
         TestVectors.clustered(/* seed= */ 6, 2 * size, /* dim= */ 32, /* clusters= */ 100).rows;
     for (int row = 0; row < rows.length; row++) {
