@@ -1,25 +1,15 @@
-# A cluster on one Docker host. Each store has a single copy of its data, so this is not highly available.
-# Choose `--profile nodes` for three processes with all roles, or `--profile roles` for one process per role and Kafka.
-# Define CLUSTER_SECRET, ROOT_PASSWORD and S3_SECRET_KEY in the environment or in deploy/.env.
+# Elanus on one Docker host. There is a single copy of the data, so this is not highly available.
+# Choose `--profile standalone` for one container, `--profile nodes` for a cluster of three processes with all roles, or
+# `--profile roles` for one process per role and Kafka.
+# Define CLUSTER_SECRET, ROOT_PASSWORD and S3_SECRET_KEY in the environment or in deploy/.env. Compose requires all three with any profile.
 name: elanus
 
-x-role: &role
-  profiles: [roles]
+x-server: &server
   image: elanus:0.1.0
   pull_policy: never
-  # Each container advertises its own host name, so that `--scale querynode=3` works.
-  entrypoint: [bash, -c, 'ELANUS_CLUSTER_ADDRESS=$$HOSTNAME exec elanus "$$@"', elanus]
-  environment: &environment
-    ELANUS_ETCD_ENDPOINTS: etcd:2379
-    ELANUS_KAFKA_BROKERLIST: kafka:9092
-    ELANUS_MINIO_ADDRESS: s3:9000
-    ELANUS_MINIO_ACCESSKEYID: elanus
-    ELANUS_MINIO_SECRETACCESSKEY: ${S3_SECRET_KEY:?set it to a random string}
-    ELANUS_MINIO_BUCKETNAME: elanus
+  environment: &server-environment
     ELANUS_PROXY_BIND: 0.0.0.0
     ELANUS_MANAGEMENT_BIND: 0.0.0.0
-    ELANUS_CLUSTER_BIND: 0.0.0.0
-    ELANUS_CLUSTER_SECRET: ${CLUSTER_SECRET:?set it to at least 16 random characters}
     ELANUS_COMMON_SECURITY_AUTHORIZATIONENABLED: "true"
     ELANUS_COMMON_SECURITY_DEFAULTROOTPASSWORD: ${ROOT_PASSWORD:?set it to the password of the user root}
     ELANUS_COMMON_GRACEFULSTOPTIMEOUT: 30s
@@ -35,6 +25,22 @@ x-role: &role
   tmpfs: ["/tmp:exec"]
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
+
+x-role: &role
+  <<: *server
+  profiles: [roles]
+  # Each container advertises its own host name, so that `--scale querynode=3` works.
+  entrypoint: [bash, -c, 'ELANUS_CLUSTER_ADDRESS=$$HOSTNAME exec elanus "$$@"', elanus]
+  environment: &environment
+    <<: *server-environment
+    ELANUS_ETCD_ENDPOINTS: etcd:2379
+    ELANUS_KAFKA_BROKERLIST: kafka:9092
+    ELANUS_MINIO_ADDRESS: s3:9000
+    ELANUS_MINIO_ACCESSKEYID: elanus
+    ELANUS_MINIO_SECRETACCESSKEY: ${S3_SECRET_KEY:?set it to a random string}
+    ELANUS_MINIO_BUCKETNAME: elanus
+    ELANUS_CLUSTER_BIND: 0.0.0.0
+    ELANUS_CLUSTER_SECRET: ${CLUSTER_SECRET:?set it to at least 16 random characters}
   depends_on:
     etcd: {condition: service_healthy}
     kafka: {condition: service_healthy}
@@ -52,6 +58,14 @@ x-node: &node
     s3: {condition: service_started}
 
 services:
+  standalone:
+    <<: *server
+    profiles: [standalone]
+    command: [standalone, --data, /var/lib/elanus/data]
+    build: {context: .., dockerfile: deploy/Dockerfile}
+    ports: ["127.0.0.1:19530:19530", "127.0.0.1:9091:9091"]
+    volumes: ["standalone:/var/lib/elanus"]
+
   node-1:
     <<: *node
     build: {context: .., dockerfile: deploy/Dockerfile}
@@ -83,6 +97,7 @@ services:
     command: [datanode]
 
   etcd:
+    profiles: [nodes, roles]
     build:
       dockerfile_inline: |
         FROM debian:bookworm-slim
@@ -125,6 +140,7 @@ services:
       start_period: 60s
 
   s3:
+    profiles: [nodes, roles]
     image: versity/versitygw:v1.8.0
     command: [--port, ":9000", --quiet, posix, /data]
     environment:
@@ -134,6 +150,7 @@ services:
     restart: unless-stopped
 
 volumes:
+  standalone:
   etcd:
   kafka:
   s3:

@@ -126,7 +126,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - name: Build the image, start both profiles, import and search
+      - name: Build the image, start each profile, import and search
         run: |
           python3 -m venv "$RUNNER_TEMP/venv"
           "$RUNNER_TEMP/venv/bin/pip" install -c test/requirements/pymilvus-3.txt pytest -e test/harness

@@ -50,7 +50,7 @@ def cluster(profile, directory):
             override.append(f"  {name}: {{image: {IMAGE}, ports: !override {json.dumps(ports)}}}")
     (directory / "override.yaml").write_text("\n".join(override))
     compose += ["-f", directory / "override.yaml"]
-    if ENGINE != "docker":  # Compose builds with BuildKit, which Podman lacks.
+    if ENGINE != "docker" and "etcd" in services:  # Compose builds with BuildKit, which Podman lacks.
         (directory / "Dockerfile").write_text(services["etcd"]["build"]["dockerfile_inline"])
         run(ENGINE, "build", "-t", f"{PROJECT}-etcd", directory)
     try:
@@ -75,7 +75,7 @@ def test_image_stores_each_file_once():
     assert stored_bytes == pytest.approx(file_bytes, rel=0.1)
 
 
-@pytest.mark.parametrize("profile, proxies", [("nodes", 3), ("roles", 1)])
+@pytest.mark.parametrize("profile, proxies", [("standalone", 1), ("nodes", 3), ("roles", 1)])
 def test_profile_imports_and_searches(profile, proxies, tmp_path):
     with cluster(profile, tmp_path) as uris:
         assert len(uris) == proxies

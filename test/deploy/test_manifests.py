@@ -129,7 +129,7 @@ def test_schema_rejects_a_mistake(key, value):
 def test_native_libraries_can_be_unpacked(chart):
     for pod in (pods(chart) | pods(render(STANDALONE))).values():
         assert {"name": "tmp", "mountPath": "/tmp"} in pod["spec"]["containers"][0]["volumeMounts"]
-    for service in (compose(COMPOSE_SECRETS) | compose(COMPOSE_SECRETS, "nodes")).values():
+    for service in (compose(COMPOSE_SECRETS) | compose(COMPOSE_SECRETS, "nodes") | compose(COMPOSE_SECRETS, "standalone")).values():
         assert not service.get("read_only") or service["tmpfs"] == ["/tmp:exec"]
 
 
@@ -221,7 +221,22 @@ def test_server_accepts_the_settings_of_every_compose_service(tmp_path, profile,
         assert "valid" in run(*command, environment=IMAGE_ENVIRONMENT | variables | path)
 
 
-@pytest.mark.parametrize("profile, service", [("roles", "proxy"), ("nodes", "node-1")])
+def test_standalone_compose_profile_is_one_container_with_a_password_and_a_volume():
+    [service] = compose(COMPOSE_SECRETS, "standalone").values()
+    [volume], command = service["volumes"], service["command"]
+    variables = {name: value for name, value in service["environment"].items() if value is not None}
+
+    assert (volume["type"], volume["source"]) == ("volume", "standalone")
+    assert command[command.index("--data") + 1].startswith(volume["target"] + "/")
+    assert {(port["host_ip"], port["target"]) for port in service["ports"]} == {("127.0.0.1", 19530), ("127.0.0.1", 9091)}
+    assert variables["ELANUS_PROXY_BIND"] == "0.0.0.0"
+    assert variables["ELANUS_COMMON_SECURITY_AUTHORIZATIONENABLED"] == "true"
+    assert variables["ELANUS_COMMON_SECURITY_DEFAULTROOTPASSWORD"] == COMPOSE_SECRETS["ROOT_PASSWORD"]
+    assert not [name for name in variables if re.match("ELANUS_(CLUSTER|ETCD|KAFKA|MINIO)_", name)]
+    assert "valid" in run(ELANUS, "check", *command, environment=IMAGE_ENVIRONMENT | variables)
+
+
+@pytest.mark.parametrize("profile, service", [("roles", "proxy"), ("nodes", "node-1"), ("standalone", "standalone")])
 def test_compose_passes_download_variables_only_if_set(monkeypatch, profile, service):
     variables = {"HF_ENDPOINT": "http://mirror", "HTTPS_PROXY": "http://gateway:3128", "NO_PROXY": "s3"}
     for name in variables:
