@@ -176,6 +176,14 @@ stage_deadlines() {
   MILVUS_SERVER=$work/milvus/bin/milvus-server run_pytest 2 -m deadline test/e2e
 }
 
+## Long: the recall of LangChain, LlamaIndex, Haystack, Spring AI and LangChain4j, connected as in the guide
+stage_connectors() {
+  prepare_server
+  install_python connectors-2 connectors-3
+  "$work/connectors-2/bin/python" -m pytest -q test/connectors/test_pymilvus_2.py
+  "$work/connectors-3/bin/python" -m pytest -q test/connectors/test_pymilvus_3.py test/connectors/test_java.py
+}
+
 ## Long: a rolling upgrade from the preceding cluster version, and a rollback
 stage_upgrade() {
   local previous_commit=72f11d8fa56e9d21749f9b64808d1e546fc6eb32

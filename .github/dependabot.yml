@@ -28,6 +28,10 @@ updates:
       - dependency-name: pymilvus
       - dependency-name: milvus-cli
       - dependency-name: milvus
+      - dependency-name: langchain-community
+      - dependency-name: langchain-milvus
+      - dependency-name: llama-index-vector-stores-milvus
+      - dependency-name: milvus-haystack
   - package-ecosystem: docker
     directory: /deploy
     schedule:

@@ -11,6 +11,7 @@ Each page runs from top to bottom in an empty directory, against a new server wi
 - A shell block that starts with `bin/elanus standalone` or `bin/elanus cluster` restarts the server with that command.
 - A comment `<!-- example: DIRECTIVE -->` before a block can say `stop the server`, `kill the server`,
   `second server`, `exits with 1`, `save as FILE` or `skip, REASON`. Python and curl examples cannot be skipped.
+- A block marked `integration NAME` belongs to the tests in test/connectors and test/scripts, which have the packages that it needs.
 """
 import contextlib
 import io
@@ -80,7 +81,7 @@ def run_block(block, directive, expected, server, second, variables):
     if directive.startswith("save as "):
         Path(directive.removeprefix("save as ")).write_text(block.content)
         return False
-    if block.info in NOT_EXECUTED_HERE:
+    if block.info in NOT_EXECUTED_HERE or directive.startswith("integration "):
         return False
     if block.content.startswith((START, "bin/elanus cluster")):
         (second if directive == "second server" else server).restart(block.content)

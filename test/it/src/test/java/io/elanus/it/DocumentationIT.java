@@ -20,11 +20,13 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /// Compiles and runs every Java example of the README and the guides in its own JVM. An example is
 /// a complete program or a JUnit test class. A `text` block that follows it is its expected output.
+/// The examples that are marked as integrations need other libraries, and run in `test/connectors`.
 @Tag("full")
 class DocumentationIT {
   private static final Path ROOT = Path.of("../..");
   private static final Pattern EXAMPLE =
-      Pattern.compile("```java\n([^`]*)```\n(?:\n```text\n([^`]*)```)?");
+      Pattern.compile(
+          "(?<!example: integration .{1,40}\n)```java\n([^`]*)```\n(?:\n```text\n([^`]*)```)?");
   private static final Pattern TEST_CLASS = Pattern.compile("class (\\w+Test)\\b");
 
   private static final String JUNIT_MAIN =
