@@ -338,15 +338,17 @@
             <plugin>
               <artifactId>maven-compiler-plugin</artifactId>
               <configuration>
-                <!-- Inside Maven, javac cannot find doclint through the plugin's class loader, and silently omits it. -->
-                <fork>true</fork>
+                <!--
+                  javac finds its Markdown parser through the context class loader, which only this mode sets to the JDK's.
+                  Without that parser, doclint silently ignores the references in /// comments.
+                -->
+                <forceLegacyJavacApi>true</forceLegacyJavacApi>
                 <annotationProcessorPaths>
                   <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>
                   <path><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>${nullaway.version}</version></path>
                 </annotationProcessorPaths>
                 <compilerArgs combine.children="append">
-                  <arg>-J-XX:TieredStopAtLevel=1</arg>
-                  <arg>-J-XX:+UseSerialGC</arg>
+                  <!-- For a forked javac. Maven's own JVM gets these from .mvn/jvm.config. -->
                   <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
                   <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
                   <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
@@ -360,6 +362,8 @@
                   <arg>${lint.flags}</arg>
                   <arg>-Werror</arg>
                   <arg>-Xdoclint:reference,syntax,html</arg>
+                  <!-- See .ci/SharedPluginLoader.java. -->
+                  <arg>-XDprocloader=SharedPluginLoader</arg>
                   <arg>-XDcompilePolicy=simple</arg>
                   <arg>--should-stop=ifError=FLOW</arg>
                   <arg>-XDaddTypeAnnotationsToSymbol=true</arg>

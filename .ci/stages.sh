@@ -89,13 +89,22 @@ stage_lint() {
 
 ## Compiler warnings, doclint, Error Prone, NullAway, forbidden APIs and banned dependencies
 stage_analysis() {
+  local log=$work/logs/analysis-maven.log
   use_lowest_priority
   # In a copy, because only what is compiled is analyzed, and because running tests use the classes of this checkout.
   copy=$(mktemp -d)
   trap 'rm -rf "$copy"' EXIT
   git ls-files -z --cached --others --exclude-standard | tar -c --null --ignore-failed-read -T - | tar -x -C "$copy"
   cd "$copy"
-  ./mvnw -B -ntp -Panalysis test-compile | grep -E '^\[(ERROR|WARNING)\]|BUILD ' | grep -vF '[exec]' # The copy has no Git commit to record.
+  "$(bin/elanus java-home)/bin/javac" -d target/loader .ci/SharedPluginLoader.java
+  # One module at a time, because the compilations share Error Prone's caches.
+  MAVEN_OPTS="${MAVEN_OPTS:--XX:+UseSerialGC -Xms1g} -Xbootclasspath/a:target/loader" \
+    ./mvnw -B -ntp -T1 -Panalysis test-compile >"$log" 2>&1 || fail "$(grep -E '^\[(ERROR|WARNING)\]' "$log" || tail "$log")"
+
+  # Depending on how Maven calls javac, doclint passes over broken references without a warning.
+  rm -r base/src/main/java/*
+  printf '/// See [Missing].\nclass Canary {}\n' >base/src/main/java/Canary.java
+  [[ $(./mvnw -B -Panalysis -pl base compile 2>&1) == *'reference not found'* ]] || fail "doclint has accepted a broken reference"
 }
 
 ## All Java tests at their full size, with the simulations and mutations; shading
