@@ -11,6 +11,11 @@ prepare_environment() {
 }
 
 install_services() {
+  install_debian_packages
+  install_s3_server
+}
+
+install_debian_packages() {
   local packages=() sudo=
   need openssl
   command -v "${ELANUS_ETCD:-etcd}" >/dev/null || packages+=(etcd-server)
@@ -28,10 +33,14 @@ install_services() {
     $sudo apt-get update -qq || fail "cannot install packages; run: sudo apt-get install ${packages[*]}"
     $sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${packages[@]}" >/dev/null
   fi
+}
+
+install_s3_server() {
   if ! command -v "${ELANUS_VERSITYGW:-versitygw}" >/dev/null; then
     need go "install it, or versitygw another way"
     # Go caches the compilation, so only the first run on a machine is slow.
-    GOBIN=$work/bin go install github.com/versity/versitygw/cmd/versitygw@v1.8.0
+    # Fewer garbage collections in the compiler and no debug symbols shorten it.
+    GOGC=400 GOBIN=$work/bin go install -ldflags='-s -w' github.com/versity/versitygw/cmd/versitygw@v1.8.0
   fi
 }
 

@@ -70,10 +70,16 @@ stage_start() {
 
 ## The services and clients of all stages, so that parallel ones need not install them
 stage_install() {
-  install_services
-  install_validators
+  local pid pids=()
+  # The downloads overlap with the compilation of the S3 server.
+  install_debian_packages &
+  pids+=($!)
+  install_s3_server &
+  pids+=($!)
+  { install_validators; install_model; } &
+  pids+=($!)
   install_python checks pymilvus-2 pymilvus-3 milvus milvus-cli
-  install_model
+  for pid in "${pids[@]}"; do wait "$pid"; done
 }
 
 ## Python lint, links in the pages, workflows, Java format and size limits
