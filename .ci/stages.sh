@@ -172,11 +172,18 @@ stage_features() {
   run_pytest 3 -m 'not deadline' test/harness test/deploy test/features
 }
 
-## Backups, recovery, replication and alerts
+## Backups, recovery and replication
 stage_operations() {
   prepare_server
   use_quick_compiler
-  run_pytest 3 -m 'not deadline' test/operations test/cluster
+  run_pytest 3 -m 'not deadline' test/operations test/cluster --ignore=test/operations/test_alerts.py
+}
+
+## The faults behind the alerts
+stage_alerts() {
+  prepare_server
+  use_quick_compiler
+  run_pytest 3 -m 'not deadline' test/operations/test_alerts.py
 }
 
 ## The Java and Python tests that depend on real deadlines, one at a time
