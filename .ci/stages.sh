@@ -14,9 +14,9 @@ run_python() {
 
 run_pytest() { run_python "$1" -m pytest -q --durations=20 "${@:2}"; }
 
-# Few processes of the tests live long enough for the optimizing compiler to pay off. Tests whose results depend on the
-# SIMD kernels turn it on again.
-use_quick_compiler() { export JAVA_OPTS=-XX:TieredStopAtLevel=1; }
+# Few processes of the tests live long enough for the optimizing compiler to pay off, and the quick one pays off only
+# for the hottest methods. Tests whose results depend on the SIMD kernels remove these options.
+use_quick_compiler() { export JAVA_OPTS='-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=8'; }
 
 use_lowest_priority() { renice -n 19 -p "$BASHPID" >/dev/null; }
 
@@ -154,6 +154,7 @@ stage_clients() {
 ## The examples in the README and the guides
 stage_examples() {
   prepare_server
+  [ -n "$LONG" ] || export JAVA_OPTS=-XX:CompileThresholdScaling=8 # The pages show the scores of the SIMD kernels, so C2 stays on.
   run_python 3 test/docs/run_examples.py
 }
 

@@ -26,7 +26,7 @@ from markdown_it import MarkdownIt
 
 from harness import ELANUS, ROOT
 from harness.process import Process
-from harness.server import READY
+from harness.server import READY, quick_environment
 
 TIMEOUT_SECONDS = 300
 START = "bin/elanus standalone"
@@ -45,7 +45,7 @@ class PageServer(Process):
     def restart(self, command):
         self.stop()
         # The optimizing compilers of all the roles would compete for a few cores.
-        self.options["env"] = os.environ | ({} if command.startswith(START) else {"JAVA_OPTS": "-XX:TieredStopAtLevel=1"})
+        self.options["env"] = os.environ if command.startswith(START) else quick_environment()
         self.start(["bash", "-c", "exec " + command])
         self.await_ready()
 

@@ -15,7 +15,7 @@ import pytest
 from harness import LONG, SEED, CallFailed, Failure
 from harness.feature_model import Embedder, ModeledCollection
 from harness.operations import await_replication
-from harness.server import COMMAND_TIMEOUT_SECONDS, standalone
+from harness.server import COMMAND_TIMEOUT_SECONDS, QUICK_COMPILER, standalone
 
 SEEDS = range(SEED, SEED + int(os.environ.get("SEEDS", 7 * int(os.environ.get("ROUNDS", 1)) if LONG else 2)))
 GROUP_SIZE = 50
@@ -139,7 +139,7 @@ class Group:
 @pytest.mark.parametrize("seeds", [SEEDS[start:start + GROUP_SIZE] for start in range(0, len(SEEDS), GROUP_SIZE)],
                          ids=lambda seeds: f"{seeds[0]}-{seeds[-1]}")
 def test_collections_and_their_copies_equal_the_model(seeds, tmp_path, monkeypatch):
-    monkeypatch.setenv("JAVA_OPTS", "-XX:TieredStopAtLevel=1")  # No process lives long enough for the optimizing compiler to pay off.
+    monkeypatch.setenv("JAVA_OPTS", QUICK_COMPILER)
     with contextlib.ExitStack() as stack:
         group = Group(seeds, tmp_path, stack)
         try:

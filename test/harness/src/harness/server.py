@@ -14,6 +14,8 @@ from harness.process import Process, free_port, is_running, wait_for
 
 READY = "elanus ready"
 COMMAND_TIMEOUT_SECONDS = 600
+# In a process that lives for seconds, the optimizing compiler does not pay off, and the quick one only for the hottest methods.
+QUICK_COMPILER = "-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=8"
 
 
 class Server(Process):
@@ -125,9 +127,14 @@ class Server(Process):
         return json.loads(self.run(*arguments, "--json", **options).stdout)
 
 
+def quick_environment():
+    """Returns the environment for short-lived servers and commands, which then use the scalar kernels."""
+    return os.environ | {"JAVA_OPTS": QUICK_COMPILER}
+
+
 def simd_environment():
     """Returns the environment for a server that must use the SIMD kernels, even if $JAVA_OPTS turns off the compiler that they need."""
-    return os.environ | {"JAVA_OPTS": re.sub(r"-XX:TieredStopAtLevel=\d", "", os.environ.get("JAVA_OPTS", ""))}
+    return os.environ | {"JAVA_OPTS": re.sub(r"-XX:(TieredStopAtLevel|CompileThresholdScaling)=\S+", "", os.environ.get("JAVA_OPTS", ""))}
 
 
 def standalone(directory, *settings, **options):
