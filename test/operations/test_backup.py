@@ -1,5 +1,4 @@
 """Online backups, and their restoration into servers and clusters."""
-import os
 import shutil
 import subprocess
 import time
@@ -12,10 +11,11 @@ from harness.cluster import PORT, Member, configure_s3
 from harness.network import Loopback
 from harness.operations import await_replication
 from harness.process import wait_for
-from harness.server import Server, standalone
+from harness.server import Server, quick_environment, standalone
 
 # No call of the workload may fail, but some do if a starved role of a cluster loses its session.
-KINDS = [("standalone", []), *(pytest.param("cluster", arguments, marks=pytest.mark.deadline) for arguments in ([], ["--nodes", "3"]))]
+KINDS = [("standalone", []),
+         *(pytest.param("cluster", arguments, marks=[pytest.mark.long, pytest.mark.deadline]) for arguments in ([], ["--nodes", "3"]))]
 
 
 def bulk_rows(server):
@@ -37,7 +37,7 @@ def test_a_backup_under_load_equals_the_model_after_kills_of_either_end(tmp_path
         assert outbound["copiedBytes"] < outbound["sizeBytes"]
 
     with Server(tmp_path / "second", tmp_path / "second.log", ["rootCoord.dmlChannelNum=3", "quotaAndLimits.flushRate.enabled=false"],
-                mode=kind, arguments=arguments, environment=os.environ | {"JAVA_OPTS": "-XX:TieredStopAtLevel=1"}) as second:
+                mode=kind, arguments=arguments, environment=quick_environment()) as second:
         for victim in "command", "server":
             interrupt(second, ["restore", "--from", there], second.data, victim)
         with pytest.raises(CallFailed, match="elanus restore"):
