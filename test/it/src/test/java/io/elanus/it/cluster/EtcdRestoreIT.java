@@ -118,8 +118,8 @@ class EtcdRestoreIT {
   /// Starts the other roles once `coordinator` is active, and connects to the proxy.
   private RestClient startWorkers(Member coordinator) throws Exception {
     coordinator.awaitLeadership();
-    for (String command : List.of("streamingnode", "querynode", "datanode")) {
-      launch(command).awaitReady();
+    for (Member node : List.of(launch("streamingnode"), launch("querynode"), launch("datanode"))) {
+      node.awaitReady();
     }
     Member proxy = launch("proxy");
     proxy.awaitReady();

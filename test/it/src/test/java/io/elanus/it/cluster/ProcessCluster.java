@@ -2,7 +2,6 @@ package io.elanus.it.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elanus.dist.Main;
 import io.elanus.testkit.S3Server;
 import io.elanus.testkit.ServerProcesses;
 import java.io.IOException;
@@ -20,10 +19,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import tools.jackson.databind.json.JsonMapper;
 
-/// Runs a cluster as child processes.
+/// Runs a cluster as child processes. They use the launcher, whose AOT cache shortens their start.
 ///
 /// Not thread-safe.
 final class ProcessCluster implements AutoCloseable {
+  private static final String JVM_OPTIONS =
+      "-XX:+UseSerialGC -Xmx256m -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=8";
+
   private final Path directory;
   private final Path config;
   private final List<Member> members = new ArrayList<>();
@@ -99,6 +101,8 @@ final class ProcessCluster implements AutoCloseable {
 
   ProcessCluster(Path directory, ExternalServices services) throws IOException {
     this.directory = directory;
+    // Builds the server if necessary, which would take longer than a process has to become ready.
+    launcher("version").start().onExit().join();
     this.config =
         Files.writeString(
             directory.resolve("cluster.yaml"),
@@ -150,36 +154,29 @@ final class ProcessCluster implements AutoCloseable {
 
   private Process startProcess(
       String command, int clientPort, int managementPort, String... settings) throws IOException {
-    List<String> commandLine = new ArrayList<>();
-    commandLine.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    commandLine.addAll(
-        List.of(
-            "--add-modules",
-            "jdk.incubator.vector",
-            "--enable-native-access=ALL-UNNAMED",
-            "--sun-misc-unsafe-memory-access=allow",
-            "-XX:+UseSerialGC",
-            "-Xmx256m",
-            "-XX:TieredStopAtLevel=1",
-            "-cp",
-            System.getProperty("java.class.path"),
-            Main.class.getName(),
-            command,
-            "--config",
-            config.toString(),
-            "--management-port",
-            Integer.toString(managementPort)));
+    ProcessBuilder launcher = launcher(command);
+    List<String> commandLine = launcher.command();
+    commandLine.addAll(List.of("--config", config.toString()));
+    commandLine.addAll(List.of("--management-port", Integer.toString(managementPort)));
     for (String setting : settings) {
       commandLine.addAll(List.of("--set", setting));
     }
     if (clientPort > 0) {
       commandLine.addAll(List.of("--port", Integer.toString(clientPort)));
     }
-    return new ProcessBuilder(commandLine)
+    return launcher.start();
+  }
+
+  /// Returns a builder of `elanus COMMAND` that appends its output to the log of that command.
+  private ProcessBuilder launcher(String command) {
+    ProcessBuilder launcher =
+        new ProcessBuilder(System.getenv().getOrDefault("ELANUS", "../../bin/elanus"), command);
+    launcher.environment().put("ELANUS_JAVA_HOME", System.getProperty("java.home"));
+    launcher.environment().put("JAVA_OPTS", JVM_OPTIONS);
+    return launcher
         .redirectErrorStream(true)
         .redirectOutput(
-            ProcessBuilder.Redirect.appendTo(directory.resolve(command + ".log").toFile()))
-        .start();
+            ProcessBuilder.Redirect.appendTo(directory.resolve(command + ".log").toFile()));
   }
 
   @Override
