@@ -138,7 +138,8 @@ class RecallTargetTest {
 
     assertOnlyTheTargetFindsTheHits(index);
     assertThat(measure(index, "0.5", POOR_SEARCH).scanned).isLessThan(rows * 15 / 16);
-    assertThat(measure(index, "0.5", Map.of("nprobe", "120")).scanned).isGreaterThan(rows * 15 / 16);
+    assertThat(measure(index, "0.5", Map.of("nprobe", "120")).scanned)
+        .isGreaterThan(rows * 15 / 16);
     assertThat(measure(index, "0.5", Map.of("nprobe", "128")).recall).isEqualTo(1);
     assertThat(measure(index, "0.5", Map.of("reorder_k", "1000")).recall).isGreaterThan(0.99);
   }
