@@ -131,8 +131,7 @@ public final class MaxSimSearcher {
             || (filter != null && filter.cardinality() < filter.rows() / SELECTIVE_RATIO);
     RowSet accepted = isExact || filter == null ? null : offsets.vectorsOf(filter, firstRow);
     long matching = accepted == null ? vectors.count() : accepted.cardinality();
-    // For MAX_SIM, refineK holds retrieval_ann_ratio, or 0 if the client did not set it.
-    CodeBounds codes = isExact || params.refineK() > 0 ? null : index.openCodeBounds();
+    CodeBounds codes = isExact || hasFixedRatio(params) ? null : index.openCodeBounds();
     QueryBatch batch = new QueryBatch();
     for (int q = from; q < to; q++) {
       Column queryVectors = queries.elements(vectors.column().type(), q, q + 1);
@@ -151,6 +150,12 @@ public final class MaxSimSearcher {
         vectors.keepAlive();
       }
     }
+  }
+
+  /// Returns whether `retrieval_ann_ratio` is taken literally instead of as a lower bound. For
+  /// MAX_SIM, `refineK` holds it, or 0 if the client did not set it.
+  private static boolean hasFixedRatio(SearchParams params) {
+    return params.refineK() > 0 && !params.hasTarget();
   }
 
   /// The search for one embedding list.
@@ -333,15 +338,13 @@ public final class MaxSimSearcher {
 
     /// Searches through the index. Returns false if the rows that it has not offered need a scan.
     boolean searchNearest(SearchParams params, @Nullable RowSet accepted, long matching) {
-      boolean hasExplicitRatio = params.refineK() > 0;
-      long nearest =
-          hasExplicitRatio
-              ? (long) Math.max(1, params.refineK() * out.k())
-              : Math.max(MIN_NEAREST, (long) NEAREST_PER_HIT * out.k());
+      boolean isFixed = hasFixedRatio(params);
+      long minNearest = isFixed ? 1 : Math.max(MIN_NEAREST, (long) NEAREST_PER_HIT * out.k());
+      long nearest = Math.max(minNearest, (long) (params.refineK() * out.k()));
       // The index reads refineK as refine_k, so the retrieval ratio must not reach it.
       SearchParams inner = params.withRefineK(1);
       // Per query vector.
-      double budget = hasExplicitRatio ? matching : MAX_INDEX_SHARE * matching;
+      double budget = isFixed ? matching : MAX_INDEX_SHARE * matching;
       try (var _ = WorkScope.temporary()) {
         WorkScope.reserve(batch.count() * TopK.sizeBytes(MIN_NEAREST) + offsets.lists().rows() / 4);
         TopK[] found = new TopK[batch.count()];
@@ -352,7 +355,7 @@ public final class MaxSimSearcher {
           for (int i = 0; i < found.length; i++) {
             spent += retrieve(i, (int) nearest, inner, accepted, found[i]);
             // Gives up as soon as the round is unlikely to be affordable.
-            if (!hasExplicitRatio && spent > budget * Math.min(found.length, 2 * (i + 1))) {
+            if (!isFixed && spent > budget * Math.min(found.length, 2 * (i + 1))) {
               return false;
             }
           }
@@ -363,7 +366,7 @@ public final class MaxSimSearcher {
           Arrays.setAll(rows, i -> rowsOf(found[i]));
           Arrays.stream(rows).flatMapToInt(Arrays::stream).forEach(this::offerOnce);
           if (out.isFull()
-              && (hasExplicitRatio
+              && (isFixed
                   || missProbability(rows) < MAX_MISS_PROBABILITY
                   || exceedsUpperBound(found))) {
             return true;

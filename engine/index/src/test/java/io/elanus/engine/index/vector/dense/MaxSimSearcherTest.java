@@ -33,6 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Tests how a [MaxSimSearcher] uses its index, and how much work that takes.
 class MaxSimSearcherTest {
   private static final int K = 10;
+  private static final SearchParams ADAPTIVE = SearchParams.DEFAULT.withRefineK(0);
 
   private final SplittableRandom random = new SplittableRandom(1);
 
@@ -78,18 +79,17 @@ class MaxSimSearcherTest {
 
   private static Result search(
       Column lists, VectorIndex index, float[][] query, int ef, @Nullable RowSet filter) {
-    return search(lists, index, query, SearchParams.DEFAULT.withEf(ef), filter);
+    return search(lists, index, query, ADAPTIVE.withEf(ef), filter);
   }
 
   private static Result search(
       Column lists,
       VectorIndex index,
       float[][] query,
-      SearchParams requested,
+      SearchParams params,
       @Nullable RowSet filter) {
     TopK[] outs = {new TopK()};
     outs[0].reset(K, index.metric());
-    SearchParams params = requested.withRefineK(0);
     try (var _ = WorkScope.detached()) {
       MaxSimSearcher.of(lists, index)
           .search(lists(query), 0, 1, params, /* firstRow= */ 0, filter, outs);
@@ -134,7 +134,7 @@ class MaxSimSearcherTest {
     int found = 0;
     double scored = 0;
     double scoredWithEffort = 0;
-    SearchParams thorough = SearchParams.DEFAULT.withEffort(Float.POSITIVE_INFINITY);
+    SearchParams thorough = ADAPTIVE.withEffort(Float.POSITIVE_INFINITY);
 
     for (int q = 0; q < 20; q++) {
       float[][] query = passage(words, 2 + q % 10);
@@ -153,6 +153,24 @@ class MaxSimSearcherTest {
     assertThat(found / (20.0 * K)).isGreaterThanOrEqualTo(0.98);
     assertThat(scored / 20).isLessThan(0.4);
     assertThat(scoredWithEffort).isGreaterThan(scored);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {16, 32})
+  void theRetrievalRatioIsOnlyALowerBoundForARecallTarget(int dim) {
+    float[][] origin = new float[1][dim];
+    float[][][] passages = new float[1000][][];
+    Arrays.setAll(passages, _ -> passage(origin, /* length= */ 4));
+    Column lists = lists(passages);
+    BuildContext context = BuildContext.singleThreaded(/* seed= */ 1);
+    VectorIndex ivf = build(BuildParams.ivfFlat(/* nlist= */ 2), MetricType.IP, lists);
+    VectorIndex index = VectorIndexBuilder.addCodes(ivf, context);
+    float[][] query = passage(origin, /* length= */ 4);
+    SearchParams few = SearchParams.DEFAULT.withRefineK(1);
+    List<Integer> expected = search(lists, index.exhaustive(), query, few, null).rows;
+
+    assertThat(search(lists, ivf, query, few, null).rows).isNotEqualTo(expected);
+    assertThat(search(lists, index, query, few.withEffort(1), null).rows).isEqualTo(expected);
   }
 
   private static Column points() {
