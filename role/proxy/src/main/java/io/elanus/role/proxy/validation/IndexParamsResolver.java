@@ -8,6 +8,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.schema.MetricType;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.schema.TypeParamKeys;
 import io.elanus.common.ingest.JsonText;
 import io.elanus.common.ingest.StructRows;
@@ -84,6 +85,10 @@ public final class IndexParamsResolver {
     params.remove(TypeParamKeys.MAX_LENGTH);
     params.values().removeIf(String::isEmpty);
     params.keySet().removeAll(TRANSIENT_KEYS);
+    if (params.containsKey(PropertyKeys.SEARCH_RECALL)) {
+      throw UnsupportedFeature.rejection(
+          PropertyKeys.SEARCH_RECALL, "set it on a search, a collection or a database");
+    }
     Resolved resolved =
         field.type().isVector()
             ? resolveVectorIndex(field, params)

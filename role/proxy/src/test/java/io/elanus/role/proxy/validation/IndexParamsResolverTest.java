@@ -53,6 +53,15 @@ class IndexParamsResolverTest {
   }
 
   @Test
+  void rejectsARecallTarget() {
+    String key = "elanus.search.recall";
+    String nested = "{\"" + key + "\": 0}";
+
+    assertInvalid(VECTOR, Map.of("index_type", "HNSW", "metric_type", "L2", key, "0"), key);
+    assertInvalid(VECTOR, Map.of("index_type", "HNSW", "metric_type", "L2", "params", nested), key);
+  }
+
+  @Test
   void acceptsTheStoredParametersOfEveryIndex() {
     List<String> types =
         Stream.concat(
