@@ -119,6 +119,7 @@ class RecallTargetTest {
     "HNSW_PQ, FLOAT_VECTOR, 30000, 24",
     "IVF_PQ, FLOAT_VECTOR, 40000, 16",
     "HNSW, BINARY_VECTOR, 20000, 1024",
+    "BIN_IVF_FLAT, BINARY_VECTOR, 20000, 1024",
     "BIN_IVF_FLAT, BINARY_VECTOR, 70000, 32"
   })
   void largeSegmentsMeetTheTargetWithoutAddedCodes(

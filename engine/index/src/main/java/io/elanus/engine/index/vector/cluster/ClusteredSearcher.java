@@ -5,6 +5,7 @@ import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TopK;
+import io.elanus.engine.index.vector.dense.ExactScan;
 import io.elanus.engine.index.vector.dense.QueryBatch;
 import io.elanus.engine.index.vector.dense.VectorRows;
 import io.elanus.engine.index.vector.ivf.IvfIndex;
@@ -27,10 +28,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Not thread-safe.
 public final class ClusteredSearcher implements AutoCloseable {
-  /// Up to this many rows are all scanned, which costs about as much as the rest of a request.
-  private static final int MAX_SCANNED_ROWS = 65_536;
+  /// Up to this many rows are all scanned.
+  private static final int MAX_SCANNED_ROWS = ExactScan.MAX_CHEAP_CODES;
 
-  /// Up to this many rows, that cost also allows for [#SMALL_MARGIN].
+  /// Up to this many rows, such a scan is cheap enough for [#SMALL_MARGIN].
   private static final int MAX_SMALL_ROWS = MAX_SCANNED_ROWS / 2;
 
   /// Up to this many accepted rows, as a typical tenant has, are all scanned with a safe margin.

@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Not thread-safe: each scan uses its own instance.
 public final class ExactScan {
+  /// A scan of this many 1-bit codes costs about as much as the rest of a request.
+  public static final int MAX_CHEAP_CODES = 65_536;
+
   private static final long MAX_CHEAP_BYTES = 2 << 20;
 
   /// A shorter row takes about as long to score as one of this size.
@@ -60,7 +63,9 @@ public final class ExactScan {
 
   /// Returns whether a scan of all rows costs about as much as the rest of a request, or less.
   public static boolean isCheap(VectorRows rows) {
-    return rows.count() * Math.max(MIN_ROW_BYTES, rows.strideBytes()) <= MAX_CHEAP_BYTES;
+    return rows.isBinary()
+        ? rows.count() <= MAX_CHEAP_CODES
+        : rows.count() * Math.max(MIN_ROW_BYTES, rows.strideBytes()) <= MAX_CHEAP_BYTES;
   }
 
   /// Returns the rows per tile, rounded down to a multiple of 4 because the kernels score four rows
