@@ -144,7 +144,10 @@ class RecallIT {
             .formatted(
                 GSON.toJson(queries[0]), "'searchParams':{'params':{'radius':1,'nprobe':2}}");
     assertThat(rest.post("entities/search", explained).toString())
-        .contains("IVF_FLAT", "effort.requested", "effort.used", "nprobe=2");
+        .contains("IVF_FLAT", "effort.requested", "effort.used", "nprobe=2")
+        .doesNotContain("exact scan");
+    String selective = explained.replace("'explain'", "'filter':'id < 3','explain'");
+    assertThat(rest.post("entities/search", selective).toString()).contains("exact scan");
   }
 
   private JsonObject search(RestClient rest, String window, String params) {

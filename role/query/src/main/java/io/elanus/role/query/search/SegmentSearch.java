@@ -10,6 +10,7 @@ import io.elanus.base.merge.RowPartitions;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.trace.Span;
+import io.elanus.base.work.WorkCounts;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndex;
@@ -337,6 +338,9 @@ public final class SegmentSearch implements SegmentWork {
         }
         state.retainHits(from, to);
       }
+      if (segment instanceof SealedSegment sealed && !segmentSpan.equals(Span.NONE)) {
+        traceEffort(segmentSpan, sealed);
+      }
       state.onUnitComplete();
     } finally {
       SegmentTarget.endSpan(segmentSpan);
@@ -405,9 +409,6 @@ public final class SegmentSearch implements SegmentWork {
       case SealedSegment sealed -> {
         VectorIndex index = sealed.index(spec.field());
         segmentSpan.with("index", index == null ? "none" : index.type().name());
-        if (index != null && !segmentSpan.equals(Span.NONE)) {
-          traceEffort(segmentSpan, index);
-        }
       }
       case GrowingSegment growing ->
           segmentSpan.with("rows.indexed", growing.indexedRows(spec.field()));
@@ -415,12 +416,19 @@ public final class SegmentSearch implements SegmentWork {
     }
   }
 
-  private void traceEffort(Span segmentSpan, VectorIndex index) {
+  /// Follows the search of a segment, because only that shows whether its index preferred a scan.
+  private void traceEffort(Span segmentSpan, SealedSegment segment) {
+    VectorIndex index = segment.index(spec.field());
+    if (index == null) {
+      return;
+    }
     String used = spec.searcher(index).describeEffort(spec.k(), spec.paramsFor(index.type()));
     if (used != null) {
+      WorkCounts work = WorkScope.counts();
+      boolean isScanned = work.scannedCandidates() == 0 && work.rescoredRows() > 0;
       segmentSpan
           .with("effort.requested", spec.describeRequestedEffort())
-          .with("effort.used", used);
+          .with("effort.used", isScanned ? "exact scan" : used);
     }
   }
 
