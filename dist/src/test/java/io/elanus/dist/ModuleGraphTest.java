@@ -204,7 +204,8 @@ class ModuleGraphTest {
         .containsExactlyInAnyOrder(
             "io.elanus.base.loop.SystemThreads",
             "io.elanus.cli.client.ApiClient",
-            "io.elanus.dist.ShutdownSignal");
+            "io.elanus.dist.ShutdownSignal",
+            "io.elanus.dist.launcher.AotCache");
   }
 
   /// The checked mode of `NativeMemory` sees only addresses that it has handed out. The package
