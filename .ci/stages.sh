@@ -113,9 +113,24 @@ stage_analysis() {
   [[ $(./mvnw -B -Panalysis -pl base compile 2>&1) == *'reference not found'* ]] || fail "doclint has accepted a broken reference"
 }
 
+# Prints Surefire patterns for the test classes that run alike at the small and the full size: those without a size, a
+# tag or inherited tests. Leaves out the modules that the README's command skips, or that get C2 only at the full size.
+list_single_size_tests() {
+  local other_compiler
+  other_compiler=$(git grep -l '<test.jit.level>' -- '*/pom.xml' | sed 's|^|:!|; s|/pom.xml||')
+  echo '**/*$*' # Surefire's default, which any other pattern replaces.
+  # shellcheck disable=SC2086 # A list of paths.
+  git grep -LE 'Scale|Seeds|Contract|Tag\(|^(public |final )*class .* (extends|implements) ' -- \
+    '*Test.java' '*IT.java' ':!embedded' ':!test/bench' $other_compiler | sed 's|.*/src/test/java/||'
+}
+
 ## All Java tests at their full size, with the simulations and mutations; shading
 stage_java() {
   prepare_server
+  if [ -z "$LONG" ] && grep -q '^readme  *passed' "$results"; then
+    list_single_size_tests >"$work/passed-tests.txt"
+    maven_options+=(-D{surefire,failsafe}.excludesFile="$work/passed-tests.txt")
+  fi
   run_java_tests java --fail-at-end verify
 }
 
