@@ -161,7 +161,7 @@ public record ProxyConfig(
               defaultValue = "0.005",
               doc =
                   "Fraction of the time in which each proxy may run exact searches to sample the"
-                      + " recall of live searches. For a limited time, it is 3 times as large"
+                      + " recall of live searches. For a limited time, it is 10 times as large"
                       + " while a recall is unknown, and 20 times while it is corrected. 0 disables"
                       + " sampling, and with it the correction of the search effort.")
           double timeShare,

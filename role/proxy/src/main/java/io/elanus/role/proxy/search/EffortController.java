@@ -214,9 +214,11 @@ final class EffortController {
       if (effort == MAX_EFFORT) {
         return Urgency.NONE;
       }
+      // Among many queries, weak evidence also arises by chance.
+      double suspicious = current.queries() < AMPLE_QUERIES ? WEAK_EVIDENCE : STRONG_EVIDENCE;
       if (current.rate(0) > (effort > 1 ? 1 : 1.5) * allowed
           || current.recentRate() > 2 * allowed
-          || current.losesBestEvidence() > STRONG_EVIDENCE) {
+          || current.losesBestEvidence() > suspicious) {
         return Urgency.HIGH;
       }
       boolean isInDoubt =

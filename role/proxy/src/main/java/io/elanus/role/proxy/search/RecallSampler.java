@@ -75,7 +75,7 @@ public final class RecallSampler {
 
   /// The factors by which steps exceed the time share, by [Urgency]. A sample of 16 queries over a
   /// million rows of 256 dimensions takes about 1 s, which the default share spreads over 200 s.
-  private static final int LOW_FACTOR = 3;
+  private static final int LOW_FACTOR = 10;
 
   private static final int HIGH_FACTOR = 20;
 

@@ -6,6 +6,7 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.FieldId;
 import io.elanus.role.proxy.search.EffortController.Group;
 import io.elanus.role.proxy.search.EffortController.Measurement;
+import io.elanus.role.proxy.search.EffortController.Urgency;
 import io.elanus.role.proxy.search.RecallCheck.Outcome;
 import io.elanus.testkit.ManualClock;
 import java.util.ArrayList;
@@ -75,6 +76,18 @@ class EffortControllerTest {
 
     double raised = (double) efforts.stream().filter(effort -> effort > 1).count();
     assertThat(raised / efforts.size()).isLessThanOrEqualTo(maxShare);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"100, HIGH", "1000, LOW"})
+  void hurriesAfterTwoLossesOnlyAmongTheFirstQueries(int queries, Urgency expected) {
+    Group group = group("a", 0.97);
+    measure(group, queries, _ -> 0);
+    Outcome loss = new Outcome(0.9f, /* missesBest= */ true);
+
+    controller.record(group, new Measurement(1, List.of(loss, loss), List.of()));
+
+    assertThat(controller.onSearch(group, /* nowNanos= */ 0)).isEqualTo(expected);
   }
 
   @Test
