@@ -96,7 +96,7 @@ def test_secondaries_are_upgraded_first_and_follow_an_undrop(tmp_path):
         assert primary.child.wait() == 1 and "start a newer release" in primary.output()
 
 
-@pytest.mark.parametrize("vector_type", ["FloatVector", "Float16Vector", pytest.param("BFloat16Vector", marks=pytest.mark.long)])
+@pytest.mark.parametrize("vector_type", ["FloatVector", "Float16Vector", "BFloat16Vector"])
 def test_a_segment_that_becomes_unreadable_under_searches_is_quarantined_and_repaired(tmp_path, vector_type):
     def vectors(count):
         return [[rng.randrange(100) for _ in range(100)] for _ in range(count)]
