@@ -2,7 +2,7 @@ package io.elanus.role.proxy.search;
 
 import io.elanus.role.proxy.search.RecallCheck.Outcome;
 
-/// What the measured queries have missed at one effort.
+/// Recall statistics of the sampled queries at one effort.
 ///
 /// The *miss rate* of a query is 1 minus its recall. Its mean hides the loss of the best row, which
 /// is only one of many hits. Two CUSUM tests therefore weigh whether that row is lost as often as
