@@ -45,6 +45,7 @@ import java.util.logging.Logger;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
@@ -312,11 +313,14 @@ public final class ApiClient implements AutoCloseable {
               .version(HttpClient.Version.HTTP_1_1)
               .connectTimeout(CONNECT_TIMEOUT);
       try {
+        SSLContext tls = SSLContext.getInstance("TLS");
         if (endpoint.usesTls()) {
-          SSLContext tls = SSLContext.getInstance("TLS");
           tls.init(endpoint.keyManagers(), endpoint.trustManagers(), null);
-          builder.sslContext(tls);
+        } else {
+          // Trusts nobody. The default context would spend time on parsing every root certificate.
+          tls.init(null, new TrustManager[0], null);
         }
+        builder.sslContext(tls);
       } catch (IOException | GeneralSecurityException e) {
         throw new CommandException("cannot read the TLS files: " + e, e);
       }

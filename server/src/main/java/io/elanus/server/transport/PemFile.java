@@ -19,7 +19,6 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
-import org.bouncycastle.openssl.PEMException;
 import org.bouncycastle.openssl.PEMKeyPair;
 import org.bouncycastle.openssl.PEMParser;
 import org.bouncycastle.openssl.jcajce.JcaPEMKeyConverter;
@@ -87,14 +86,16 @@ record PemFile(String setting, String path, String text) {
     if (block.group(1).startsWith("ENCRYPTED") || block.group(2).contains("DEK-Info:")) {
       throw error("has an encrypted private key; decrypt it: openssl pkcs8 -topk8 -nocrypt", null);
     }
+    PrivateKeyInfo parsed = parseKey(block.group(1), block.group(2));
     try {
-      PrivateKey key =
-          new JcaPEMKeyConverter().getPrivateKey(parseKey(block.group(1), block.group(2)));
+      PrivateKey key = new JcaPEMKeyConverter().getPrivateKey(parsed);
       if (!KEY_ALGORITHMS.contains(key.getAlgorithm())) {
-        throw new PEMException("unsupported algorithm " + key.getAlgorithm());
+        throw new IOException("unsupported algorithm " + key.getAlgorithm());
       }
       return key;
-    } catch (PEMException e) {
+    } catch (IOException e) {
+      // Not PEMException: linking a class loads its exception types, so with the AOT cache, every
+      // command would verify the signature of Bouncy Castle's jar before it starts.
       throw error("has an unsupported private key; expected RSA, EC or EdDSA", e);
     }
   }
@@ -108,7 +109,7 @@ record PemFile(String setting, String path, String text) {
         return switch (parser.readObject()) {
           case PrivateKeyInfo pkcs8 -> pkcs8;
           case PEMKeyPair pair -> pair.getPrivateKeyInfo();
-          case null, default -> throw new PEMException("no key in block " + label);
+          case null, default -> throw new IOException("no key in block " + label);
         };
       }
     } catch (IOException | IllegalArgumentException e) {

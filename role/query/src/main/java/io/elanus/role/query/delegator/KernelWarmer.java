@@ -16,6 +16,7 @@ import io.elanus.engine.index.vector.BuildParams;
 import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndex;
+import io.elanus.engine.index.vector.kernel.SimdSupport;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -29,7 +30,10 @@ final class KernelWarmer implements AutoCloseable {
   private static final int ROWS = 512;
 
   /// Enough calls for the JVM to compile a kernel that runs once per search.
-  private static final int SEARCHES = 300;
+  private static final int SIMD_SEARCHES = 300;
+
+  /// The scalar kernels need no warm-up, so these only load the classes of both kinds of search.
+  private static final int SCALAR_SEARCHES = 2;
 
   /// Wider vectors take the same branches, given the same remainder.
   private static final int MAX_DIM = 768;
@@ -62,7 +66,8 @@ final class KernelWarmer implements AutoCloseable {
         VectorIndexBuilder.build(
             BuildParams.auto(), metric, vectors, BuildContext.singleThreaded(/* seed= */ 1));
     TopK hits = new TopK();
-    for (int i = 0; i < SEARCHES && !closed; i++) {
+    int searches = SimdSupport.vectorBits() > 0 ? SIMD_SEARCHES : SCALAR_SEARCHES;
+    for (int i = 0; i < searches && !closed; i++) {
       // The newest rows of a growing segment have no codes, and are scanned exactly.
       VectorIndex searched = i % 16 == 0 ? index.exhaustive() : index;
       searched.search(vectors, i, /* k= */ 10, SearchParams.DEFAULT, /* filter= */ null, hits);
