@@ -39,8 +39,8 @@ install_s3_server() {
   if ! command -v "${ELANUS_VERSITYGW:-versitygw}" >/dev/null; then
     need go "install it, or versitygw another way"
     # Go caches the compilation, so only the first run on a machine is slow.
-    # Fewer garbage collections in the compiler and no debug symbols shorten it.
-    GOGC=400 GOBIN=$work/bin go install -ldflags='-s -w' github.com/versity/versitygw/cmd/versitygw@v1.8.0
+    # Fewer garbage collections in the compiler, no inlining and no debug symbols shorten it.
+    GOGC=400 GOBIN=$work/bin go install -gcflags='all=-l -dwarf=false' -ldflags='-s -w' github.com/versity/versitygw/cmd/versitygw@v1.8.0
   fi
 }
 

@@ -55,6 +55,7 @@ stop_server() {
 stage_readme() {
   grep -qx bin/run-tests README.md || fail "the README has another test command"
   unset JAVA_HOME
+  touch "$work/readme-started"
   bin/run-tests
 }
 
@@ -66,6 +67,7 @@ stage_start() {
   stop_server
   grep "io.elanus.dist.Main source: shared objects file" "$work/logs/classes.log" ||
     fail "the server did not use its AOT cache: $(cat dist/target/training.log)"
+  ! grep org.bouncycastle "$work/logs/classes.log" || fail "a server without TLS has spent time on verifying a signed jar"
 }
 
 ## The services and clients of all stages, so that parallel ones need not install them
@@ -113,22 +115,11 @@ stage_analysis() {
   [[ $(./mvnw -B -Panalysis -pl base compile 2>&1) == *'reference not found'* ]] || fail "doclint has accepted a broken reference"
 }
 
-# Prints Surefire patterns for the test classes that run alike at the small and the full size: those without a size, a
-# tag or inherited tests. Leaves out the modules that the README's command skips, or that get C2 only at the full size.
-list_single_size_tests() {
-  local other_compiler
-  other_compiler=$(git grep -l '<test.jit.level>' -- '*/pom.xml' | sed 's|^|:!|; s|/pom.xml||')
-  echo '**/*$*' # Surefire's default, which any other pattern replaces.
-  # shellcheck disable=SC2086 # A list of paths.
-  git grep -LE 'Scale|Seeds|Contract|Tag\(|^(public |final )*class .* (extends|implements) ' -- \
-    '*Test.java' '*IT.java' ':!embedded' ':!test/bench' $other_compiler | sed 's|.*/src/test/java/||'
-}
-
 ## All Java tests at their full size, with the simulations and mutations; shading
 stage_java() {
   prepare_server
   if [ -z "$LONG" ] && grep -q '^readme  *passed' "$results"; then
-    list_single_size_tests >"$work/passed-tests.txt"
+    python3 .ci/passed_tests.py "$work/readme-started" >"$work/passed-tests.txt"
     maven_options+=(-D{surefire,failsafe}.excludesFile="$work/passed-tests.txt")
   fi
   run_java_tests java --fail-at-end verify
@@ -149,7 +140,8 @@ stage_clients() {
     run_python "$version" examples/python/quickstart.py "$URI" >"$work/logs/quickstart.log"
     grep helicopter "$work/logs/quickstart.log"
     grep claustrophobia "$work/logs/quickstart.log"
-    run_pytest "$version" test/clients/python
+    # The stage `commands` uses pymilvus 2 in every run.
+    if [ -n "$LONG" ] || [ "$version" = 3 ]; then run_pytest "$version" test/clients/python; fi
   done
 
   say "milvus-cli"
