@@ -37,7 +37,6 @@ def find_passed_methods(report):
 def main(began):
     modules = [pom.parent for pattern in ("*/pom.xml", "*/*/pom.xml") for pom in Path().glob(pattern)]
     sized = find_sized_classes(modules)
-    print("**/*$*")  # Surefire's default, which any other pattern replaces.
     for module in modules:
         if "${compute.jit.level}" in (module / "pom.xml").read_text():
             continue  # It gets the SIMD kernels only at the full size.

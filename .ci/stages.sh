@@ -80,7 +80,7 @@ stage_install() {
   pids+=($!)
   { install_validators; install_model; } &
   pids+=($!)
-  install_python checks pymilvus-2 pymilvus-3 milvus milvus-cli
+  install_python checks pymilvus-2 pymilvus-3 milvus-cli
   for pid in "${pids[@]}"; do wait "$pid"; done
 }
 
@@ -196,14 +196,18 @@ stage_alerts() {
 
 ## The Java and Python tests that depend on real deadlines, one at a time
 stage_deadlines() {
+  local tags=deadline
   prepare_server
-  install_python milvus
+  [ -n "$LONG" ] || tags='deadline & !long'
   # Naming the classes saves a JVM for each module that has none.
   classes=$(git grep -l --untracked '^ *@Tag("deadline")' -- '*.java' | sed 's|.*/||' | paste -sd , -)
-  run_java_tests deadlines -T1 -DforkCount=1 -Dtest.tags=deadline -Dtest="$classes" test
+  run_java_tests deadlines -T1 -DforkCount=1 -Dtest.tags="$tags" -Dtest="$classes" test
   use_quick_compiler
   run_pytest 3 -m deadline test/cluster test/features test/operations
-  MILVUS_SERVER=$work/milvus/bin/milvus-server run_pytest 2 -m deadline test/e2e
+  if [ -n "$LONG" ]; then
+    install_python milvus
+    MILVUS_SERVER=$work/milvus/bin/milvus-server run_pytest 2 -m deadline test/e2e
+  fi
 }
 
 ## Long: the recall of LangChain, LlamaIndex, Haystack, Spring AI and LangChain4j, connected as in the guide

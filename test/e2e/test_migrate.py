@@ -37,6 +37,7 @@ def create(name, fields, index, **options):
     return collection
 
 
+@pytest.mark.long
 @pytest.mark.deadline  # A starved Milvus loses its session and exits. It also listens on fixed ports.
 def test_migration_resumes_after_a_kill_and_every_row_is_equal(milvus, server, tmp_path):
     vectors, expected = numpy.random.default_rng(0).random((ROWS, DIMENSION), "float32"), {}

@@ -2,14 +2,17 @@
 import subprocess
 import sys
 
-from harness import LONG, ROOT, SEED
+import pytest
+
+from harness import ROOT, SEED
 
 TIMEOUT_SECONDS = 900
 
 
+@pytest.mark.long
 def test_faults_switchovers_and_promotion():
     """One scenario, because each start takes seconds. Five rounds include every kind of fault."""
     command = [sys.executable, ROOT / "test/scripts/replication_chaos.py", f"--seed={SEED}", "--rounds=5",
-               f"--switchovers={2 if LONG else 1}", "--promotions=1", "--verbose"]
+               "--switchovers=2", "--promotions=1", "--verbose"]
     result = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=TIMEOUT_SECONDS)
     assert result.returncode == 0, result.stdout

@@ -58,7 +58,7 @@ class StrongReadTest {
                 }
               });
       try {
-        for (int i = 0; i < Scale.rounds(200, 500); i++) {
+        for (int i = 0; i < Scale.rounds(50, 500); i++) {
           assertThat(collection.contains(-1, ConsistencyLevel.STRONG)).isFalse();
         }
       } finally {

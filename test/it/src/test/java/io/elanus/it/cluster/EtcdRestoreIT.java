@@ -50,7 +50,9 @@ class EtcdRestoreIT {
     services.close();
   }
 
+  /// `StoreIdentityIT` tests the same in every run, with stores in memory.
   @Test
+  @Tag("long")
   void clusterDoesNotStartOnEmptyOrOlderEtcd() throws Exception {
     Path older;
     try (RestClient rest = startWorkers(launch("coordinator"))) {

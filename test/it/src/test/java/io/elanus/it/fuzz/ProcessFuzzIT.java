@@ -40,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("full")
 @Timeout(value = 12, unit = TimeUnit.HOURS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Tag("deadline")
+@Tag("long")
 class ProcessFuzzIT {
   private static final int SECONDS =
       Integer.getInteger("elanus.fuzz.seconds", Scale.rounds(5, 150));

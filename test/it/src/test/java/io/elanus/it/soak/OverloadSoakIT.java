@@ -34,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// duration and `-Delanus.seed` the clients' choices. Latency is reported, not asserted.
 @Tag("full")
 @Tag("deadline")
+@Tag("long")
 class OverloadSoakIT {
   private static final int BUDGET_MB = 1024;
   private static final int CLIENTS = 32;

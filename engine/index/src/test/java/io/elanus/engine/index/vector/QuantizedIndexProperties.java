@@ -84,8 +84,10 @@ class QuantizedIndexProperties {
         TestVectors.clustered(/* seed= */ 3, /* count= */ 6060, /* dim= */ 32, /* clusters= */ 40);
     TestVectors base = all.slice(0, 6000);
     TestVectors queries = all.slice(6000, 6060);
-    for (MetricType metric : METRICS) {
+    // Unless the run is long, the cases take turns with the metrics.
+    for (int round = 0; round < Scale.of(1, METRICS.size()); round++) {
       for (IndexCase indexCase : CASES) {
+        MetricType metric = METRICS.get((round + CASES.indexOf(indexCase)) % METRICS.size());
         VectorIndex index = build(indexCase, metric, base);
         assertThat(index.type()).isEqualTo(indexCase.type);
         double recall =

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.PriorityQueue;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -99,19 +100,31 @@ public final class TestVectors {
   /// row.
   List<Integer> groundTruth(
       MetricType metric, float[] query, int k, SearchParams params, @Nullable RowSet filter) {
-    List<Integer> passing = new ArrayList<>();
     double[] scores = new double[rows.length];
+    Comparator<Integer> byScore = Comparator.comparingDouble(row -> scores[row]);
+    Comparator<Integer> bestFirst =
+        (metric.isLargerBetter() ? byScore.reversed() : byScore)
+            .thenComparing(Comparator.naturalOrder());
+    // Sorting all rows would take longer than the searches under test.
+    PriorityQueue<Integer> best = new PriorityQueue<>(bestFirst.reversed());
     for (int row = 0; row < rows.length; row++) {
+      if (filter != null && !filter.contains(row)) {
+        continue;
+      }
       scores[row] = score(metric, query, rows[row]);
-      if ((filter == null || filter.contains(row)) && params.inRange((float) scores[row], metric)) {
-        passing.add(row);
+      if (!params.inRange((float) scores[row], metric)) {
+        continue;
+      }
+      if (best.size() < k) {
+        best.add(row);
+      } else if (k > 0 && bestFirst.compare(row, best.element()) < 0) {
+        best.remove();
+        best.add(row);
       }
     }
-    Comparator<Integer> byScore = Comparator.comparingDouble(row -> scores[row]);
-    passing.sort(
-        (metric.isLargerBetter() ? byScore.reversed() : byScore)
-            .thenComparing(Comparator.naturalOrder()));
-    return passing.subList(0, Math.min(k, passing.size()));
+    List<Integer> sorted = new ArrayList<>(best);
+    sorted.sort(bestFirst);
+    return sorted;
   }
 
   public static RowSet randomSet(long seed, int rows, double fraction) {
