@@ -115,7 +115,7 @@
     <!-- The level of the modules whose results depend on the SIMD kernels, or whose tests are compute-bound. -->
     <compute.jit.level>1</compute.jit.level>
     <!-- A JUnit tag expression that selects the tests, and whether they run at their full size. See CONTRIBUTING.md. -->
-    <test.tags>!full &amp; !deadline</test.tags>
+    <test.tags>!full &amp; !deadline &amp; !long</test.tags>
     <elanus.full>false</elanus.full>
     <surefire.version>3.5.4</surefire.version>
     <!-- So that -Dtest and -Dit.test work together with -am. -->
@@ -250,11 +250,11 @@
   </build>
 
   <profiles>
-    <!-- Runs the tests at their full size, and adds those with @Tag("full"), except those that must run alone. -->
+    <!-- Runs the tests at their full size, and adds those with @Tag("full"), except the long ones and those that must run alone. -->
     <profile>
       <id>full</id>
       <properties>
-        <test.tags>!deadline</test.tags>
+        <test.tags>!deadline &amp; !long</test.tags>
         <elanus.full>true</elanus.full>
         <compute.jit.level>4</compute.jit.level>
       </properties>

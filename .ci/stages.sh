@@ -118,7 +118,9 @@ stage_analysis() {
 ## All Java tests at their full size, with the simulations and mutations; shading
 stage_java() {
   prepare_server
-  if [ -z "$LONG" ] && grep -q '^readme  *passed' "$results"; then
+  if [ -n "$LONG" ]; then
+    maven_options+=('-Dtest.tags=!deadline')
+  elif grep -q '^readme  *passed' "$results"; then
     python3 .ci/passed_tests.py "$work/readme-started" >"$work/passed-tests.txt"
     maven_options+=(-D{surefire,failsafe}.excludesFile="$work/passed-tests.txt")
   fi
@@ -187,7 +189,7 @@ stage_operations() {
   run_pytest 3 -m 'not deadline' test/operations test/cluster --ignore=test/operations/test_alerts.py
 }
 
-## The faults behind the alerts
+## The alert rules, and in a long run the faults behind them
 stage_alerts() {
   prepare_server
   use_quick_compiler

@@ -85,6 +85,7 @@ def pytest_generate_tests(metafunc):
         metafunc.parametrize("play", [pytest.param(each, marks=marks) for each, (_, marks) in SCENARIOS.items()])
 
 
+@pytest.mark.long
 def test_alerts_fire_only_after_their_fault(play, tmp_path, request):
     if play is sick_cluster and not Namespaces.is_isolated():
         subprocess.run([*BOUND_TO_PARENT, *Namespaces.isolated([sys.executable, "-m", "pytest", request.node.nodeid])],
@@ -312,8 +313,7 @@ def blocked_channel(site):
         rest.call(server.uri, "partitions/create", {"collectionName": "notes", "partitionName": "late"}, timeout=10)
 
 
-@scenario("HealthProblem", "ProcessWithdrawn", "ProcessFlapping", "DiskAlmostFull", "NoActiveCoordinator",
-          marks=[pytest.mark.long, pytest.mark.deadline])
+@scenario("HealthProblem", "ProcessWithdrawn", "ProcessFlapping", "DiskAlmostFull", "NoActiveCoordinator", marks=[pytest.mark.deadline])
 def sick_cluster(site):
     cluster = site.enter_context(Cluster(Namespaces(), TWO_OF_EACH, store_replicas=1))
     querynode = give_small_disk(cluster.of("querynode")[0])

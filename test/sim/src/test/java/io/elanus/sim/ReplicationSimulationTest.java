@@ -34,6 +34,7 @@ class ReplicationSimulationTest {
   @ParameterizedTest
   @MethodSource("graySeeds")
   @Tag("full")
+  @Tag("long")
   void clustersConvergeWhileAGrayFailureLasts(long seed) {
     assertThat(SimRuns.outcome(seed, Scenario.REPLICATED_GRAY_FAILURE).violations()).isEmpty();
   }

@@ -114,6 +114,7 @@ class SimulationTest {
   /// Guards against settings or timings under which the runs no longer exercise handovers.
   @Test
   @Tag("full")
+  @Tag("long")
   void channelsAreHandedOverUnderRandomFaults() {
     LongStream clusterSeeds =
         LongStream.iterate(SimRuns.firstSeed(), seed -> seed + 1)

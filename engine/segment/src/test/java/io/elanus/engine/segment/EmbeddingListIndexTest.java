@@ -161,6 +161,7 @@ class EmbeddingListIndexTest {
   @ParameterizedTest
   @ValueSource(doubles = {0, 0.5})
   @Tag("full")
+  @Tag("long")
   void reachesHighRecall(double spread) {
     Column lists = lists(ROWS, /* max= */ 12, spread);
     Column queries = lists(QUERIES, /* max= */ 5, spread).elements(DataType.FLOAT_VECTOR);

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 900, unit = TimeUnit.SECONDS)
 @Tag("full")
 @Tag("deadline")
+@Tag("long")
 final class ClusterCrashPointIT extends CrashPointSuite {
   @TempDir static Path directory = Path.of("unset");
 

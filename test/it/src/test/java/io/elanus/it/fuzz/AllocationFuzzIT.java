@@ -156,6 +156,7 @@ class AllocationFuzzIT {
   }
 
   @Test
+  @Tag("long")
   void generatedRequestsOccupyNoMoreHeapThanTheyReserve() throws Exception {
     System.out.println("AllocationFuzzIT: -Delanus.seed=" + SEED);
     int successes = 0;

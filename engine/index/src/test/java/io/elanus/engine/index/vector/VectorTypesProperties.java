@@ -114,6 +114,7 @@ class VectorTypesProperties {
 
   @Test
   @Tag("full")
+  @Tag("long")
   void hnswAndIvfReachHighRecallForEveryType() {
     // With a larger ef, the planner would scan this few rows instead of searching the graph.
     SearchParams params = new SearchParams(/* ef= */ 64, /* nprobe= */ 12, Float.NaN, Float.NaN);
