@@ -3,14 +3,15 @@ package io.elanus.base.trace;
 import io.elanus.base.error.ErrorText;
 import io.elanus.base.time.Clock;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// A [Span] that keeps itself and its descendants in memory, so that a request can be explained
-/// after it completes. Calls are also forwarded to the request's trace. Spans in other processes
-/// are not captured, only the local spans of the calls to them.
+/// after it completes. Calls are also forwarded to the request's trace. Spans of other processes
+/// are [attached][#attach] when their responses arrive.
 ///
 /// Thread-safe: each span is guarded by its own monitor.
 public final class RecordedSpan implements Span {
@@ -26,11 +27,16 @@ public final class RecordedSpan implements Span {
   private boolean ended;
 
   private RecordedSpan(String name, Clock clock, Span delegate, FilterProfile filterProfile) {
+    this(name, clock, delegate, filterProfile, clock.nanoTime());
+  }
+
+  private RecordedSpan(
+      String name, Clock clock, Span delegate, FilterProfile filterProfile, long startNanos) {
     this.filterProfile = filterProfile;
     this.name = name;
     this.clock = clock;
     this.delegate = delegate;
-    this.startNanos = clock.nanoTime();
+    this.startNanos = startNanos;
   }
 
   /// Starts recording in a new child of `parent`.
@@ -67,7 +73,28 @@ public final class RecordedSpan implements Span {
         (end - startNanos) / 1000,
         Map.copyOf(attributes),
         failure,
-        children.stream().map(child -> child.snapshot(originNanos)).toList());
+        children.stream()
+            .map(child -> child.snapshot(originNanos))
+            .sorted(Comparator.comparingLong(Step::startUs))
+            .toList());
+  }
+
+  /// Adds the snapshot of another process as a child that ends now, since the two clocks cannot be
+  /// compared. It is not forwarded to the trace, to which that process has reported it.
+  public void attach(Step remote) {
+    attach(remote, clock.nanoTime() - 1000 * remote.us());
+  }
+
+  private synchronized void attach(Step step, long originNanos) {
+    RecordedSpan child =
+        new RecordedSpan(
+            step.name(), clock, Span.NONE, filterProfile, originNanos + 1000 * step.startUs());
+    child.attributes.putAll(step.facts());
+    child.failure = step.failure();
+    child.endNanos = child.startNanos + 1000 * step.us();
+    child.ended = true;
+    step.steps().forEach(each -> child.attach(each, originNanos));
+    children.add(child);
   }
 
   @Override

@@ -49,4 +49,20 @@ class RecordedSpanTest {
                     new RecordedSpan.Step(
                         "shard", 2, 2, Map.of("rows", 3L, "filter", "a"), null, List.of()))));
   }
+
+  @Test
+  void attachesTheStepsOfAnotherProcessAtTheTimeOfItsResponse() {
+    RecordedSpan read = RecordedSpan.begin("read", clock, Span.NONE);
+    nanos = 10_000;
+    read.attach(remoteRead(/* startUs= */ 0));
+    nanos = 99_000;
+
+    assertThat(read.snapshot().steps()).containsExactly(remoteRead(/* startUs= */ 6));
+  }
+
+  private static RecordedSpan.Step remoteRead(long startUs) {
+    var segment =
+        new RecordedSpan.Step("segment", startUs + 1, 2, Map.of("rows", 3L), "no", List.of());
+    return new RecordedSpan.Step("remote", startUs, 4, Map.of(), null, List.of(segment));
+  }
 }

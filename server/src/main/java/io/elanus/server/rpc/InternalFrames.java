@@ -8,6 +8,8 @@ import io.elanus.base.error.ErrorType;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.trace.FilterProfile;
+import io.elanus.base.trace.RecordedSpan;
+import io.elanus.base.trace.RecordedSpan.Step;
 import io.elanus.base.trace.Span;
 import io.elanus.base.trace.Tracer;
 import io.elanus.wire.access.Caller;
@@ -19,11 +21,12 @@ import io.grpc.Metadata;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.zip.CRC32C;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,9 +47,12 @@ import org.slf4j.LoggerFactory;
 ///          varint  number of name bindings (only DDL requests have any), each:
 ///            string database, u8 has collection, [string collection], i64 id
 /// success: u8 0, body
-/// explained success: u8 2, varint number of entries, each:
+/// explained success: u8 3, step, varint number of entries, each:
 ///            string condition, string method, i64 rows, i64 bytes
 ///          body
+/// step:    string name, i64 start, i64 duration (microseconds),
+///          varint number of attributes, each: string key, u8 is number, i64 or string
+///          u8 has failure, [string failure], varint number of steps, steps
 /// failure: u8 1, varint error code, u8 flags (1 input error, 2 retriable), string message
 /// ```
 final class InternalFrames {
@@ -57,7 +63,11 @@ final class InternalFrames {
   private static final int CHECKSUM_END = 1 + Integer.BYTES;
   private static final int SUCCESS = 0;
   private static final int FAILURE = 1;
-  private static final int EXPLAINED = 2;
+
+  /// An explained success without the step, to or from an older node.
+  private static final int CONDITIONS = 2;
+
+  private static final int EXPLAINED = 3;
   private static final int FLAG_INPUT_ERROR = 1;
   private static final int FLAG_RETRIABLE = 2;
   private static final int FLAG_OBJECT_KEY = 4;
@@ -66,6 +76,9 @@ final class InternalFrames {
   /// The gRPC header that asks for an explained success. Older nodes ignore it.
   static final Metadata.Key<String> EXPLAIN =
       Metadata.Key.of("elanus-explain", Metadata.ASCII_STRING_MARSHALLER);
+
+  /// The value of [#EXPLAIN] from a caller that can read steps.
+  static final String WITH_STEPS = "steps";
 
   private InternalFrames() {}
 
@@ -148,14 +161,54 @@ final class InternalFrames {
     return InternalBody.encode(new ByteWriter(1).u8(SUCCESS), body, type);
   }
 
-  static ByteBuffer writeResponse(Object body, Class<?> type, @Nullable FilterProfile profile) {
-    if (profile == null) {
+  /// Writes an explained success if `span` is recorded, and a plain one otherwise.
+  static ByteBuffer writeResponse(Object body, Class<?> type, Span span, boolean withSteps) {
+    if (!(span instanceof RecordedSpan recorded)) {
       return writeResponse(body, type);
     }
-    List<FilterProfile.Entry> entries = profile.entries();
-    ByteWriter out = new ByteWriter(256).u8(EXPLAINED).varint(entries.size());
+    ByteWriter out = new ByteWriter(256).u8(withSteps ? EXPLAINED : CONDITIONS);
+    if (withSteps) {
+      writeStep(out, recorded.snapshot());
+    }
+    List<FilterProfile.Entry> entries = recorded.filterProfile().entries();
+    out.varint(entries.size());
     entries.forEach(e -> out.string(e.condition()).string(e.method()).i64(e.rows()).i64(e.bytes()));
     return InternalBody.encode(out, body, type);
+  }
+
+  private static void writeStep(ByteWriter out, Step step) {
+    out.string(step.name()).i64(step.startUs()).i64(step.us()).varint(step.facts().size());
+    step.facts()
+        .forEach((key, value) -> {
+          if (value instanceof Long number) {
+            out.string(key).u8(1).i64(number);
+          } else {
+            out.string(key).u8(0).string(value.toString());
+          }
+        });
+    String failure = step.failure();
+    out.u8(failure == null ? 0 : 1);
+    if (failure != null) {
+      out.string(failure);
+    }
+    out.varint(step.steps().size());
+    step.steps().forEach(child -> writeStep(out, child));
+  }
+
+  private static Step readStep(ByteReader in) {
+    String name = in.string();
+    long startUs = in.i64();
+    long us = in.i64();
+    Map<String, Object> facts = new TreeMap<>();
+    for (int remaining = in.count(); remaining > 0; remaining--) {
+      facts.put(in.string(), in.u8() == 0 ? in.string() : Long.valueOf(in.i64()));
+    }
+    String failure = in.u8() == 0 ? null : in.string();
+    List<Step> steps = new ArrayList<>();
+    for (int remaining = in.count(); remaining > 0; remaining--) {
+      steps.add(readStep(in));
+    }
+    return new Step(name, startUs, us, facts, failure, steps);
   }
 
   static ByteBuffer writeFailure(Throwable fault) {
@@ -180,16 +233,19 @@ final class InternalFrames {
 
   /// Returns the body of a success frame, or throws the error of a failure frame.
   static InternalBody readResponse(ByteBuffer frame) {
-    return readResponse(frame, /* profile= */ null);
+    return readResponse(frame, Span.NONE);
   }
 
-  /// Also adds the conditions of an explained success to `profile`, if the request had one.
-  static InternalBody readResponse(ByteBuffer frame, @Nullable FilterProfile profile) {
+  /// Also adds the steps and conditions of an explained success to `span`, if that is recorded.
+  static InternalBody readResponse(ByteBuffer frame, Span span) {
     ByteReader in = reader(frame);
     int status = in.u8();
-    if (status == EXPLAINED && profile != null) {
+    if ((status == EXPLAINED || status == CONDITIONS) && span instanceof RecordedSpan recorded) {
+      if (status == EXPLAINED) {
+        recorded.attach(readStep(in));
+      }
       for (int remaining = in.count(); remaining > 0; remaining--) {
-        profile.add(in.string(), in.string(), in.i64(), in.i64());
+        recorded.filterProfile().add(in.string(), in.string(), in.i64(), in.i64());
       }
       return new InternalBody(in);
     }

@@ -9,7 +9,6 @@ import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
-import io.elanus.base.trace.FilterProfile;
 import io.elanus.base.trace.RecordedSpan;
 import io.elanus.base.trace.Span;
 import io.elanus.base.trace.Tracer;
@@ -74,8 +73,7 @@ public final class InternalServer {
       Endpoint<Q, R> endpoint, Object service) {
     return (call, headers) -> {
       call.request(1);
-      boolean isExplained = endpoint.isRead() && headers.containsKey(InternalFrames.EXPLAIN);
-      return new CallListener<>(endpoint, service, call, isExplained);
+      return new CallListener<>(endpoint, service, call, headers);
     };
   }
 
@@ -85,6 +83,7 @@ public final class InternalServer {
     private final Object service;
     private final ServerCall<ByteBuffer, ByteBuffer> call;
     private final boolean isExplained;
+    private final boolean withSteps;
     private final Cancellation cancellation = new Cancellation();
     private final Reservation memory = requests.open("the request");
 
@@ -101,8 +100,10 @@ public final class InternalServer {
         Endpoint<Q, R> endpoint,
         Object service,
         ServerCall<ByteBuffer, ByteBuffer> call,
-        boolean isExplained) {
-      this.isExplained = isExplained;
+        Metadata headers) {
+      this.isExplained = endpoint.isRead() && headers.containsKey(InternalFrames.EXPLAIN);
+      this.withSteps =
+          isExplained && InternalFrames.WITH_STEPS.equals(headers.get(InternalFrames.EXPLAIN));
       this.endpoint = endpoint;
       this.service = service;
       this.call = call;
@@ -126,7 +127,7 @@ public final class InternalServer {
             try {
               recorded.end();
               if (!cancellation.isCancelled()) {
-                send(call, encodeResponse(endpoint, response, recorded.filterProfile(), fault));
+                send(call, encodeResponse(endpoint, response, recorded, withSteps, fault));
               }
             } finally {
               closed.thenRun(memory::close);
@@ -161,7 +162,7 @@ public final class InternalServer {
         Q body = request.body().decode(endpoint.request());
         CallContext context = request.context().withCancellation(cancellation).withMemory(memory);
         if (isExplained) {
-          recorded = RecordedSpan.begin("Read", clock, context.span());
+          recorded = RecordedSpan.begin("Remote-Read", clock, context.span());
         }
         CompletableFuture<R> result =
             endpoint.invoke(service, isExplained ? context.withSpan(recorded) : context, body);
@@ -204,7 +205,8 @@ public final class InternalServer {
   private static <R> ByteBuffer encodeResponse(
       Endpoint<?, R> endpoint,
       @Nullable R response,
-      @Nullable FilterProfile profile,
+      Span recorded,
+      boolean withSteps,
       @Nullable Throwable fault) {
     if (fault != null) {
       return InternalFrames.writeFailure(fault);
@@ -213,7 +215,8 @@ public final class InternalServer {
       return InternalFrames.writeResponse(
           Objects.requireNonNull(response, () -> endpoint.name() + " returned null"),
           endpoint.response(),
-          profile);
+          recorded,
+          withSteps);
     } catch (RuntimeException e) {
       return InternalFrames.writeFailure(
           DbException.unexpected(endpoint.name() + ": cannot serialize the response: " + e, e));

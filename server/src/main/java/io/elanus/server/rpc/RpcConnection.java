@@ -134,7 +134,7 @@ public final class RpcConnection implements AutoCloseable {
         return;
       }
       try {
-        InternalBody body = InternalFrames.readResponse(received, context.span().filterProfile());
+        InternalBody body = InternalFrames.readResponse(received, context.span());
         if (endpoint.isRead()) {
           reserveAndDecode(endpoint, context, received.limit(), body, decoded);
         } else {
@@ -166,7 +166,7 @@ public final class RpcConnection implements AutoCloseable {
   private static Metadata headers(CallContext context) {
     Metadata headers = new Metadata();
     if (context.span().filterProfile() != null) {
-      headers.put(InternalFrames.EXPLAIN, "1");
+      headers.put(InternalFrames.EXPLAIN, InternalFrames.WITH_STEPS);
     }
     return headers;
   }

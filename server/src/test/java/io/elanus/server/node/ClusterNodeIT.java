@@ -346,7 +346,7 @@ class ClusterNodeIT {
   }
 
   @Test
-  void explainSumsConditionsOverShardsAndNodes() throws Exception {
+  void explainHasTheConditionsAndStepsOfAllShardsAndNodes() throws Exception {
     create();
     ok("entities/insert", rows(0, ROWS, 0));
     ok("collections/flush", "{\"collectionName\":\"c\"}");
@@ -359,6 +359,12 @@ class ClusterNodeIT {
     assertThat(conditions("query", "\"limit\":1", "tag < 3"))
         .containsExactly("tag < 3: scan 1500 12000");
     assertThat(conditions("query", count, "tag > 9")).containsExactly("tag > 9: zone skip 1500 0");
+
+    String tuned =
+        "{\"collectionName\":\"c\",\"explain\":true,%s,\"searchParams\":{\"params\":{\"ef\":3}}}";
+    assertThat(post("entities/search", tuned.formatted(search)).findParents("effort.used"))
+        .extracting(segment -> segment.get("effort.requested").asString())
+        .containsExactly("ef=3", "ef=3");
   }
 
   private List<String> conditions(String route, String member, String filter) throws Exception {

@@ -18,6 +18,8 @@ import io.elanus.base.id.FieldId;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.time.SystemClock;
+import io.elanus.base.trace.RecordedSpan;
+import io.elanus.base.trace.Span;
 import io.elanus.base.trace.Tracer;
 import io.elanus.base.work.WorkCounts;
 import io.elanus.wire.service.CallContext;
@@ -213,5 +215,30 @@ class InternalFramesTest {
     frame.put(frame.limit() - 1, (byte) 0);
 
     assertCorrupt(() -> InternalFrames.readRequest(frame, SystemClock.INSTANCE, Tracer.NONE));
+  }
+
+  @Test
+  void explainedResponseHasStepsOnlyForCallersThatCanReadThem() {
+    RecordedSpan remote = RecordedSpan.begin("remote", SystemClock.INSTANCE, Span.NONE);
+    remote
+        .child("segment")
+        .with("rows", 3)
+        .with("effort.used", "ef=9")
+        .failed(DbException.invalid("no"))
+        .end();
+    remote.filterProfile().add("a > 1", "scan", 3, 24);
+    remote.end();
+
+    for (boolean withSteps : List.of(true, false)) {
+      RecordedSpan caller = RecordedSpan.begin("caller", SystemClock.INSTANCE, Span.NONE);
+      ByteBuffer frame = InternalFrames.writeResponse("body", String.class, remote, withSteps);
+
+      assertThat(InternalFrames.readResponse(frame, caller).decode(String.class)).isEqualTo("body");
+      assertThat(caller.filterProfile().entries()).isEqualTo(remote.filterProfile().entries());
+      assertThat(caller.snapshot().steps())
+          .usingRecursiveComparison()
+          .ignoringFieldsMatchingRegexes(".*startUs")
+          .isEqualTo(withSteps ? List.of(remote.snapshot()) : List.of());
+    }
   }
 }

@@ -16,6 +16,7 @@ const PLACEHOLDERS = {text: 'What are you looking for?', vector: '[0.1, 0.2, …
 function stepName(step) {
   switch (step.step) {
     case 'Read': return 'total';
+    case 'Remote-Read': return 'on another node';
     case 'Proxy-EmbedQuery': return 'embed the query';
     case 'Delegator-CountTerms': return 'count terms for BM25';
     case 'Delegator-Search': return 'search shard';
