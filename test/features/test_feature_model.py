@@ -88,7 +88,8 @@ class Group:
         has_succeeded = self.succeeds(server.client_command(*arguments))
         release.cancel()
         self.finish_jobs()
-        if not has_succeeded:
+        # The model already has the rows of an import, which a backup lacks until they are committed.
+        if not has_succeeded or arguments[0] == "backup":
             server.run(*arguments)
 
     def restart(self):

@@ -102,6 +102,31 @@ def test_a_second_backup_copies_what_is_new_or_damaged(tmp_path):
         assert not list(location.rglob("compound"))
 
 
+def test_a_location_belongs_to_one_server_and_then_to_the_one_restored_from_it(tmp_path):
+    def listed():
+        return sorted(file.name for file in (location / "backup-manifests").iterdir())
+
+    location = tmp_path / "nightly"
+    nightly = ["backup", "--to", location, "--keep", 2]
+    with standalone(tmp_path / "old") as old, standalone(tmp_path / "new") as new:
+        stray = new.json("backup", "--to", tmp_path / "stray")["name"]
+        add_bulk(old, segments=1, rows=10)
+        first = old.json(*nightly)["name"]
+        old.kill()
+        old.start()
+        old.await_ready()
+        second = old.json(*nightly)["name"]
+        assert f"{second}, is from another server" in new.run(*nightly, status=1).stderr
+        assert listed() == [first, second]
+
+        shutil.copytree(tmp_path / "stray", location, dirs_exist_ok=True)
+        assert "choose one with --name" in new.run("restore", "--from", location, status=1).stderr
+        new.run("restore", "--from", location, "--name", first)
+        third = new.json(*nightly)["name"]
+        assert listed() == [stray, second, third]
+        assert "is from another server" in old.run(*nightly, status=1).stderr
+
+
 def test_a_backup_of_a_secondary_in_s3_has_the_databases_and_the_users(tmp_path):
     s3 = Member("s3", "s3", Loopback().add_host(), tmp_path)
     configure_s3(s3, "secret-key")

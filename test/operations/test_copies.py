@@ -202,11 +202,8 @@ def test_one_collection_is_restored_into_a_primary_that_is_in_use(source, tmp_pa
         assert sorted(east.rest("collections/list")) == sorted([name, other])
 
 
-def refusals(server, name, tmp_path):
-    """Returns the errors of all kinds of copy of a running server, which wait at the same time."""
-    commands = [["backup", "--to", tmp_path / "backup"], ["export", name, "--output", tmp_path / "rows.parquet"]]
-    with concurrent.futures.ThreadPoolExecutor() as pool:
-        return list(pool.map(lambda command: server.run(*command, status=1).stderr, commands))
+def export_error(server, name, tmp_path):
+    return server.run("export", name, "--output", tmp_path / "rows.parquet", status=1).stderr
 
 
 def test_a_restore_serves_no_incomplete_rows_and_fills_no_new_partition(source):
@@ -224,18 +221,46 @@ def test_a_restore_serves_no_incomplete_rows_and_fills_no_new_partition(source):
     assert seen.result() == {1: 1}
 
 
-def test_no_copy_omits_an_unfinished_import(source, tmp_path):
+def test_no_export_or_migration_omits_an_unfinished_import(source, tmp_path):
     name = create(source)
     job = start_import(source, name, 1, [1])
     with standalone(tmp_path / "target") as target:
-        errors = [*refusals(source, name, tmp_path), target.run("migrate", "--from", source.uri, "--collection", name, status=1).stderr]
+        errors = [export_error(source, name, tmp_path),
+                  target.run("migrate", "--from", source.uri, "--collection", name, status=1).stderr]
         assert all(f"default.{name} has the unfinished import job {job['jobId']}" in error for error in errors), errors
-        error = source.run("restore", "--from", tmp_path / "backup", "--list", status=1).stderr
-        assert "no complete backup" in error and "--data" not in error
         assert target.rest("collections/list") == []
 
     source.rest("jobs/import/commit", **job)
     assert editions(source, restore(source, export_snapshot(source, name))) == {1: 1}
+
+
+def test_unfinished_jobs_do_not_prevent_the_backup_of_other_rows(tmp_path):
+    with standalone(tmp_path / "east") as east, standalone(tmp_path / "west", WEST) as west, standalone(tmp_path / "target") as target:
+        east.run("replication", "add", "--target", west.uri)
+        name, replaced = create(east), create(east)
+        insert(east, name, 1, [1])
+        held = HeldRestore(east, name)
+        start_import(east, name, 2, [2])
+        nightly = ["backup", "--to", tmp_path / "nightly", "--keep", 1]
+        assert f"omits default.{held.name}" in east.run(*nightly, status=1).stderr
+
+        # The first backup remains the only one with a collection of this name.
+        east.rest("collections/drop", collectionName=replaced)
+        east.rest("collections/rename", collectionName=held.name, newCollectionName=replaced)
+        east.rest("aliases/create", collectionName=replaced, aliasName="current")
+        for _ in range(2):
+            east.run(*nightly, status=1)
+            assert len(list((tmp_path / "nightly/backup-manifests").iterdir())) == 2
+
+        west.run("backup", "--to", tmp_path / "remote", status=1)
+        assert f"omits default.{replaced}" in target.run("restore", "--from", tmp_path / "remote", status=1).stderr
+        assert (target.rest("collections/list"), target.rest("aliases/list")) == ([name], [])
+        assert editions(target, name) == {1: 1}
+
+        held.name = replaced
+        held.finish()
+        assert east.json(*nightly)["omitted"] == []
+        assert len(list((tmp_path / "nightly/backup-manifests").iterdir())) == 1
 
 
 def test_no_copy_omits_an_unfinished_restore_even_after_a_crash(tmp_path):
@@ -252,9 +277,8 @@ def test_no_copy_omits_an_unfinished_restore_even_after_a_crash(tmp_path):
 
         with subprocess.Popen(east.client_command("replication", "add", "--target", west.uri), env=east.environment) as joining:
             try:
-                backup, export = refusals(east, held.name, tmp_path)
-                assert f"default.{held.name} is still being restored" in backup
-                assert f"{held.name} is not loaded" in export
+                assert f"omits default.{held.name}" in east.run("backup", "--to", tmp_path / "backup", status=1).stderr
+                assert f"{held.name} is not loaded" in export_error(east, held.name, tmp_path)
                 assert joining.poll() is None
             finally:
                 held.finish()

@@ -258,7 +258,7 @@ class ModeledCollection:
     # Jobs
 
     def start_job(self):
-        """Starts an import or a restore whose rows the model has at once. Until `await_job`, a copy must have them or fail."""
+        """Starts an import or a restore whose rows the model has at once. Until `await_job`, only a backup may lack them."""
         if self.on_conflict == "allow" and self.random.random() < 0.6:
             self.start_import()
         else:

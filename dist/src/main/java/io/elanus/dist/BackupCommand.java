@@ -18,6 +18,7 @@ import io.elanus.wire.service.ReplicationResponse;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.JsonNodeFactory;
 
 /// `elanus backup` and `elanus restore`. They need classes of the server, which `cli` does not see.
@@ -32,6 +33,7 @@ record BackupCommand(boolean isBackup) implements Command {
     Backs up a running server or cluster at one timestamp, with its databases, users, roles
     and aliases, or restores such a backup into an empty one. This requires an administrator.
     Both commands can be resumed, and a backup copies only the files that LOCATION lacks.
+    A location belongs to one server, or to the server that was restored from it.
 
     LOCATION is a directory on this machine, or s3://BUCKET/PREFIX. S3 uses AWS_ENDPOINT_URL,
     AWS_REGION and the AWS default credentials, such as AWS_ACCESS_KEY_ID.
@@ -112,16 +114,26 @@ record BackupCommand(boolean isBackup) implements Command {
                 .put("name", result.name())
                 .put("timestamp", Long.toString(result.ts().value()))
                 .put("sizeBytes", result.sizeBytes())
-                .put("copiedBytes", result.copiedBytes()),
+                .put("copiedBytes", result.copiedBytes())
+                .set("omitted", JsonMapper.shared().valueToTree(result.omitted())),
             "Created the backup %s: %s bytes, of which %s were copied."
                 .formatted(
                     result.name(),
                     Terminal.number(result.sizeBytes()),
                     Terminal.number(result.copiedBytes())));
+    reportOmitted(invocation.terminal(), result.omitted());
     if (invocation.has("keep")) {
       repository.prune(result.name(), Integer.parseInt(invocation.required("keep")));
     }
-    return true;
+    return result.omitted().isEmpty();
+  }
+
+  private static void reportOmitted(Terminal terminal, List<String> collections) {
+    for (String collection : collections) {
+      terminal.note(
+          "elanus: the backup omits %s, to which a restore or an import was still adding rows"
+              .formatted(collection));
+    }
   }
 
   private static boolean restore(Invocation invocation, BackupRepository repository) {
@@ -136,9 +148,21 @@ record BackupCommand(boolean isBackup) implements Command {
       throw new CommandException("there is no backup " + name + "; --list shows the names");
     }
     Terminal terminal = invocation.terminal();
+    List<String> foreign = repository.foreignNames();
     if (invocation.has("list")) {
       names.forEach(terminal.out()::println);
-    } else if (invocation.has("verify")) {
+      foreign.forEach(each ->
+          terminal.note("elanus: " + each + " is from another server than the latest backup"));
+      return true;
+    }
+    if (!foreign.isEmpty() && !invocation.has("name")) {
+      throw new CommandException(
+          "the backups %s and %s are from different servers; choose one with --name"
+              .formatted(foreign.getLast(), name));
+    }
+    List<String> omitted = repository.omittedBy(name);
+    reportOmitted(terminal, omitted);
+    if (invocation.has("verify")) {
       repository.verify(name, terminal);
       terminal.out().println("The backup " + name + " is intact.");
     } else if (invocation.has("collection")) {
@@ -151,6 +175,11 @@ record BackupCommand(boolean isBackup) implements Command {
               "Restored the backup "
                   + name
                   + ". Its users are now in effect. Those that the server already had keep their passwords, unless root had the default one. Indexes are being rebuilt.");
+      if (!omitted.isEmpty()) {
+        terminal.note(
+            "elanus: restore the omitted collections from an earlier backup with --name and --collection, before --keep deletes it");
+        return false;
+      }
     }
     return true;
   }

@@ -2,6 +2,7 @@ package io.elanus.dist.backup;
 
 import io.elanus.base.bytes.Sha256;
 import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.FormatErrors;
 import io.elanus.cli.client.CommandException;
 import io.elanus.cli.terminal.Progress;
@@ -12,12 +13,15 @@ import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.coord.replication.BackupLayout;
 import io.elanus.role.coord.replication.FileCopy;
 import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.BackupManifest;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /// A directory or an S3 prefix with any number of backups, which share their files. A backup exists
@@ -49,17 +53,65 @@ public final class BackupRepository {
   }
 
   BackupManifest read(String name) {
+    return readIfIntact(name)
+        .orElseThrow(() ->
+            new CommandException(
+                "the manifest %s is corrupt; delete that file to give up its backup, and run the command again"
+                    .formatted(BackupLayout.MANIFESTS + name)));
+  }
+
+  private Optional<BackupManifest> readIfIntact(String name) {
     byte[] stored = store.get(BackupLayout.MANIFESTS + name);
     byte[] json =
         Arrays.copyOfRange(stored, Math.min(stored.length, CHECKSUM_CHARS + 1), stored.length);
-    if (json.length == 0
-        || !Sha256.hex(json)
-            .equals(new String(stored, 0, CHECKSUM_CHARS, StandardCharsets.US_ASCII))) {
-      throw new CommandException(
-          "the manifest %s is corrupt; delete that file to give up its backup, and run the command again"
-              .formatted(BackupLayout.MANIFESTS + name));
+    boolean isIntact =
+        json.length > 0
+            && Sha256.hex(json)
+                .equals(new String(stored, 0, CHECKSUM_CHARS, StandardCharsets.US_ASCII));
+    return isIntact ? Optional.of(parse(json)) : Optional.empty();
+  }
+
+  /// Omits the manifests that cannot be read, so that they do not prevent the restore of another.
+  BackupHistory history() {
+    List<BackupHistory.Entry> entries = new ArrayList<>();
+    for (String name : names()) {
+      try {
+        readIfIntact(name).ifPresent(each -> entries.add(BackupHistory.Entry.of(name, each)));
+      } catch (DbException e) {
+        if (e.code() == ErrorCode.IO_FAILED) {
+          throw e;
+        }
+        // It was written by a later release, or has just been pruned.
+      }
     }
-    return parse(json);
+    return new BackupHistory(entries);
+  }
+
+  /// Returns the backups that are from another server than the latest one, oldest first.
+  public List<String> foreignNames() {
+    return history().foreign();
+  }
+
+  /// Returns the qualified names of the collections that a backup omits.
+  public List<String> omittedBy(String name) {
+    return read(name).omitted();
+  }
+
+  /// Throws unless `next` continues the latest backup, if there is one.
+  void checkContinues(BackupManifest next) {
+    for (String name : names().reversed()) {
+      Optional<BackupManifest> latest = readIfIntact(name);
+      if (latest.isEmpty()) {
+        continue;
+      }
+      if (!BackupHistory.Entry.of(/* name= */ "", next)
+          .continues(BackupHistory.Entry.of(name, latest.get()))) {
+        throw new CommandException(
+            "the latest backup in this location, %s, is from another server, so no backup was added or deleted. If this server has lost its data, run 'elanus restore'; otherwise check --uri, choose a new location, or give up that backup by deleting its file in backup-manifests"
+                .formatted(name));
+      }
+      return;
+    }
   }
 
   static BackupManifest parse(byte[] json) {
@@ -89,22 +141,43 @@ public final class BackupRepository {
   }
 
   /// Deletes the backups before the `count` that end with `own`, and the files that only they or
-  /// interrupted backups have. Later backups belong to concurrent runs, and stay.
+  /// interrupted backups have. It keeps those of other servers, later ones, which belong to
+  /// concurrent runs, and the latest that has a collection which `own` omits.
   public void prune(String own, int count) {
-    List<String> names = names();
-    int firstKept = Math.max(0, names.indexOf(own) + 1 - count);
-    Set<String> needed = new HashSet<>();
-    for (String name : names.subList(firstKept, names.size())) {
-      BackupLayout.filesOf(read(name))
-          .forEach(file -> needed.add(digestOf(BackupLayout.pathOf(file))));
+    List<String> line = history().endingWith(own);
+    Set<String> missing = new HashSet<>(omittedBy(own));
+    List<String> obsolete = new ArrayList<>();
+    for (int i = 0; i < line.size(); i++) {
+      boolean fillsGap = !missing.isEmpty() && missing.removeAll(collectionsOf(line.get(i)));
+      if (i >= count && !fillsGap) {
+        obsolete.add(line.get(i));
+      }
     }
-    names.subList(0, firstKept).forEach(name -> store.delete(BackupLayout.MANIFESTS + name));
+    Set<String> needed = new HashSet<>();
+    for (String name : names()) {
+      if (!obsolete.contains(name)) {
+        BackupLayout.filesOf(read(name))
+            .forEach(file -> needed.add(digestOf(BackupLayout.pathOf(file))));
+      }
+    }
+    // Oldest first, so that an interruption leaves no gap in the history.
+    obsolete.reversed().forEach(name -> store.delete(BackupLayout.MANIFESTS + name));
     for (ObjectStat object : store.list(BackupLayout.FILES)) {
       String digest = digestOf(object.key());
       if (digest.length() == CHECKSUM_CHARS && !needed.contains(digest)) {
         store.delete(object.key());
       }
     }
+  }
+
+  private Set<String> collectionsOf(String backup) {
+    Set<String> names = new HashSet<>();
+    for (Message definition : BackupLayout.decode(read(backup).definitions())) {
+      if (definition instanceof Message.CreateCollection create) {
+        names.add(create.collection().qualifiedName());
+      }
+    }
+    return names;
   }
 
   private static String digestOf(String key) {

@@ -59,7 +59,9 @@ public final class OnlineBackup implements FileCopy.Transport {
   ///
   /// @param sizeBytes the size of its files
   /// @param copiedBytes the size of those that the repository did not have
-  public record Result(String name, HybridTs ts, long sizeBytes, long copiedBytes) {}
+  /// @param omitted as in [BackupManifest]
+  public record Result(
+      String name, HybridTs ts, long sizeBytes, long copiedBytes, List<String> omitted) {}
 
   private OnlineBackup(ApiClient client, BackupRepository repository, Progress progress) {
     this.progress = progress;
@@ -68,18 +70,16 @@ public final class OnlineBackup implements FileCopy.Transport {
     this.id = call(new BeginBackup(), AllocatedIds.class).first();
   }
 
-  /// Takes a backup that has every write that was acknowledged before this call.
+  /// Takes a backup that has every write that was acknowledged before this call, except in the
+  /// collections that it omits. Fails if the repository belongs to another server.
   public static Result run(ApiClient client, BackupRepository repository, Terminal terminal) {
     Progress progress = new Progress(terminal, "backing up", "MB");
     OnlineBackup backup = new OnlineBackup(client, repository, progress);
     boolean isComplete = false;
     try (progress) {
       Result result = backup.copyAll();
-      isComplete = true;
+      isComplete = result.omitted().isEmpty(); // Otherwise the alert must still fire.
       return result;
-    } catch (CommandException | DbException | IOException e) {
-      throw new CommandException(
-          e.getMessage() + ". The backup is incomplete; run the command again to resume it", e);
     } finally {
       backup.end(terminal, isComplete);
     }
@@ -95,10 +95,39 @@ public final class OnlineBackup implements FileCopy.Transport {
     }
   }
 
-  private Result copyAll() throws IOException {
+  private Result copyAll() {
+    byte[] json = resumable(this::downloadManifest);
+    BackupManifest manifest = BackupRepository.parse(json);
+    repository.checkContinues(manifest);
+    long sizeBytes = resumable(() -> copyFiles(manifest));
+    repository.checkContinues(manifest); // Another server may have taken the location meanwhile.
+    String name =
+        resumable(
+            () -> BackupLayout.commit(repository.store(), /* root= */ "", manifest.ts(), json));
+    return new Result(name, manifest.ts(), sizeBytes, copiedBytes, manifest.omitted());
+  }
+
+  private interface Step<T> {
+    T run() throws IOException;
+  }
+
+  private static <T> T resumable(Step<T> step) {
+    try {
+      return step.run();
+    } catch (CommandException | DbException | IOException e) {
+      throw new CommandException(
+          e.getMessage() + ". The backup is incomplete; run the command again to resume it", e);
+    }
+  }
+
+  private byte[] downloadManifest() throws IOException {
     ByteArrayOutputStream json = new ByteArrayOutputStream();
     download(BackupManifest.KEY, Channels.newChannel(json), _ -> {});
-    BackupManifest manifest = BackupRepository.parse(json.toByteArray());
+    return json.toByteArray();
+  }
+
+  /// Returns the size of the files.
+  private long copyFiles(BackupManifest manifest) {
     List<FileCopy> files =
         BackupLayout.filesOf(manifest).stream()
             .distinct()
@@ -117,11 +146,7 @@ public final class OnlineBackup implements FileCopy.Transport {
       throw new CommandException(
           "files were deleted meanwhile, probably by another backup with --keep");
     }
-    return new Result(
-        BackupLayout.commit(repository.store(), /* root= */ "", manifest.ts(), json.toByteArray()),
-        manifest.ts(),
-        doneBytes,
-        copiedBytes);
+    return doneBytes;
   }
 
   private long sizeOf(FileCopy file) {

@@ -4,6 +4,7 @@ import io.elanus.base.column.ContentSummary;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.time.HybridTs;
 import io.elanus.cli.ServerModels;
 import io.elanus.cli.client.ApiClient;
 import io.elanus.cli.client.CommandException;
@@ -36,6 +37,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Sends a backup to an empty server or cluster, as a primary sends an initial copy. Every step is
 /// idempotent and the ids of the files follow from the restore's, so a repeated run skips what has
@@ -78,6 +80,7 @@ public final class OnlineRestore {
       ApiClient client, BackupRepository repository, String name, Terminal terminal) {
     repository.verify(name, terminal);
     BackupManifest manifest = repository.read(name);
+    HybridTs predecessorTs = repository.history().latestSince(name);
     // Only reported: a backup must not cause downloads, and must be restorable without a network.
     new ServerModels(client, terminal, /* isDryRun= */ true)
         .reportMissing(
@@ -91,7 +94,7 @@ public final class OnlineRestore {
       String advice =
           "The server rejects writes until the restore is complete; run the command again to resume it";
       try {
-        FinishRestore finish = restore.restoreAll(terminal);
+        FinishRestore finish = restore.restoreAll(terminal, predecessorTs);
         advice =
             "The restore is complete if the server accepts writes; otherwise run the command again, if necessary with the credentials in the backup";
         restore.send(finish);
@@ -102,7 +105,7 @@ public final class OnlineRestore {
   }
 
   /// Sends everything but the last request, which it returns.
-  private FinishRestore restoreAll(Terminal terminal) {
+  private FinishRestore restoreAll(Terminal terminal, @Nullable HybridTs predecessorTs) {
     // Rows keep their timestamps and keys, so those of the server must be later.
     send(new Heartbeat(target.copyId(), manifest.ts(), /* advanceIds= */ true));
     boolean keepsPlacement = target.queryNodes() >= manifest.queryNodes();
@@ -136,7 +139,8 @@ public final class OnlineRestore {
         restore(message);
       }
     }
-    return new FinishRestore(target.copyId(), users, List.copyOf(manifest.access().keySet()));
+    return new FinishRestore(
+        target.copyId(), users, List.copyOf(manifest.access().keySet()), predecessorTs);
   }
 
   private byte[] encode(Message message) {

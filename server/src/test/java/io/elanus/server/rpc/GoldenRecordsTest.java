@@ -57,6 +57,7 @@ class GoldenRecordsTest {
       catalog/snapshot wire.meta.SnapshotMeta
       catalog/start role.coord.catalog.Catalog$StartPositions
       catalog/user wire.meta.UserMeta
+      coord/backup-origin wire.service.BackupManifest$Origin
       coord/group-nodes role.coord.resourcegroup.ResourceGroupManager$GroupNodes
       tso/timeline role.coord.context.Timeline
       coord/scrub role.coord.scrub.ScrubStore$Entry

@@ -6,6 +6,7 @@ import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /// The state of a whole deployment at one timestamp. The catalog consists of the broadcasts that
 /// would create it, in the WAL encoding and in a valid order.
@@ -21,6 +22,9 @@ import java.util.Map;
 /// @param loads the load configurations
 /// @param segments the segments of all collections
 /// @param deltas their delta logs
+/// @param origin the deployment, or null in the backups of earlier builds and of a resync
+/// @param omitted the qualified names of the collections that were left out, because a job had
+///   added only some of its rows
 public record BackupManifest(
     HybridTs ts,
     int version,
@@ -30,7 +34,20 @@ public record BackupManifest(
     Map<String, byte[]> access,
     List<byte[]> loads,
     List<SegmentMeta> segments,
-    List<DeltaLogMeta> deltas) {
+    List<DeltaLogMeta> deltas,
+    @Nullable Origin origin,
+    List<String> omitted) {
   /// The key under which [ReplicationRequest.ReadBackup] serves the manifest's JSON.
   public static final String KEY = "manifest";
+
+  public BackupManifest {
+    omitted = omitted == null ? List.of() : List.copyOf(omitted); // Absent in older manifests.
+  }
+
+  /// Distinguishes the backups of one deployment from those of another.
+  ///
+  /// @param id chosen at random for the deployment's first backup, and again by each restore
+  /// @param predecessorTs the timestamp of the backup after which a restored deployment may
+  ///   continue its location, or null
+  public record Origin(long id, @Nullable HybridTs predecessorTs) {}
 }

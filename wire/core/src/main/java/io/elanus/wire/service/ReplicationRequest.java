@@ -11,6 +11,7 @@ import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.StreamingService.ReplicateEntries;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// A request of [ReplicationService]. Unless stated otherwise, the response is
 /// [ReplicationResponse.Accepted].
@@ -84,7 +85,9 @@ public sealed interface ReplicationRequest {
   /// @param users as in [RestoreCatalog]; they come last because they replace the caller's
   ///   credentials
   /// @param access as in [FinishCopy]
-  record FinishRestore(long copyId, List<byte[]> users, List<String> access)
+  /// @param predecessorTs as in [BackupManifest.Origin]
+  record FinishRestore(
+      long copyId, List<byte[]> users, List<String> access, @Nullable HybridTs predecessorTs)
       implements ReplicationRequest {}
 
   /// Reserves a directory for the upload of one collection as an exported snapshot. Returns the id

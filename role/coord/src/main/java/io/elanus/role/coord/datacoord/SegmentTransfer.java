@@ -31,6 +31,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /// Exports the segments that precede a sync point, and adopts those of another cluster.
@@ -103,23 +104,44 @@ public final class SegmentTransfer {
   ///   PARAMETER_INVALID if the files would lack the rows of one of `jobs`
   public CompletableFuture<Map<CollectionId, SnapshotMeta.Contents>> pin(
       List<CollectionMeta> collections, Map<PChannel, HybridTs> ticks, Jobs jobs) {
-    return poll(
-            "an import is still committing",
-            MAX_IMPORT_WAIT,
-            () ->
-                collections.stream()
-                    .map(CollectionMeta::id)
-                    .noneMatch(imports.get()::isRegistering))
-        .thenCompose(_ ->
-            loop.supply(() -> {
-              for (CollectionMeta collection : collections) {
-                DbException obstacle = imports.get().copyObstacle(collection, jobs);
-                if (obstacle != null) {
-                  throw obstacle;
-                }
-              }
+    return pinAfterCommits(
+        collections,
+        ticks,
+        collection -> {
+          DbException obstacle =
+              imports.get().isRegistering(collection.id())
+                  ? DbException.withMessageSuffix(
+                      ErrorCode.SERVICE_UNAVAILABLE, "an import is still committing")
+                  : imports.get().copyObstacle(collection, jobs);
+          if (obstacle != null) {
+            throw obstacle;
+          }
+          return true;
+        });
+  }
+
+  /// Like [#pin], but omits the collections that are being restored or whose committed import does
+  /// not finish in time. The rows of other imports are not visible yet, so their absence is
+  /// correct.
+  public CompletableFuture<Map<CollectionId, SnapshotMeta.Contents>> pinComplete(
+      List<CollectionMeta> collections, Map<PChannel, HybridTs> ticks) {
+    return pinAfterCommits(collections, ticks, each -> !imports.get().delaysLoad(each.id()));
+  }
+
+  /// Pins in the same task of the loop that ends the wait, so that no further commit can intervene.
+  private CompletableFuture<Map<CollectionId, SnapshotMeta.Contents>> pinAfterCommits(
+      List<CollectionMeta> collections,
+      Map<PChannel, HybridTs> ticks,
+      Predicate<CollectionMeta> isIncluded) {
+    BooleanSupplier areCommitted =
+        () -> collections.stream().map(CollectionMeta::id).noneMatch(imports.get()::isRegistering);
+    return loop.submit(() ->
+        loop.poll(POLL_INTERVAL, MAX_IMPORT_WAIT, areCommitted)
+            .thenApply(_ -> {
+              // The predicate may throw, which must leave nothing pinned.
+              List<CollectionMeta> included = collections.stream().filter(isIncluded).toList();
               Map<CollectionId, SnapshotMeta.Contents> contents = new TreeMap<>();
-              collections.forEach(each -> contents.put(each.id(), capturer.pin(each, ticks)));
+              included.forEach(each -> contents.put(each.id(), capturer.pin(each, ticks)));
               return contents;
             }));
   }

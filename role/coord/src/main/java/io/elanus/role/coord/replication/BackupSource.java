@@ -2,20 +2,22 @@ package io.elanus.role.coord.replication;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.role.coord.broadcast.AckedBroadcast;
-import io.elanus.role.coord.segment.ImportHolds.Jobs;
 import io.elanus.role.coord.segment.ObjectPaths;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageCodec;
 import io.elanus.wire.message.WalMessage;
+import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.ReplicationState;
 import io.elanus.wire.meta.SnapshotMeta;
 import io.elanus.wire.service.BackupManifest;
+import io.elanus.wire.service.BackupManifest.Origin;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReplicationRequest.BroadcastSyncPoint;
 import io.elanus.wire.service.ReplicationRequest.ListBackup;
@@ -35,6 +37,7 @@ import java.util.SequencedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /// Serves the state at a sync point to `elanus backup` (rule S-07). A backup exists only in memory,
 /// and keeps its files from garbage collection until it ends or its client falls silent.
@@ -45,6 +48,7 @@ final class BackupSource {
   private static final int MAX_BACKUPS = 4;
   private static final int PART_BYTES = 2 << 20;
   private static final String LAST_BACKUP_KEY = "coord/last-backup";
+  private static final String ORIGIN_KEY = "coord/backup-origin";
 
   private final ReplicationDeps deps;
   private final SyncPoints syncPoints;
@@ -54,6 +58,9 @@ final class BackupSource {
 
   /// The Unix time at which the last backup was completed, or 0. Any thread may read it.
   volatile long completedMs;
+
+  /// The stored origin, or null before the first backup or restore of this coordinator.
+  private @Nullable CompletableFuture<Origin> origin;
 
   private static final class Backup {
     final SyncPoints.Expectation point;
@@ -84,23 +91,53 @@ final class BackupSource {
       throw DbException.invalid(
           "cannot back up a cluster whose restore or initial copy is incomplete");
     }
-    return deps.call(context, _ -> deps.timestamp(1)).thenCompose(now -> begin(context, now));
+    CompletableFuture<Origin> own = origin();
+    return deps.call(context, _ -> own.thenCompose(_ -> deps.timestamp(1)))
+        .thenCompose(now -> begin(context, now, own.resultNow()));
   }
 
-  private CompletableFuture<AllocatedIds> begin(CallContext caller, HybridTs start) {
+  /// The origin is chosen as late as possible, so that servers which start from copies of one
+  /// prepared data directory get different ones.
+  private CompletableFuture<Origin> origin() {
+    if (origin == null || origin.isCompletedExceptionally()) {
+      origin =
+          deps.context()
+              .store()
+              .get(ORIGIN_KEY)
+              .thenCompose(found ->
+                  found.isPresent()
+                      ? CompletableFuture.completedFuture(
+                          WireJson.read(found.get().value(), Origin.class))
+                      : storeNewOrigin(/* predecessorTs= */ null));
+    }
+    return origin;
+  }
+
+  /// Gives the cluster a new origin, because a restore has replaced its data.
+  CompletableFuture<?> replaceOrigin(@Nullable HybridTs predecessorTs) {
+    origin = storeNewOrigin(predecessorTs);
+    return origin.copy();
+  }
+
+  private CompletableFuture<Origin> storeNewOrigin(@Nullable HybridTs predecessorTs) {
+    Origin chosen = new Origin(deps.context().deps().runtime().rng().nextLong(), predecessorTs);
+    return deps.context().store().put(ORIGIN_KEY, WireJson.write(chosen)).thenApply(_ -> chosen);
+  }
+
+  private CompletableFuture<AllocatedIds> begin(CallContext caller, HybridTs start, Origin own) {
     // Rejecting the new one instead would let killed clients block their successors.
     if (backups.size() == MAX_BACKUPS) {
       end(backups.firstEntry().getKey());
     }
     long id = start.value();
-    Backup backup = new Backup(syncPoints.expect(id, /* withRetained= */ false, Jobs.ALL));
+    Backup backup = new Backup(syncPoints.expectForBackup(id));
     backups.put(id, backup);
     return deps.call(caller, SyncPoints.MAX_WAIT, context -> capture(context, backup.point))
         .thenCompose(capture ->
             deps.call(
                 caller,
                 SyncPoints.MAX_WAIT,
-                _ -> deps.loop().blocking(() -> WireJson.write(manifestOf(capture, start)))))
+                _ -> deps.loop().blocking(() -> WireJson.write(manifestOf(capture, start, own)))))
         .thenApply(manifest -> {
           renew(id).manifest = manifest;
           return new AllocatedIds(id);
@@ -135,21 +172,25 @@ final class BackupSource {
 
   /// The sync point has another tick on each PChannel, and all of them are complete up to the
   /// lowest.
-  private BackupManifest manifestOf(SyncPoints.Capture capture, HybridTs start) {
+  private BackupManifest manifestOf(SyncPoints.Capture capture, HybridTs start, Origin own) {
     HybridTs ts =
         Collections.min(capture.copies().values().stream().map(AckedBroadcast.Copy::tick).toList());
     if (start.isAfter(ts)) {
       throw DbException.withMessageSuffix(
           ErrorCode.TOO_MANY_REQUESTS, "a channel is behind the start of the backup");
     }
-    return manifestOf(deps, capture.image(), capture.files().values(), ts);
+    return manifestOf(deps, capture.image(), capture.files(), ts, own);
   }
 
+  /// Returns the manifest of those collections of `catalog` that have an entry in `pinned`.
   static BackupManifest manifestOf(
       ReplicationDeps deps,
-      CatalogImage image,
-      Collection<SnapshotMeta.Contents> contents,
-      HybridTs ts) {
+      CatalogImage catalog,
+      Map<CollectionId, SnapshotMeta.Contents> pinned,
+      HybridTs ts,
+      @Nullable Origin origin) {
+    CatalogImage image = catalog.withOnly(pinned.keySet());
+    Collection<SnapshotMeta.Contents> contents = pinned.values();
     VChannel control = deps.pchannels().getFirst().controlChannel();
     Function<Message, byte[]> encoder =
         message -> MessageCodec.encode(WalMessage.of(control, message));
@@ -170,6 +211,11 @@ final class BackupSource {
         contents.stream()
             .flatMap(files -> files.deltas().stream())
             .filter(each -> ts.isAtLeast(each.minTs()))
+            .toList(),
+        origin,
+        catalog.collections().stream()
+            .filter(each -> !pinned.containsKey(each.id()))
+            .map(CollectionMeta::qualifiedName)
             .toList());
   }
 

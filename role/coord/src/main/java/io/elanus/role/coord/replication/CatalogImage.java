@@ -152,6 +152,41 @@ record CatalogImage(
     return access;
   }
 
+  /// Returns the image without the collections that are not in `ids`, and without their indexes,
+  /// snapshots, aliases and load states.
+  CatalogImage withOnly(Set<CollectionId> ids) {
+    return new CatalogImage(
+        topology,
+        collections.stream().filter(each -> ids.contains(each.id())).toList(),
+        retained,
+        filter(definitions, ids),
+        access,
+        filter(loads, ids));
+  }
+
+  private static Map<String, Message.Broadcast> filter(
+      Map<String, Message.Broadcast> messages, Set<CollectionId> ids) {
+    Map<String, Message.Broadcast> kept = new LinkedHashMap<>(messages);
+    kept.values()
+        .removeIf(message -> {
+          CollectionId id = collectionOf(message);
+          return id != null && !ids.contains(id);
+        });
+    return kept;
+  }
+
+  private static @Nullable CollectionId collectionOf(Message.Broadcast message) {
+    return switch (message) {
+      case Message.CreateCollection create -> create.collection().id();
+      case Message.DropCollection drop -> drop.collectionId();
+      case Message.CreateIndex create -> create.index().collectionId();
+      case Message.CreateSnapshot(var snapshot) -> snapshot.collection().id();
+      case Message.AlterAlias(var alias) -> alias.collectionId();
+      case Message.AlterLoadConfig(var load) -> load.collectionId();
+      default -> null;
+    };
+  }
+
   private static String retainedNameOf(CollectionMeta collection) {
     return collection.qualifiedName() + " (dropped, id " + collection.id() + ")";
   }

@@ -123,7 +123,7 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
             invalidateProxies);
     this.receiver = new CopyReceiver(deps, new ResyncBackup(deps));
     this.backups = new BackupSource(deps, syncPoints);
-    this.restores = new RestoreReceiver(deps, receiver);
+    this.restores = new RestoreReceiver(deps, receiver, backups);
     this.staging = new RestoreStaging(deps);
     this.verifier = new Verifier(deps, syncPoints);
     this.checks = new TopologyChecks(deps, links::get);

@@ -1,11 +1,9 @@
 package io.elanus.role.coord.replication;
 
-import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.error.DbException;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.secret.Bcrypt;
 import io.elanus.base.time.HybridTs;
-import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.role.coord.segment.ObjectPaths;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageCodec;
@@ -34,7 +32,7 @@ import java.util.concurrent.CompletableFuture;
 /// cluster's [ReplicationState#restore] makes it reject writes, also after a restart.
 ///
 /// Confined to the replication loop.
-record RestoreReceiver(ReplicationDeps deps, CopyReceiver copies) {
+record RestoreReceiver(ReplicationDeps deps, CopyReceiver copies, BackupSource backups) {
   private static final int MAX_IDS = 1 << 26;
 
   CompletableFuture<?> begin(CallContext context, BeginRestore request) {
@@ -108,11 +106,16 @@ record RestoreReceiver(ReplicationDeps deps, CopyReceiver copies) {
         .blocking(() -> request.users().stream().map(this::withOwnPasswords).toList())
         .thenCompose(
             users -> deps.loop().submit(() -> copies.restore(new RestoreCatalog(id, users))))
+        .thenCompose(_ -> deps.loop().submit(() -> copies.enqueue(id, () -> complete(request))));
+  }
+
+  private CompletableFuture<?> complete(FinishRestore request) {
+    return deps.loop()
+        .submit(() -> backups.replaceOrigin(request.predecessorTs()))
         .thenCompose(_ ->
             deps.loop()
                 .submit(() ->
-                    copies.enqueue(
-                        id, () -> copies.complete(id, request.access(), ReplicateConfig.NONE))));
+                    copies.complete(request.copyId(), request.access(), ReplicateConfig.NONE)));
   }
 
   private byte[] withOwnPasswords(byte[] encoded) {
@@ -132,10 +135,9 @@ record RestoreReceiver(ReplicationDeps deps, CopyReceiver copies) {
   /// only the default. Blocks.
   private UserMeta withOwnPassword(UserMeta restored) {
     UserMeta own = deps.catalog().rbac().current().users().get(restored.name());
-    String publicDefault = ConfigBinder.defaults(CoordConfig.Users.class).rootPassword();
     return own == null
             || (own.name().equals(UserMeta.ROOT)
-                && Bcrypt.matches(publicDefault, own.passwordHash()))
+                && Bcrypt.matches(UserMeta.DEFAULT_ROOT_PASSWORD, own.passwordHash()))
         ? restored
         : new UserMeta(own.name(), own.passwordHash(), restored.description(), restored.roles());
   }

@@ -62,7 +62,7 @@ record ResyncBackup(ReplicationDeps deps) {
         .pin(image.collections(), ticks, Jobs.NONE)
         .thenCompose(files ->
             deps.loop()
-                .blocking(() -> BackupSource.manifestOf(deps, image, files.values(), ts))
+                .blocking(() -> BackupSource.manifestOf(deps, image, files, ts, /* origin= */ null))
                 .thenCompose(this::store)
                 .whenComplete((_, _) -> deps.segments().unpin(files)));
   }
@@ -101,7 +101,9 @@ record ResyncBackup(ReplicationDeps deps) {
         all.access(),
         all.loads(),
         all.segments().stream().filter(each -> !damaged.contains(FileCopy.of(each))).toList(),
-        all.deltas().stream().filter(each -> !damaged.contains(FileCopy.of(each))).toList());
+        all.deltas().stream().filter(each -> !damaged.contains(FileCopy.of(each))).toList(),
+        all.origin(),
+        all.omitted());
   }
 
   /// Returns false if the original is damaged.

@@ -57,10 +57,12 @@ final class SyncPoints {
     private final long id;
     private final boolean withRetained;
     private final Jobs jobs;
+    private final boolean omitsIncomplete;
     private final CompletableFuture<Capture> captured = new CompletableFuture<>();
     private final AtomicBoolean closed = new AtomicBoolean();
 
-    private Expectation(long id, boolean withRetained, Jobs jobs) {
+    private Expectation(long id, boolean withRetained, Jobs jobs, boolean omitsIncomplete) {
+      this.omitsIncomplete = omitsIncomplete;
       this.withRetained = withRetained;
       this.jobs = jobs;
       this.id = id;
@@ -99,7 +101,18 @@ final class SyncPoints {
   ///
   /// @param jobs the jobs that make the capture fail if they have yet to add their rows
   Expectation expect(long id, boolean withRetained, Jobs jobs) {
-    Expectation expectation = new Expectation(id, withRetained, jobs);
+    return register(new Expectation(id, withRetained, jobs, /* omitsIncomplete= */ false));
+  }
+
+  /// Like [#expect], but no job makes the capture fail, because any user can start one. The capture
+  /// has no files for a collection to which a job has added only some of its rows.
+  Expectation expectForBackup(long id) {
+    return register(
+        new Expectation(id, /* withRetained= */ false, Jobs.NONE, /* omitsIncomplete= */ true));
+  }
+
+  private Expectation register(Expectation expectation) {
+    long id = expectation.id;
     deps.segments().pauseCompaction();
     expected.put(id, expectation);
     Timers.Cancellable timeout = deps.loop().schedule(MAX_WAIT, expectation::close);
@@ -143,15 +156,17 @@ final class SyncPoints {
       copies.put(copy.vchannel().pchannel(), copy);
       ticks.put(copy.vchannel().pchannel(), copy.tick());
     }
-    return deps.segments()
-        .pin(image.collections(), ticks, expectation.jobs)
-        .handle((files, failure) -> {
-          if (failure != null) {
-            expectation.captured.completeExceptionally(failure);
-          } else if (!expectation.captured.complete(new Capture(image, files, copies))) {
-            deps.segments().unpin(files);
-          }
-          return null;
-        });
+    CompletableFuture<Map<CollectionId, SnapshotMeta.Contents>> pinned =
+        expectation.omitsIncomplete
+            ? deps.segments().pinComplete(image.collections(), ticks)
+            : deps.segments().pin(image.collections(), ticks, expectation.jobs);
+    return pinned.handle((files, failure) -> {
+      if (failure != null) {
+        expectation.captured.completeExceptionally(failure);
+      } else if (!expectation.captured.complete(new Capture(image, files, copies))) {
+        deps.segments().unpin(files);
+      }
+      return null;
+    });
   }
 }

@@ -75,7 +75,7 @@ final class Verifier {
                   SyncPoints.MAX_WAIT,
                   call ->
                       syncPoints
-                          .broadcast(call, id, Jobs.ALL)
+                          .broadcast(call, id, Jobs.NONE)
                           .thenCompose(_ -> link.peer().send(call, new AwaitSyncPoint(id))))
               .whenComplete((_, _) -> gate.release());
         });

@@ -14,6 +14,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.BroadcastId;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.NodeId;
+import io.elanus.base.id.PChannel;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.broadcast.AckCallback.Effect;
@@ -23,7 +24,6 @@ import io.elanus.role.coord.datacoord.SegmentTransfer;
 import io.elanus.role.coord.fixture.DataCoordFixture;
 import io.elanus.role.coord.fixture.FakeDataNode;
 import io.elanus.role.coord.fixture.FakeDataNode.Build;
-import io.elanus.role.coord.segment.ImportHolds.Jobs;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.ImportPhase;
@@ -38,6 +38,7 @@ import io.elanus.wire.service.TsoService.AllocTimestamp;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
@@ -176,13 +177,17 @@ class ImportCoordTest {
   }
 
   @Test
-  void syncPointOfABackupRejectsAnUnfinishedJob() {
+  void syncPointOfABackupHasNoRowsOfAnUncommittedJob() {
     startManual();
     List<CollectionMeta> collections = List.of(fixture.collection());
     SegmentTransfer transfer = fixture.dataCoord.transfer();
 
-    assertThatThrownBy(() -> fixture.await(transfer.pin(collections, Map.of(), Jobs.ALL)))
-        .hasMessageContaining(fixture.collection().name() + " has the unfinished import job 77");
+    Map<PChannel, HybridTs> ticks = new TreeMap<>();
+    fixture.collection().vchannels().forEach(each -> ticks.put(each.pchannel(), HybridTs.MAX));
+
+    assertThat(fixture.await(transfer.pinComplete(collections, ticks)).values())
+        .singleElement()
+        .satisfies(contents -> assertThat(contents.segments()).isEmpty());
   }
 
   @Test
