@@ -186,7 +186,8 @@ public record CoordConfig(
       @Key(
               value = "common.security.defaultRootPassword",
               defaultValue = UserMeta.DEFAULT_ROOT_PASSWORD,
-              doc = "Initial password of the root user. Applies only to the first start.")
+              doc =
+                  "Initial password of the root user. Also replaces the default password in existing data, but no other.")
           String rootPassword) {}
 
   /// Role settings and default grants.

@@ -48,6 +48,7 @@ final class CatalogServiceImpl implements CatalogService {
   private final IndexDdl indexes;
   private final LoadDdl loads;
   private final RbacDdl access;
+  private final RootPassword rootPassword;
   private final ResourceGroupViews groups;
   private final ResourceGroupDdl resourceGroups;
   private final ReplicationDdl replication;
@@ -61,6 +62,7 @@ final class CatalogServiceImpl implements CatalogService {
   /// The collaborators that [RootCoord] supplies.
   record Deps(
       RbacDdl access,
+      RootPassword rootPassword,
       ReplicationDdl replication,
       ResourceGroupViews groups,
       ChannelPlacer placer,
@@ -103,6 +105,7 @@ final class CatalogServiceImpl implements CatalogService {
     this.resourceGroups =
         new ResourceGroupDdl(catalog, groups.manager(), config.limits().maxResourceGroups());
     this.access = deps.access();
+    this.rootPassword = deps.rootPassword();
     this.replication = deps.replication();
     this.imports = new ImportDdl(catalog, runner, importCoord, services.objects().disk());
     this.snapshots =
@@ -155,6 +158,8 @@ final class CatalogServiceImpl implements CatalogService {
       case DdlRequest.DropIndex r -> runner.run(context, r, indexes::drop);
       case DdlRequest.Load r -> runner.run(context, r, loads::load);
       case DdlRequest.Release r -> runner.run(context, r, loads::release);
+      case DdlRequest.UpdateCredential r ->
+          rootPassword.check(r).thenCompose(_ -> runner.run(context, r, access::alter));
       case DdlRequest.Access r -> runner.run(context, r, access::alter);
       case DdlRequest.ResourceGroups r -> runner.run(context, r, resourceGroups::alter);
       case DdlRequest.TransferReplica r -> runner.run(context, r, resourceGroups::transfer);
@@ -340,7 +345,7 @@ final class CatalogServiceImpl implements CatalogService {
 
   @Override
   public CompletableFuture<RbacMeta> access(CallContext context, FindAccess request) {
-    return ifServing(catalog.rbac()::current);
+    return callIfServing(rootPassword::effective);
   }
 
   @Override

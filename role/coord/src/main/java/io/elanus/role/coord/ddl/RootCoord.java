@@ -1,6 +1,5 @@
 package io.elanus.role.coord.ddl;
 
-import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.loop.Loop;
@@ -16,7 +15,6 @@ import io.elanus.role.coord.catalog.ChannelPlacer;
 import io.elanus.role.coord.catalog.ProxyInvalidator;
 import io.elanus.role.coord.catalog.RbacDefaults;
 import io.elanus.role.coord.context.CatalogListener;
-import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.role.coord.context.CoordinatorDeps;
 import io.elanus.role.coord.context.FencedStore;
 import io.elanus.role.coord.context.RestoreJobs;
@@ -38,15 +36,12 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Wires the catalog, its ack callbacks and the DDL handlers. Call [#register] and
 /// [#createService], then [#load], then [#setServing].
 ///
 /// Thread-safe once serving.
 public final class RootCoord {
-  private static final Logger log = LoggerFactory.getLogger(RootCoord.class);
 
   private final CoordinatorDeps deps;
   private final FencedStore store;
@@ -131,30 +126,14 @@ public final class RootCoord {
     return catalog
         .load(store, defaults, HybridTs.of(deps.runtime().threads().clock().wallMs(), 0))
         .thenRun(() -> catalog.collections().forEach(placer::add))
-        .thenRun(this::warnIfRootPasswordIsIgnored)
         .thenCompose(_ -> groups.load());
-  }
-
-  /// Warns if a root password is configured but root still has the default one. The setting applies
-  /// only to the first start, which creates root even if authorization is disabled.
-  private void warnIfRootPasswordIsIgnored() {
-    String publicDefault = ConfigBinder.defaults(CoordConfig.Users.class).rootPassword();
-    UserMeta root = catalog.rbac().current().users().get(UserMeta.ROOT);
-    if (root != null
-        && !deps.config().users().rootPassword().equals(publicDefault)
-        && Bcrypt.matches(publicDefault, root.passwordHash())) {
-      log.warn(
-          "root still has the default password: common.security.defaultRootPassword applies only"
-              + " to the first start; change the password with a client");
-    }
   }
 
   /// Creates the root user. The default password gets the lowest bcrypt cost: it is public, so a
   /// costly hash would only slow the first start.
   private UserMeta newRootUser() {
     String password = deps.config().users().rootPassword();
-    boolean isDefault =
-        password.equals(ConfigBinder.defaults(CoordConfig.Users.class).rootPassword());
+    boolean isDefault = password.equals(UserMeta.DEFAULT_ROOT_PASSWORD);
     return new UserMeta(
         UserMeta.ROOT,
         Bcrypt.hash(password, isDefault ? Bcrypt.MIN_COST : Bcrypt.COST),
@@ -180,6 +159,14 @@ public final class RootCoord {
             store.budget());
     ReplicationDdl replication = new ReplicationDdl(catalog, runner, replicator, tso);
     RbacDdl access = new RbacDdl(catalog, deps.config(), defaults.builtInRoleNames());
+    RootPassword rootPassword =
+        new RootPassword(
+            catalog,
+            runner,
+            access,
+            deps.config().users().rootPassword(),
+            deps.runtime().threads().blocking("coord/root-password"));
+    startedServing.thenCompose(_ -> rootPassword.effective()); // Also without authorization.
     DropRetention retention =
         new DropRetention(
             catalog,
@@ -198,6 +185,7 @@ public final class RootCoord {
         runner,
         new CatalogServiceImpl.Deps(
             access,
+            rootPassword,
             replication,
             new ResourceGroupViews(catalog, groups, queryCoord),
             placer,
