@@ -5,6 +5,7 @@ import os
 import subprocess
 
 from harness.documents import pdf, write_docx
+from harness.server import standalone
 
 
 def write(directory, files):
@@ -53,7 +54,7 @@ def test_the_files_are_those_that_git_does_not_ignore(server, tmp_path):
     assert paths(server, "tree") == {"a.log", "keep.log", "out/keep.log", "x/y/secret"}
 
     write(docs, {f"{i}.csv": "category,n\n" + "a,1\n" * 50 for i in range(9)})
-    sync(server, docs, "tree")
+    sync(server, docs, "tree", "--reselect")
     assert {"a.py", "0.csv"} <= paths(server, "tree")
 
 
@@ -67,7 +68,9 @@ def test_sync_keeps_the_rows_of_files_that_it_may_not_read(server, tmp_path):
     sync(server, tmp_path, "locked")
     (tmp_path / "sub").chmod(0)
     assert "sub needs read permission" in sync_unprivileged().stderr and len(paths(server, "locked")) == 3
-    assert sync_unprivileged("--yes").returncode == 0
+    (tmp_path / "sub").chmod(0o400)
+    assert sync_unprivileged("--yes").returncode == 1 and len(paths(server, "locked")) == 3
+    assert sync_unprivileged("--exclude", "sub/").returncode == 0
     (tmp_path / "b.txt").unlink()
     assert sync_unprivileged().returncode == 0 and paths(server, "locked") == {"a.txt"}
 
@@ -94,3 +97,67 @@ def test_a_hostile_document_costs_only_itself(server, tmp_path):
     assert "a.html: parsing it takes more than" in result.stderr
     assert paths(server, "hostile") == {"y.txt", "z.pdf"}
     server.run("import", tmp_path / "b.pdf", "--collection", "broken", "--model", "none", status=1)
+
+
+def test_a_corrupt_document_keeps_its_rows_while_the_others_are_synchronized(server, tmp_path):
+    command = "import", tmp_path, "--collection", "corrupt", "--model", "none"
+    write(tmp_path, {"a.txt": "Kite", "b.txt": "Wren", "c.pdf": pdf("Owl"), "d.txt": "Jay"})
+    server.run(*command)
+    write(tmp_path, {"a.txt": "Swift", "b.txt": bytes(100), "c.pdf": pdf("Owl")[:60]})
+    (tmp_path / "d.txt").unlink()
+
+    notes = server.run(*command, "--sync", "--yes", status=1).stderr
+    assert "b.txt is binary; kept its 1 earlier row" in notes and "c.pdf cannot be parsed" in notes
+    write(tmp_path, {"e.csv": "id,name\n1,Kite"})
+    assert "its rows would be lost" in server.run(*command, "--replace", "--as", "tables", status=1).stderr
+    assert {row["text"] for row in server.rows("corrupt")} == {"Swift", "Wren", "Owl"}
+
+
+def test_later_imports_keep_the_selection_until_it_is_replaced(server, tmp_path):
+    command = "import", tmp_path, "--collection", "selected"
+    write(tmp_path, dict.fromkeys(["a.md", "b.md", "c.md", "d.txt", "private/e.md"], "text"))
+    server.run(*command, "--model", "none", "--include", "*.md", "--exclude", "private/")
+    server.run(*command, "--sync", "--exclude", "c.md")
+    assert "add --yes" in server.run(*command, "--sync", "--reselect", "--include", "d.txt", status=1).stderr
+    for mode in ["--append"], ["--replace", "--model", "none"], ["--sync"]:
+        assert "--reselect" in server.run(*command, *mode).stderr
+        assert paths(server, "selected") == {"a.md", "b.md"}
+
+    server.run(*command, "--sync", "--reselect")
+    server.run(*command, "--sync")
+    assert len(paths(server, "selected")) == 5
+
+
+def test_secrets_are_skipped_and_named_in_documents_and_tables(server, tmp_path):
+    key = "-----BEGIN PRIVATE KEY----- " + "A" * 64
+    write(tmp_path / "notes", {"a.md": "A key starts with\n-----BEGIN PRIVATE KEY-----", "b.md": "." * 8170 + key, "prod.env": "PW=1"})
+    write_docx(tmp_path / "notes/c.docx", key)
+    notes = server.run("import", tmp_path / "notes", "--collection", "public", "--model", "none").stderr
+    assert paths(server, "public") == {"a.md"} and all(name in notes for name in ("b.md", "c.docx", "prod.env"))
+    assert "--allow-secrets" in server.run("import", tmp_path / "notes/b.md", "--collection", "public", "--append", status=1).stderr
+    sync(server, tmp_path / "notes", "public", "--allow-secrets")
+    sync(server, tmp_path / "notes", "public")
+    assert len(paths(server, "public")) == 4
+
+    rows = [{"id": 1, "name": "Ann", "pay": 9}, {"id": 2, "name": "Robot", "login": {"keys": [key]}}]
+    write(tmp_path / "staff", {"a.jsonl": "\n".join(map(json.dumps, rows)), "credentials.json": '{"id": 3, "name": "token"}'})
+    sync(server, tmp_path / "staff", "staff", "--omit", "pay")
+    skipped = sync(server, tmp_path / "staff", "staff")["skippedFiles"]
+    assert skipped == {"rows with a private key": {".jsonl": 1}, "secret file": {".json": 1}}
+    assert [(row["name"], row.get("pay")) for row in server.rows("staff")] == [("Ann", None)]
+    write(tmp_path, {"more.jsonl": '{"id": 4, "name": "Bob"}'})
+    server.run("import", tmp_path / "more.jsonl", "--collection", "staff", "--append")
+
+
+def test_a_user_who_may_not_rename_replaces_nothing(tmp_path):
+    write(tmp_path, {"a.txt": "Kite"})
+    command = "import", tmp_path / "a.txt", "--collection", "birds", "--model", "none"
+    with standalone(tmp_path / "server", token="root:Milvus") as secured:
+        secured.run(*command)
+        secured.rest("users/create", userName="editor", password="Secret12")
+        secured.rest("roles/create", roleName="editors")
+        secured.rest("users/grant_role", userName="editor", roleName="editors")
+        for group in "DatabaseAdmin", "CollectionAdmin":
+            secured.rest("roles/grant_privilege_v2", roleName="editors", privilege=group, dbName="default", collectionName="*")
+        assert "RenameCollection" in secured.run(*command, "--replace", status=1, ELANUS_TOKEN="editor:Secret12").stderr
+        assert secured.rest("collections/list") == ["birds"]

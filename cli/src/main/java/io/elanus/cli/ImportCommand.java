@@ -1,5 +1,6 @@
 package io.elanus.cli;
 
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.cli.client.CollectionDefinition;
@@ -9,17 +10,15 @@ import io.elanus.cli.source.DerivedFields;
 import io.elanus.cli.source.Input;
 import io.elanus.cli.source.ReadOptions;
 import io.elanus.cli.source.RowConverter;
-import io.elanus.cli.source.Selection;
 import io.elanus.cli.terminal.Terminal;
 import java.nio.charset.Charset;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
@@ -50,11 +49,14 @@ final class ImportCommand implements Command {
       --sync                 Creates the collection, or makes it equal to PATH again: writes the rows that
                              are new or changed, and removes those that it imported and that are gone.
                              Repeat the command to resume it.
-      --yes                  Lets --sync remove more than half of its rows or those of inaccessible files,
+      --yes                  Lets --sync remove more than half of its rows,
                              and an export use the models and providers that it names.
       --include PATTERN      Reads only the files that match, such as '*.py' or docs/. Can be repeated.
       --exclude PATTERN      Skips the files that match. Both take the patterns of .gitignore.
       --no-ignore            Also reads the files that Git ignores.
+      --reselect             Discards the options that the collection has stored from earlier imports,
+                             such as --include, --exclude and --omit.
+      --allow-secrets        Also imports private keys, and files such as prod.env or terraform.tfstate.
       --as documents|tables  How the files are read (default: by their types).
       --rows KEY             The array or object with the rows of a JSON file, such as items or /data/items;
                              'none' makes one row of the file (default: detected).
@@ -101,6 +103,8 @@ final class ImportCommand implements Command {
         "include=",
         "exclude=",
         "no-ignore",
+        "reselect",
+        "allow-secrets",
         "as=",
         "rows=",
         "null=",
@@ -130,48 +134,20 @@ final class ImportCommand implements Command {
   public boolean run(Invocation invocation) {
     RemoteCollection target = invocation.collection(invocation.required("collection"));
     Path path = Path.of(invocation.argument(0));
+    SelectionOptions selection = new SelectionOptions(invocation, target);
     try (Input input =
         Input.of(
             path,
             readOptions(invocation),
-            selection(invocation, path, target),
+            selection.selectionOf(path),
             invocation.terminal()::note)) {
-      run(invocation, target, input);
+      return run(invocation, target, input, selection);
     }
-    return true;
   }
 
-  private static Selection selection(Invocation invocation, Path path, RemoteCollection target) {
-    Boolean asDocuments =
-        switch (invocation.option("as", "")) {
-          case "documents" -> true;
-          case "tables" -> false;
-          case "" -> null;
-          default -> throw new UsageException("--as needs documents or tables");
-        };
-    if (asDocuments == null
-        && Stream.of("rows", "null", "omit", "delimiter", "primary-key")
-            .anyMatch(invocation::has)) {
-      asDocuments = false;
-    } else if (asDocuments == null
-        && invocation.has("sync")
-        && !invocation.has("replace")
-        && Files.isDirectory(path)
-        && target.exists()) {
-      // New files must not change how the others are read.
-      asDocuments = DerivedFields.holdsDocuments(target.describe().schema()::hasFieldOrStruct);
-    }
-    return new Selection(
-        invocation.options("include"),
-        invocation.options("exclude"),
-        !invocation.has("no-ignore"),
-        asDocuments,
-        invocation.option("rows"),
-        invocation.options("null"),
-        invocation.options("omit"));
-  }
-
-  private static void run(Invocation invocation, RemoteCollection target, Input input) {
+  /// Returns false if the target keeps rows whose files could not be read.
+  private static boolean run(
+      Invocation invocation, RemoteCollection target, Input input, SelectionOptions selection) {
     Terminal terminal = invocation.terminal();
     SchemaOptions options = new SchemaOptions(invocation, input);
     checkTarget(invocation, target, input);
@@ -203,22 +179,25 @@ final class ImportCommand implements Command {
     long rows = isDryRun || appends || syncs || writer.embeds() ? writer.check(exists) : 0;
     ObjectNode json = JsonNodeFactory.instance.objectNode().put("collection", target.name());
     String summary;
+    Map<String, Long> kept = Map.of();
     if (syncs && (exists || !isDryRun)) {
       if (!exists) {
-        create(invocation, target, definition, /* writer= */ null);
+        create(invocation, target, definition, selection, /* writer= */ null);
       } else if (!isDryRun) {
         target.load(terminal);
       }
-      summary =
-          report(
-              new Synchronizer(target, definition, writer, converter)
-                  .run(input, invocation.has("yes"), isDryRun),
-              isDryRun ? "Would synchronize " + target : "Synchronized " + target,
-              json);
+      Synchronizer.Result result =
+          new Synchronizer(target, definition, writer, converter)
+              .run(input, invocation.has("yes"), isDryRun, selection::update);
+      kept = result.kept();
+      summary = report(result, (isDryRun ? "Would synchronize " : "Synchronized ") + target, json);
     } else if (isDryRun) {
       summary = "Checked " + Terminal.count(rows, "row") + "; nothing was imported.";
     } else {
-      rows = appends ? writer.append(target) : create(invocation, target, definition, writer);
+      rows =
+          appends
+              ? writer.append(target)
+              : create(invocation, target, definition, selection, writer);
       summary = "Imported " + Terminal.count(rows, "row") + " into " + target + ".";
     }
     json.put("rows", rows).put("skipped", writer.skippedRows()).put("imported", !isDryRun);
@@ -229,6 +208,11 @@ final class ImportCommand implements Command {
         writer.skippedRows() == 0
             ? summary
             : summary + " Skipped " + Terminal.count(writer.skippedRows(), "invalid row") + ".");
+    kept.forEach((fault, count) ->
+        terminal.note(
+            "elanus: %s; kept its %s, which --exclude would remove"
+                .formatted(Terminal.cell(fault, 500), Terminal.count(count, "earlier row"))));
+    return kept.isEmpty();
   }
 
   /// Returns the definition that the rows are converted to.
@@ -389,6 +373,7 @@ final class ImportCommand implements Command {
       Invocation invocation,
       RemoteCollection target,
       CollectionDefinition definition,
+      SelectionOptions selection,
       @Nullable RowWriter writer) {
     Terminal terminal = invocation.terminal();
     String prefix =
@@ -405,7 +390,9 @@ final class ImportCommand implements Command {
     Map<String, String> temporary =
         writer != null && writer.isExport() ? definition.copyProperties() : Map.of();
     invocation.onAbort(() -> discard(staging, terminal));
-    staging.create(definition, temporary);
+    Map<String, String> properties = new TreeMap<>(temporary);
+    properties.putAll(selection.properties());
+    staging.create(definition, properties);
     staging.createParts(definition, terminal::note);
     long rows = writer == null ? 0 : writer.insert(staging);
     staging.resetProperties(temporary.keySet(), definition);
@@ -415,7 +402,9 @@ final class ImportCommand implements Command {
     if (stored > rows || (stored < rows && !definition.hasTimeToLive())) {
       throw new CommandException("the server has %d rows instead of %d".formatted(stored, rows));
     }
-    if (invocation.has("replace") && target.exists()) {
+    if (writer != null && invocation.has("replace") && target.exists()) {
+      Synchronizer.checkReplaceable(target, writer.input(), terminal);
+      checkMayRename(staging, target);
       target.drop();
       invocation.onAbort(() ->
           terminal.note(
@@ -424,11 +413,30 @@ final class ImportCommand implements Command {
                   + " exists, the new rows are in "
                   + staging));
     }
+    rename(staging, target);
+    invocation.onAbort(null);
+    return rows;
+  }
+
+  private static void rename(RemoteCollection staging, RemoteCollection target) {
     target
         .client()
         .rest("collections/rename", staging.request().put("newCollectionName", target.name()));
-    invocation.onAbort(null);
-    return rows;
+  }
+
+  /// Attempts the rename while the name is still taken, which the server checks after the user's
+  /// privileges.
+  private static void checkMayRename(RemoteCollection staging, RemoteCollection target) {
+    try {
+      rename(staging, target);
+    } catch (CommandException e) {
+      if (e.is(ErrorCode.PARAMETER_INVALID)) {
+        return;
+      }
+      throw e;
+    }
+    throw new CommandException(
+        "another client dropped " + target + " meanwhile; it now has the new rows");
   }
 
   private static void discard(RemoteCollection staging, Terminal terminal) {

@@ -85,6 +85,10 @@ final class RowWriter {
     this.batchRows = embeds() ? EMBEDDED_BATCH_ROWS : BATCH_ROWS;
   }
 
+  Input input() {
+    return input;
+  }
+
   /// Returns the number of invalid rows that the last pass omitted.
   long skippedRows() {
     return skippedRows;

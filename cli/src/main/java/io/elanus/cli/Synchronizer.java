@@ -20,7 +20,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +39,8 @@ final class Synchronizer {
   ///
   /// @param written the rows that were new or had changed
   /// @param embedded those of them whose text was sent to a model
-  record Result(long rows, long written, long embedded, long removed) {}
+  /// @param kept the number of rows that stay because their file cannot be read, by its fault
+  record Result(long rows, long written, long embedded, long removed, Map<String, Long> kept) {}
 
   private final RemoteCollection target;
   private final CollectionDefinition definition;
@@ -52,6 +55,7 @@ final class Synchronizer {
   private final List<String> keptFields;
 
   private final KeySet storedChecksums = new KeySet();
+  private final Map<String, Long> kept = new TreeMap<>();
   private long stored;
   private long gone;
 
@@ -83,82 +87,131 @@ final class Synchronizer {
   /// Writes the rows that have passed [RowWriter#check] and differ from the stored ones, and then
   /// removes those that the input no longer has.
   ///
-  /// @param isConfirmed whether more than half of the rows, or those of inaccessible files, may be
-  ///   removed
+  /// @param isConfirmed whether more than half of the rows may be removed
   /// @param isDryRun whether the changes are only counted
-  Result run(Input input, boolean isConfirmed, boolean isDryRun) {
+  /// @param beforeChanges runs once the checks have passed, except in a dry run
+  Result run(Input input, boolean isConfirmed, boolean isDryRun, Runnable beforeChanges) {
     KeySet keys = writer.keys();
+    boolean needsPaths = input.hasInaccessibleFiles() && hasPaths(schema, input);
     scan(
-        List.of(checksum),
+        needsPaths ? List.of(checksum, PATH) : List.of(checksum),
         checksum + " is not null",
-        page -> {
-          for (int row = 0; row < page.rows(); row++) {
-            boolean isInInput = keys.contains(page.keys(), row);
-            if (DerivedFields.isMarked(page.keys(), page.column(checksum), row)) {
-              storedChecksums.add(page.column(checksum), row);
-              stored++;
-              gone += isInInput ? 0 : 1;
-            } else if (!isInInput) {
-              copies++;
-            }
-          }
-        });
-    if (keys.isExhausted() || storedChecksums.isExhausted()) {
-      throw new CommandException("--sync is limited to six million rows; use --replace instead");
+        page ->
+            IntStream.range(0, page.rows())
+                .forEach(row ->
+                    classify(
+                        page,
+                        row,
+                        () ->
+                            needsPaths
+                                ? faultOfSource(input, page, row)
+                                : input.inaccessibleSourceOf(/* path= */ null))));
+    long keptRows = kept.values().stream().mapToLong(Long::longValue).sum();
+    // The rows of a table do not name their file, so they may also be missing from the wrong path.
+    if (!needsPaths && 2 * keptRows > stored && !isConfirmed && !isDryRun) {
+      throw new CommandException(
+          "%s, and the other files lack most rows of %s, so nothing was changed; if the path is right, add --yes"
+              .formatted(input.inaccessibleSourceOf(/* path= */ null), target));
     }
     if (2 * gone > stored && !isConfirmed && !isDryRun) {
       throw new CommandException(
           "this would remove %s of the %s that were imported into %s, so nothing was changed; if the path is right, add --yes"
               .formatted(Terminal.number(gone), Terminal.count(stored, "row"), target));
     }
-    if (gone > 0 && input.hasInaccessibleFiles() && !isConfirmed && !isDryRun) {
-      checkSourcesAreGone(input, keys);
+    if (!isDryRun) {
+      beforeChanges.run();
     }
     long rows =
         writer.write("synchronizing", (batch, columns) -> writeChanged(batch, columns, isDryRun));
     if (gone > 0 && !isDryRun) {
       scan(List.of(checksum), checksum + " is not null", page -> remove(missingFrom(keys, page)));
     }
-    long count = isDryRun ? rows : target.count(checksum + " is not null") - copies;
+    long count = isDryRun ? rows : target.count(checksum + " is not null") - copies - keptRows;
     if (count != rows && !definition.hasTimeToLive()) {
       throw new CommandException(
           "the server has %d imported rows instead of %d; if another client wrote to %s meanwhile, repeat the command"
               .formatted(count, rows, target));
     }
-    return new Result(rows, written, embedded, gone);
+    return new Result(rows, written, embedded, gone, kept);
   }
 
-  private void checkSourcesAreGone(Input input, KeySet keys) {
-    if (input.passageColumn() == null || schema.field(PATH) == null) {
-      rejectRemoval(input.inaccessibleSourceOf(/* path= */ null));
+  /// Counts a stored row, and adds its key to the writer's if it must stay although the input lacks
+  /// it.
+  private void classify(Page page, int row, Supplier<@Nullable String> faultOfSource) {
+    KeySet keys = writer.keys();
+    boolean isInInput = keys.contains(page.keys(), row);
+    if (!DerivedFields.isMarked(page.keys(), page.column(checksum), row)) {
+      copies += isInInput ? 0 : 1;
       return;
     }
-    scan(
-        List.of(PATH),
-        checksum + " is not null",
-        page -> {
-          for (int row = 0; row < page.rows(); row++) {
-            if (!keys.contains(page.keys(), row) && !page.column(PATH).isNull(row)) {
-              rejectRemoval(input.inaccessibleSourceOf(page.column(PATH).stringAt(row)));
-            }
-          }
-        });
+    storedChecksums.add(page.column(checksum), row);
+    stored++;
+    if (isInInput) {
+      return;
+    }
+    String fault = faultOfSource.get();
+    if (fault == null) {
+      gone++;
+    } else {
+      keys.add(page.keys(), row);
+      kept.merge(fault, 1L, Long::sum);
+    }
   }
 
-  private static void rejectRemoval(@Nullable String obstacle) {
-    if (obstacle != null) {
+  private static boolean hasPaths(CollectionSchema schema, Input input) {
+    return (input.passageColumn() != null || DerivedFields.holdsDocuments(schema::hasFieldOrStruct))
+        && schema.field(PATH) instanceof FieldSchema path
+        && path.type().isString();
+  }
+
+  private static @Nullable String faultOfSource(Input input, Page page, int row) {
+    Column paths = page.column(PATH);
+    return input.inaccessibleSourceOf(paths.isNull(row) ? null : paths.stringAt(row));
+  }
+
+  /// Throws if `old` has rows of a file that a pass over `input` could not read. May load `old`.
+  static void checkReplaceable(RemoteCollection old, Input input, Terminal terminal) {
+    if (!input.hasInaccessibleFiles()) {
+      return;
+    }
+    CollectionSchema schema = old.describe().schema();
+    if (!hasPaths(schema, input)) {
+      rejectReplacement(input.inaccessibleSourceOf(/* path= */ null));
+      return;
+    }
+    old.load(terminal);
+    scan(
+        old,
+        schema.primaryKey(),
+        List.of(PATH),
+        /* filter= */ "",
+        page ->
+            IntStream.range(0, page.rows())
+                .forEach(row -> rejectReplacement(faultOfSource(input, page, row))));
+  }
+
+  private static void rejectReplacement(@Nullable String fault) {
+    if (fault != null) {
       throw new CommandException(
-          obstacle
-              + ", so nothing was changed; to remove the rows that were read from it, add --yes");
+          fault + ", so its rows would be lost; correct that, or --exclude it");
     }
   }
 
   private void scan(List<String> fields, String filter, Consumer<Page> action) {
+    scan(target, schema.primaryKey(), fields, filter, action);
+  }
+
+  private static void scan(
+      RemoteCollection target,
+      FieldSchema key,
+      List<String> fields,
+      String filter,
+      Consumer<Page> action) {
     RowScanner scanner =
         new RowScanner(
             target,
-            schema.primaryKey(),
-            Stream.concat(Stream.of(key), fields.stream()).distinct().toList(),
+            key,
+            Stream.concat(Stream.of(key.name()), fields.stream()).distinct().toList(),
             /* zone= */ "");
     for (Page page = scanner.next("", null, filter);
         page != null;

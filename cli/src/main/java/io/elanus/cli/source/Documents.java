@@ -25,21 +25,17 @@ final class Documents implements AutoCloseable {
   private static final Pattern HTML = Pattern.compile("(?i)\\.x?html?$");
   private static final Pattern OFFICE =
       Pattern.compile("(?i)\\.(pdf|rtf|epub|msg|(doc|xls|ppt)[xm]?|od[tsp])$");
-  private static final Pattern PRIVATE_KEY =
-      Pattern.compile(
-          "(?m)\\APuTTY-User-Key-File|(^|\"private_key\": ?\")-----BEGIN [A-Z ]{0,20}PRIVATE KEY");
-
-  /// A key anywhere in a file, as opposed to a mention of its header. Without its NUL bytes, UTF-16
-  /// matches too.
-  private static final Pattern EMBEDDED_KEY =
-      Pattern.compile("(?s)PRIVATE KEY( BLOCK)?-----.{1,120}?[A-Za-z0-9+/]{60}");
-
   private static final Pattern DECLARED_ENCODING =
       Pattern.compile("(?i)(?:<meta[^<>]*charset|<\\?xml[^<>]*encoding)\\s*=[\\s\"']*([\\w-]+)");
   private static final Set<String> IMAGES = Set.of("svg", "eps", "ps", "ai", "xpm");
   private static final Set<String> MARKDOWN = Set.of("md", "markdown", "mdx", "qmd", "rmd");
 
   private final TextExtractor extractor = new TextExtractor();
+  private final boolean allowsSecrets;
+
+  Documents(boolean allowsSecrets) {
+    this.allowsSecrets = allowsSecrets;
+  }
 
   /// Returns why `file` is not read as a document, or null if it is.
   ///
@@ -57,24 +53,36 @@ final class Documents implements AutoCloseable {
         return "empty";
       } else if (start.startsWith("%PDF-")
           || (200 * controls > start.length() && !Encodings.isUtf16(start))) {
-        return "binary";
-      } else if (isNamed) {
-        return null;
-      } else if (IMAGES.contains(Format.extension(file))) {
+        return SkippedFiles.BINARY;
+      } else if (!isNamed && IMAGES.contains(Format.extension(file))) {
         return "image";
       }
-      // Also finds a corrupt archive before any of its rows is written.
-      String rest =
-          new String(
-              in.readNBytes(FileReader.MAX_ROW_BYTES - PROBE_BYTES), StandardCharsets.ISO_8859_1);
-      if (!rest.isEmpty() && in.read() >= 0) {
-        return "larger than 32 MB";
+    }
+    return obstacleInText(file, isNamed);
+  }
+
+  /// Reads the whole file, which also finds a corrupt archive before any of its rows is written.
+  private @Nullable String obstacleInText(Path file, boolean isNamed) throws IOException {
+    try (CountingInput in = new CountingInput(file)) {
+      byte[] piece = in.readNBytes(PROBE_BYTES);
+      // Manuals quote the header of a key.
+      boolean hasKey =
+          !MARKDOWN.contains(Format.extension(file))
+              && Secrets.hasKeyHeader(new String(piece, StandardCharsets.ISO_8859_1));
+      long sizeBytes = 0;
+      String overlap = "";
+      for (; piece.length > 0; piece = in.readNBytes(PROBE_BYTES)) {
+        sizeBytes += piece.length;
+        if (!isNamed && sizeBytes > FileReader.MAX_ROW_BYTES) {
+          return SkippedFiles.TOO_LARGE;
+        }
+        // Without its NUL bytes, UTF-16 matches too.
+        String text = overlap + new String(piece, StandardCharsets.ISO_8859_1).replace("\0", "");
+        hasKey |= Secrets.containsKey(text);
+        overlap = text.substring(Math.max(0, text.length() - Secrets.OVERLAP_CHARS));
+        in.beginRow();
       }
-      return !MARKDOWN.contains(Format.extension(file))
-              && (PRIVATE_KEY.matcher(start).find()
-                  || EMBEDDED_KEY.matcher((start + rest).replace("\0", "")).find())
-          ? SkippedFiles.PRIVATE_KEY
-          : null;
+      return hasKey && !allowsSecrets ? SkippedFiles.PRIVATE_KEY : null;
     }
   }
 
@@ -121,6 +129,8 @@ final class Documents implements AutoCloseable {
       String content = new String(text, StandardCharsets.UTF_8);
       if (content.chars().filter(each -> each == '\f').count() > MAX_PAGES) {
         throw new IOException("it has more than " + MAX_PAGES + " pages");
+      } else if (!allowsSecrets && Secrets.containsKey(content)) {
+        throw new Secrets.PrivateKeyException();
       } else if (!content.isBlank()) {
         return new PassageReader(
             file, name, new CountingInput(text), /* encoding= */ null, isOffice, notes);

@@ -184,7 +184,7 @@ final class FileWalker {
           skipped.add("excluded", path);
         } else if (ignored.matches(path, isDirectory, /* otherwise= */ false)) {
           skipped.add("ignored by Git", path);
-        } else if (isDirectory && !Files.isReadable(path)) {
+        } else if (isDirectory && !(Files.isReadable(path) && Files.isExecutable(path))) {
           skipped.add(SkippedFiles.UNREADABLE, path);
         } else if (isDirectory) {
           walk(path, ignored, isWanted);

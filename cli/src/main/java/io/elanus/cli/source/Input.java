@@ -48,7 +48,8 @@ public final class Input implements AutoCloseable {
   private final Consumer<String> notes;
   private final Set<String> noted = new HashSet<>();
   private final SkippedFiles skipped = new SkippedFiles();
-  private final Documents documents = new Documents();
+  private final Documents documents;
+  private final Set<Path> tablesWithKeys = new HashSet<>();
   private final Set<Path> unreadable = new HashSet<>();
   private final Set<String> omitted = new HashSet<>();
   private final List<Entry> entries = new ArrayList<>();
@@ -58,6 +59,7 @@ public final class Input implements AutoCloseable {
     this.options = options;
     this.selection = selection;
     this.notes = notes;
+    this.documents = new Documents(selection.allowsSecrets());
   }
 
   /// Finds the files at `path`.
@@ -90,7 +92,11 @@ public final class Input implements AutoCloseable {
     boolean isCsv = mayBeCsv && Objects.equals(selection.asDocuments(), false);
     List<Entry> all = new ArrayList<>();
     for (Path file : files) {
-      all.add(new Entry(file, isCsv ? Format.CSV : Format.of(file), Files.size(file)));
+      if (!selection.allowsSecrets() && Secrets.isSecretFile(file)) {
+        skipSecret(file, SkippedFiles.SECRET_FILE);
+      } else {
+        all.add(new Entry(file, isCsv ? Format.CSV : Format.of(file), Files.size(file)));
+      }
     }
     List<Entry> tables = all.stream().filter(this::isTable).toList();
     List<Entry> texts = all.stream().filter(entry -> !isTable(entry) && isDocument(entry)).toList();
@@ -137,17 +143,32 @@ public final class Input implements AutoCloseable {
   private boolean isDocument(Entry entry) {
     try {
       String obstacle = documents.obstacle(entry.file, entry.file.equals(root));
-      if (obstacle != null) {
+      if (SkippedFiles.PRIVATE_KEY.equals(obstacle)) {
+        skipSecret(entry.file, SkippedFiles.PRIVATE_KEY);
+      } else if (obstacle != null) {
         skipped.add(obstacle, entry.file);
-        if (obstacle.equals(SkippedFiles.PRIVATE_KEY)) {
-          note("skipping " + entry.file + ": it contains a private key");
-        }
       }
       return obstacle == null;
     } catch (IOException e) {
       skip(entry, e);
       return false;
     }
+  }
+
+  private void skipSecret(Path file, String reason) {
+    String message =
+        "%s: %s; --allow-secrets imports it"
+            .formatted(
+                Terminal.cell(file.toString(), 500),
+                reason.equals(SkippedFiles.PRIVATE_KEY)
+                    ? "it contains a private key"
+                    : "files of this name hold credentials");
+    if (file.equals(root)) {
+      throw new CommandException(message);
+    }
+    unreadable.add(file);
+    skipped.add(reason, file);
+    notes.accept("skipping " + message);
   }
 
   private void skip(Entry entry, IOException cause) {
@@ -170,7 +191,7 @@ public final class Input implements AutoCloseable {
       throw new CommandException("--encoding applies only to CSV and text files");
     } else if (selection.rows() != null && !has(Format.JSON)) {
       throw new CommandException("--rows applies only to JSON files");
-    } else if (!(selection.nulls().isEmpty() && selection.omitted().isEmpty())
+    } else if (!(selection.nulls().isEmpty() && selection.expected().isEmpty())
         && (passageColumn() != null || exportedCollection() != null)) {
       throw new CommandException("--null and --omit apply neither to documents nor to an export");
     }
@@ -199,22 +220,18 @@ public final class Input implements AutoCloseable {
     return skipped;
   }
 
-  /// Returns whether a file or directory was skipped for lack of a permission, an extra or time.
+  /// Returns whether a file or directory was skipped although the selection includes it.
   public boolean hasInaccessibleFiles() {
     return !skipped.inaccessible.isEmpty();
   }
 
-  /// Returns the inaccessible file or directory that a stored row may be from and what it needs, as
-  /// a message, or null.
+  /// Returns the inaccessible file or directory that a stored row may be from and its fault, as a
+  /// message, or null.
   ///
   /// @param path the row's path if it is a passage, or null if its file is unknown
   public @Nullable String inaccessibleSourceOf(@Nullable String path) {
     if (path == null) {
-      return skipped.inaccessible.keySet().stream()
-          .filter(Files::isDirectory)
-          .findAny()
-          .map(skipped.inaccessible::get)
-          .orElse(null);
+      return skipped.inaccessibleDirectory; // A table that cannot be read fails the import.
     }
     Path source = SkippedFiles.realPath(root).resolve(path);
     while (source != null && !skipped.inaccessible.containsKey(source)) {
@@ -297,6 +314,11 @@ public final class Input implements AutoCloseable {
   /// A position in the rows. Not thread-safe.
   public final class Cursor implements AutoCloseable {
     private final long totalBytes = Math.max(1, totalBytes(entries));
+
+    /// Documents are checked as a whole, and an export must yield an exact copy.
+    private final boolean skipsRowsWithKeys =
+        !selection.allowsSecrets() && passageColumn() == null && exportedCollection() == null;
+
     private int index;
     private long finishedBytes;
     private @Nullable FileReader reader;
@@ -309,9 +331,9 @@ public final class Input implements AutoCloseable {
         Entry entry = entries.get(index);
         try {
           reader = reader == null ? open(entry) : reader;
-          Row row = reader == null ? null : reader.next();
+          Row row = reader == null ? null : nextSelected(entry, reader);
           if (row != null) {
-            return select(row);
+            return row;
           }
         } catch (IOException e) {
           throw CommandException.of(entry.file, e);
@@ -320,9 +342,26 @@ public final class Input implements AutoCloseable {
         finishedBytes += entry.sizeBytes;
       }
       List<String> unknown =
-          selection.omitted().stream().filter(name -> !omitted.contains(name)).toList();
+          selection.expected().stream().filter(name -> !omitted.contains(name)).toList();
       if (!unknown.isEmpty()) {
         throw new CommandException("the input has none of the columns " + unknown + " of --omit");
+      }
+      return null;
+    }
+
+    /// A key costs a table only its row, because the table may be all of a large data set.
+    private @Nullable Row nextSelected(Entry entry, FileReader rows) throws IOException {
+      for (Row row = rows.next(); row != null; row = rows.next()) {
+        Row selected = select(row);
+        if (!skipsRowsWithKeys || !Secrets.containsKey(selected.values())) {
+          return selected;
+        }
+        if (tablesWithKeys.add(entry.file)) {
+          skipped.add("rows with a private key", entry.file);
+          notes.accept(
+              "skipping the rows of %s that contain a private key; --allow-secrets imports them"
+                  .formatted(Terminal.cell(entry.file.toString(), 500)));
+        }
       }
       return null;
     }
@@ -337,6 +376,9 @@ public final class Input implements AutoCloseable {
                 String.valueOf(name).replace(File.separatorChar, '/'),
                 options.encoding(),
                 Input.this::note);
+      } catch (Secrets.PrivateKeyException _) {
+        skipSecret(entry.file, SkippedFiles.PRIVATE_KEY);
+        return null;
       } catch (IOException e) {
         skip(entry, e);
         return null;

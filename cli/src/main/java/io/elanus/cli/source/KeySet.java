@@ -1,22 +1,32 @@
 package io.elanus.cli.source;
 
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
 import com.dynatrace.hash4j.hashing.Hashing;
 import io.elanus.base.column.Column;
 import io.elanus.base.schema.DataType;
-import java.util.Arrays;
+import io.elanus.cli.client.CommandException;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.StandardOpenOption;
 
-/// Detects repeated primary keys by their 64-bit values or hashes. It uses at most 64 MB, and so
-/// remembers only the first six million keys.
+/// Detects repeated primary keys by their 64-bit values or hashes. A table of more than 64 MB,
+/// which is six million keys, is mapped from an unlinked temporary file.
 ///
 /// Not thread-safe.
 public final class KeySet {
-  private static final int MAX_SLOTS = 1 << 23;
+  private static final int MAX_HEAP_SLOTS = 1 << 23;
+  private static final int ZERO_BYTES = 1 << 20;
   private static final long GOLDEN_RATIO = 0x9E3779B97F4A7C15L;
 
   /// An open-addressing table in which 0 marks a free slot.
-  private long[] slots = new long[1 << 10];
+  private MemorySegment slots = allocate(1 << 10);
 
-  private int size;
+  private long size;
   private boolean hasZero;
 
   /// Adds the key of `row`, and returns false if it was added before.
@@ -32,12 +42,7 @@ public final class KeySet {
 
   public boolean contains(Column keys, int row) {
     long key = valueOf(keys, row);
-    return key == 0 ? hasZero : slots[find(key)] == key;
-  }
-
-  /// Returns whether further keys are not remembered.
-  public boolean isExhausted() {
-    return isFull() && slots.length == MAX_SLOTS;
+    return key == 0 ? hasZero : slots.getAtIndex(JAVA_LONG, find(key)) == key;
   }
 
   boolean add(long key) {
@@ -46,31 +51,65 @@ public final class KeySet {
       hasZero = true;
       return isNew;
     }
-    if (isFull() && slots.length < MAX_SLOTS) {
-      long[] old = slots;
-      slots = new long[2 * old.length];
-      Arrays.stream(old).filter(each -> each != 0).forEach(each -> slots[find(each)] = each);
+    if (size >= capacity() / 4 * 3) {
+      grow();
     }
-    int slot = find(key);
-    if (slots[slot] == key) {
+    long slot = find(key);
+    if (slots.getAtIndex(JAVA_LONG, slot) == key) {
       return false;
     }
-    if (!isFull()) {
-      slots[slot] = key;
-      size++;
-    }
+    slots.setAtIndex(JAVA_LONG, slot, key);
+    size++;
     return true;
   }
 
-  private boolean isFull() {
-    return size >= slots.length / 4 * 3;
+  private long capacity() {
+    return slots.byteSize() / Long.BYTES;
   }
 
-  private int find(long key) {
-    int slot = (int) ((key * GOLDEN_RATIO) >>> Long.numberOfLeadingZeros(slots.length - 1L));
-    while (slots[slot] != 0 && slots[slot] != key) {
-      slot = (slot + 1) & (slots.length - 1);
+  private void grow() {
+    MemorySegment old = slots;
+    long oldCapacity = capacity();
+    slots = allocate(2 * oldCapacity);
+    for (long slot = 0; slot < oldCapacity; slot++) {
+      long key = old.getAtIndex(JAVA_LONG, slot);
+      if (key != 0) {
+        slots.setAtIndex(JAVA_LONG, find(key), key);
+      }
     }
-    return slot;
+  }
+
+  private static MemorySegment allocate(long capacity) {
+    if (capacity <= MAX_HEAP_SLOTS) {
+      return MemorySegment.ofArray(new long[(int) capacity]);
+    }
+    try (FileChannel file =
+        FileChannel.open(
+            Files.createTempFile("elanus-keys", null),
+            StandardOpenOption.READ,
+            StandardOpenOption.WRITE,
+            StandardOpenOption.DELETE_ON_CLOSE)) {
+      // In a sparse file, a full disk would surface as a fault of some later memory access.
+      ByteBuffer zeros = ByteBuffer.allocate(ZERO_BYTES);
+      while (file.position() < capacity * Long.BYTES) {
+        file.write(zeros.clear());
+      }
+      return file.map(FileChannel.MapMode.READ_WRITE, 0, capacity * Long.BYTES, Arena.ofAuto());
+    } catch (IOException e) {
+      throw new CommandException(
+          "cannot keep the primary keys in the temporary directory: " + e, e);
+    }
+  }
+
+  private long find(long key) {
+    long mask = capacity() - 1;
+    for (long slot = (key * GOLDEN_RATIO) >>> Long.numberOfLeadingZeros(mask);
+        ;
+        slot = (slot + 1) & mask) {
+      long found = slots.getAtIndex(JAVA_LONG, slot);
+      if (found == 0 || found == key) {
+        return slot;
+      }
+    }
   }
 }

@@ -12,6 +12,8 @@ import org.jspecify.annotations.Nullable;
 ///   object; null to detect it
 /// @param nulls the strings that stand for null in any column
 /// @param omitted the columns to leave out
+/// @param expected those of them that the input must have, because their names may be misspelled
+/// @param allowsSecrets whether private keys and well-known files with credentials are read too
 public record Selection(
     List<String> includes,
     List<String> excludes,
@@ -19,4 +21,6 @@ public record Selection(
     @Nullable Boolean asDocuments,
     @Nullable String rows,
     List<String> nulls,
-    List<String> omitted) {}
+    List<String> omitted,
+    List<String> expected,
+    boolean allowsSecrets) {}

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -20,26 +21,39 @@ public final class SkippedFiles {
   static final String UNREADABLE = "unreadable";
   static final String TIMED_OUT = "timed out";
   static final String PRIVATE_KEY = "private key";
+  static final String SECRET_FILE = "secret file";
+  static final String BINARY = "binary";
+  static final String TOO_LARGE = "larger than 32 MB";
   static final String NEEDS_EXTRA = "needs the documents extra";
 
   private static final int MAX_SHOWN_TYPES = 12;
 
   private final Map<String, Map<String, Integer>> counts = new TreeMap<>();
 
-  /// Messages about the files and directories that another run could read, by their real paths.
+  /// Messages about the files and directories that are selected but cannot be read, by their real
+  /// paths. An earlier run may have read them.
   final Map<Path, String> inaccessible = new TreeMap<>();
 
+  /// The message about one of those that is a directory, or null.
+  @Nullable String inaccessibleDirectory;
+
   void add(String reason, Path path) {
-    String need =
+    String fault =
         switch (reason) {
-          case NEEDS_EXTRA -> "the extra 'elanus[documents]'";
-          case TIMED_OUT -> "more time to parse";
+          case NEEDS_EXTRA -> "needs the extra 'elanus[documents]'";
+          case TIMED_OUT -> "needs more time to parse";
           case UNREADABLE ->
-              Files.exists(path) && !Files.isReadable(path) ? "read permission" : null;
+              Files.isRegularFile(path) && Files.isReadable(path)
+                  ? "cannot be parsed"
+                  : "needs read permission";
+          case BINARY, TOO_LARGE -> "is " + reason;
           default -> null;
         };
-    if (need != null) {
-      inaccessible.put(realPath(path), path + " needs " + need);
+    if (fault != null && Files.exists(path)) {
+      inaccessible.put(realPath(path), path + " " + fault);
+      if (Files.isDirectory(path)) {
+        inaccessibleDirectory = path + " " + fault;
+      }
     }
     String name = String.valueOf(path.getFileName());
     String type =

@@ -57,7 +57,9 @@ class ImportedValuesTest {
         /* asDocuments= */ null,
         rows,
         nulls,
-        omitted);
+        omitted,
+        /* expected= */ omitted,
+        /* allowsSecrets= */ false);
   }
 
   private record Imported(CollectionSchema schema, List<NamedColumn> columns) {

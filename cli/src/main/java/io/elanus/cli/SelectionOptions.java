@@ -1,0 +1,174 @@
+package io.elanus.cli;
+
+import io.elanus.cli.client.CollectionDefinition;
+import io.elanus.cli.client.CommandException;
+import io.elanus.cli.client.RemoteCollection;
+import io.elanus.cli.source.DerivedFields;
+import io.elanus.cli.source.Selection;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/// The options of `elanus import` that select files, rows and columns. A collection stores them, so
+/// that a later import does not publish what an earlier one left out.
+///
+/// Confined to the command's thread. Methods throw [CommandException] or [UsageException].
+final class SelectionOptions {
+  /// Holds a JSON object with the list of values of each option.
+  private static final String PROPERTY = "elanus.import.selection";
+
+  private static final List<String> RESTRICTIONS = List.of("include", "exclude", "omit");
+
+  /// These describe one input, so only a synchronization inherits them.
+  private static final List<String> OTHERS = List.of("no-ignore", "allow-secrets", "rows", "null");
+
+  private static final List<String> FLAGS = List.of("no-ignore", "allow-secrets");
+
+  private final Invocation invocation;
+  private final RemoteCollection target;
+  private final @Nullable CollectionDefinition existing;
+  private final boolean syncs;
+  private final Map<String, List<String>> options = new TreeMap<>();
+
+  SelectionOptions(Invocation invocation, RemoteCollection target) {
+    this.invocation = invocation;
+    this.target = target;
+    this.syncs = invocation.has("sync") && !invocation.has("replace");
+    this.existing =
+        Stream.of("sync", "append", "replace").anyMatch(invocation::has) && target.exists()
+            ? target.describe()
+            : null;
+    Stream.concat(RESTRICTIONS.stream(), OTHERS.stream())
+        .filter(invocation::has)
+        .forEach(
+            name -> options.put(name, FLAGS.contains(name) ? List.of() : invocation.options(name)));
+    if (!invocation.has("reselect")) {
+      inherit();
+    }
+  }
+
+  private String storedJson() {
+    return existing == null ? "{}" : existing.properties().getOrDefault(PROPERTY, "{}");
+  }
+
+  private void inherit() {
+    Map<String, List<String>> given = Map.copyOf(options);
+    try {
+      for (Map.Entry<String, JsonNode> stored :
+          JsonMapper.shared().readTree(storedJson()).properties()) {
+        String name = stored.getKey();
+        List<String> values = stored.getValue().valueStream().map(JsonNode::stringValue).toList();
+        if (RESTRICTIONS.contains(name)) {
+          options.put(name, narrow(name, values, values(name)));
+        } else if (invocation.has("sync")) {
+          options.putIfAbsent(name, values);
+        }
+      }
+    } catch (JacksonException e) {
+      throw new CommandException(
+          "the collection's property " + PROPERTY + " is malformed; --reselect replaces it", e);
+    }
+    if (!options.equals(given)) {
+      invocation
+          .terminal()
+          .note(
+              "the collection's options apply: "
+                  + storedJson()
+                  + "; --reselect uses only those of this command");
+    }
+  }
+
+  /// Combines the values of an option such that they select nothing that `stored` does not.
+  static List<String> narrow(String option, List<String> stored, List<String> given) {
+    if (given.isEmpty() || given.equals(stored)) {
+      return stored;
+    }
+    List<String> added = given.stream().filter(each -> !stored.contains(each)).toList();
+    boolean mayWiden =
+        switch (option) {
+          case "include" -> !added.isEmpty() || hasNegation(stored);
+          case "exclude" -> hasNegation(added);
+          default -> false;
+        };
+    if (mayWiden) {
+      throw new CommandException(
+          "--%s %s may select more than the collection's %s; if that is intended, add --reselect and repeat the options that still apply"
+              .formatted(option, given, stored));
+    }
+    List<String> all = new ArrayList<>(stored);
+    all.addAll(added);
+    return option.equals("include") ? given : all;
+  }
+
+  private static boolean hasNegation(List<String> patterns) {
+    return patterns.stream().anyMatch(each -> each.startsWith("!"));
+  }
+
+  private List<String> values(String option) {
+    return options.getOrDefault(option, List.of());
+  }
+
+  Selection selectionOf(Path path) {
+    // The stored patterns are for a directory, and a file that the user names is selected.
+    boolean isDirectory = Files.isDirectory(path);
+    return new Selection(
+        isDirectory ? values("include") : invocation.options("include"),
+        isDirectory ? values("exclude") : invocation.options("exclude"),
+        !options.containsKey("no-ignore"),
+        asDocuments(isDirectory),
+        invocation.has("rows") || values("rows").isEmpty()
+            ? invocation.option("rows")
+            : values("rows").getFirst(),
+        values("null"),
+        values("omit"),
+        invocation.options("omit"),
+        options.containsKey("allow-secrets"));
+  }
+
+  private @Nullable Boolean asDocuments(boolean isDirectory) {
+    String chosen = invocation.option("as", "");
+    if (!chosen.matches("documents|tables|")) {
+      throw new UsageException("--as needs documents or tables");
+    }
+    if (!chosen.isEmpty()) {
+      return chosen.equals("documents");
+    }
+    if (Stream.of("rows", "null", "omit", "delimiter", "primary-key")
+        .anyMatch(name -> invocation.has(name) || (syncs && options.containsKey(name)))) {
+      return false;
+    }
+    // New files must not change how the others are read.
+    return syncs && isDirectory && existing != null
+        ? DerivedFields.holdsDocuments(existing.schema()::hasFieldOrStruct)
+        : null;
+  }
+
+  /// Returns the properties of a collection that is created with these options.
+  Map<String, String> properties() {
+    return options.isEmpty() ? Map.of() : Map.of(PROPERTY, json());
+  }
+
+  private String json() {
+    return JsonMapper.shared().writeValueAsString(options);
+  }
+
+  /// Stores the options in the target, if it existed before the command and has other ones.
+  void update() {
+    if (existing != null && !json().equals(storedJson())) {
+      try {
+        target.setProperties(Map.of(PROPERTY, json()));
+      } catch (CommandException e) {
+        throw new CommandException(
+            "cannot store the changed selection in " + target + ": " + e.getMessage(), e);
+      }
+    }
+  }
+}
