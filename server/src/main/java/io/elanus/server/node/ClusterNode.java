@@ -213,6 +213,7 @@ public final class ClusterNode extends ServerNode {
   private void awaitWal(StorageBackends storage) throws StartupException {
     if (roles.contains(Role.STREAMING_NODE)) {
       await(storage.wal().checkReachable(Duration.ofSeconds(STARTUP_TIMEOUT_SECONDS)), "the WAL");
+      await(storage.wal().checkRetention(settings.coord().coord().channels().prefix()), "the WAL");
     }
   }
 

@@ -1,5 +1,7 @@
 package io.elanus.adapter.kafka;
 
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
 import io.elanus.engine.log.WalErrors;
@@ -7,11 +9,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.Config;
@@ -21,6 +25,7 @@ import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.TopicConfig;
+import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.InvalidReplicationFactorException;
 import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
@@ -81,6 +86,60 @@ final class KafkaTopics {
             TopicConfig.RETENTION_BYTES_CONFIG, "-1",
             TopicConfig.MAX_MESSAGE_BYTES_CONFIG, Integer.toString(config.maxMessageBytes()),
             TopicConfig.MESSAGE_TIMESTAMP_TYPE_CONFIG, "CreateTime"));
+  }
+
+  /// Implements [io.elanus.engine.log.WalBackend#checkRetention]. Topics that an operator has
+  /// created have the brokers' default retention of a week, unless that was overridden.
+  void checkRetention(String channelPrefix)
+      throws InterruptedException, ExecutionException, TimeoutException {
+    String logs = Pattern.quote(channelPrefix) + "_[0-9]+";
+    String all = Pattern.quote(channelPrefix) + "_([0-9]+(_epochs)?|identity)";
+    List<ConfigResource> topics =
+        await(admin.listTopics().names()).stream()
+            .filter(name -> name.matches(all))
+            .map(KafkaTopics::resource)
+            .toList();
+    Map<String, String> faults = new TreeMap<>();
+    for (var each : admin.describeConfigs(topics).values().entrySet()) {
+      String topic = each.getKey().name();
+      try {
+        String expiry = expiry(await(each.getValue()), topic.matches(logs));
+        if (expiry != null) {
+          faults.put(topic, expiry);
+        }
+      } catch (ExecutionException e) {
+        // A broker may not yet know a topic that another process has just created.
+        if (!(e.getCause() instanceof AuthorizationException
+            || e.getCause() instanceof UnknownTopicOrPartitionException)) {
+          throw e;
+        }
+        log.atWarn()
+            .addKeyValue("topic", topic)
+            .log("cannot check the topic's retention: {}", e.getMessage());
+      }
+    }
+    if (!faults.isEmpty()) {
+      throw DbException.withExactMessage(
+          ErrorCode.OPERATION_UNSUPPORTED,
+          "Kafka would delete needed records of the topics %s; set cleanup.policy=delete, retention.ms=-1 and retention.bytes=-1 on the log topics, and cleanup.policy=compact on those that end in _epochs or _identity"
+              .formatted(faults));
+    }
+  }
+
+  /// Returns the setting by which Kafka would delete records that are still needed, or null.
+  private static @Nullable String expiry(Config settings, boolean isLog) {
+    String policy = value(settings, TopicConfig.CLEANUP_POLICY_CONFIG, "delete");
+    if (isLog && policy.contains("compact")) {
+      return TopicConfig.CLEANUP_POLICY_CONFIG + " " + policy;
+    }
+    for (String key :
+        List.of(TopicConfig.RETENTION_MS_CONFIG, TopicConfig.RETENTION_BYTES_CONFIG)) {
+      long limit = Long.parseLong(value(settings, key, "-1"));
+      if (policy.contains("delete") && limit >= 0 && limit < Long.MAX_VALUE) {
+        return key + " " + limit;
+      }
+    }
+    return null;
   }
 
   boolean exists(String topic) throws InterruptedException, ExecutionException, TimeoutException {

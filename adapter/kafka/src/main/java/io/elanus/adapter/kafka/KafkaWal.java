@@ -129,6 +129,25 @@ public final class KafkaWal implements WalBackend {
         channelPrefix, () -> connection().topics, () -> producer(connection().admin), consumers);
   }
 
+  @Override
+  public CompletableFuture<Void> checkRetention(String channelPrefix) {
+    return CompletableFuture.runAsync(
+        () -> {
+          try {
+            connection().topics.checkRetention(channelPrefix);
+          } catch (KafkaException | ExecutionException | TimeoutException e) {
+            throw DbException.withMessageSuffix(
+                    ErrorCode.IO_FAILED,
+                    "cannot read the settings of the Kafka topics: " + Futures.unwrap(e))
+                .causedBy(e);
+          } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw closed();
+          }
+        },
+        threads.blocking("kafka/retention"));
+  }
+
   /// Commits a new [WriterEpoch] and checks for data loss. Blocks.
   private WalLog openNow(PChannel pchannel, long term, WalOpenOptions options) {
     Connection open = connection();

@@ -1,6 +1,7 @@
 package io.elanus.adapter.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
@@ -31,6 +32,7 @@ import java.util.concurrent.TimeoutException;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.config.ConfigResource;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -240,6 +242,38 @@ class KafkaWalTest extends PersistentWalBackendContract {
 
     assertThat(readAll(log, MessageId.NONE)).hasSize(1);
     limited.close();
+  }
+
+  @Test
+  void rejectsTopicsWhoseRecordsWouldExpire() throws Exception {
+    await(append(log(1), "a"));
+    String address = Objects.requireNonNull(broker).address();
+    try (WalBackend wal = open();
+        Admin admin = Admin.create(Map.of("bootstrap.servers", address))) {
+      await(wal.checkRetention(prefix));
+      Map<String, Map<String, String>> topics =
+          Map.of(
+              "_1_epochs", Map.of(),
+              "_2", Map.of("retention.ms", "-1", "retention.bytes", "1000"),
+              "_3", Map.of("cleanup.policy", "compact"),
+              "_identity", Map.of("cleanup.policy", "compact,delete"),
+              "_unrelated", Map.of());
+      for (var topic : topics.entrySet()) {
+        NewTopic created =
+            new NewTopic(prefix + topic.getKey(), 1, (short) 1).configs(topic.getValue());
+        admin.createTopics(List.of(created)).all().get(WAIT_S, TimeUnit.SECONDS);
+      }
+      // The broker learns of topics in their order, so it knows the others once this one is open.
+      await(wal.open(channel(4), 1, WalOpenOptions.DEFAULT));
+
+      assertThatThrownBy(() -> await(wal.checkRetention(prefix)))
+          .hasMessageContainingAll(
+              "_1_epochs=retention.ms",
+              "_2=retention.bytes",
+              "_3=cleanup.policy",
+              "_identity=retention.ms")
+          .hasMessageNotContainingAny("_0", "_4", "_unrelated");
+    }
   }
 
   @Test

@@ -47,6 +47,12 @@ public interface WalBackend extends AutoCloseable {
   ///   that share a remote service
   WalIdentity identity(String channelPrefix);
 
+  /// Fails with OPERATION_UNSUPPORTED if a remote service is configured to expire the records of
+  /// the deployment with `channelPrefix`, or with IO_FAILED if it does not respond.
+  default CompletableFuture<Void> checkRetention(String channelPrefix) {
+    return CompletableFuture.completedFuture(null);
+  }
+
   /// Checks that the service that stores the logs is reachable. In-process backends succeed
   /// immediately.
   ///
