@@ -86,12 +86,24 @@ def test_lifecycle(launcher):
     assert not (launcher.data / "processes.json").exists()
 
 
+def assert_stores_are_closed(processes):
+    """Sends what a web page could: JSON to etcd, and a request with the well-known keys to the S3 server."""
+    def status(store, path, *options):
+        return subprocess.check_output(["curl", "-s", "--noproxy", "*", "-o", os.devnull, "-w", "%{http_code}", *options,
+                                        f"http://127.0.0.1:{store['port']}{path}"], text=True)
+
+    assert status(processes["etcd"], "/v3/kv/put", "-d", '{"key": "eA=="}') == "404"
+    assert status(processes.get("minio") or processes["versitygw"], "/", "--aws-sigv4", "aws:amz:us-east-1:s3",
+                  "-u", "minioadmin:minioadmin", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD") == "403"
+
+
 def test_nodes_keep_their_rows_in_the_bucket_and_roles_split_off(tmp_path, monkeypatch):
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
     cached = shutil.copytree(ROOT / "test/testkit/src/main/resources/io/elanus/testkit/models/embedder",
                              tmp_path / "elanus/models/huggingface.co/a+tiny")
     with Launcher(tmp_path, "--nodes", "2") as nodes:
         assert len(nodes.pids()) == 4 and {"etcd", "node-1", "node-2"} < set(nodes.processes())
+        assert_stores_are_closed(nodes.processes())
         assert nodes.call("collections/create", dimension=2)["code"] == 0
         assert nodes.call("entities/insert", data=[{"id": 1, "vector": [1, 0]}])["code"] == 0
         assert nodes.call("collections/flush")["code"] == 0

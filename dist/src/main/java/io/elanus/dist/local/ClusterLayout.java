@@ -28,8 +28,10 @@ final class ClusterLayout {
   private static final int MIN_BUDGET_MB = 512;
   private static final String DRAIN_DELAY = "elanus.cluster.drainDelay";
   private static final String MODEL_FOLDER = "elanus.model.folder";
+  private static final String S3_SECRET = "minio.secretAccessKey";
 
   private final @Nullable LocalKafka kafka;
+  private final String s3Secret;
   private final List<Service> stores;
   private final List<Service> roles = new ArrayList<>();
 
@@ -43,7 +45,9 @@ final class ClusterLayout {
     claimChosenPorts(ports, clients, server, proxies);
     Service etcd = Stores.etcd(spec.data(), ports, spec.environment());
     S3Config account = ConfigBinder.bind(S3Config.class, spec.settings());
-    Service s3 = Stores.s3(spec.data(), ports, spec.environment(), account);
+    s3Secret =
+        spec.settings().get(S3_SECRET) == null ? Stores.randomSecret() : account.secretAccessKey();
+    Service s3 = Stores.s3(spec.data(), ports, spec.environment(), account, s3Secret);
     kafka = spec.usesKafka() ? new LocalKafka(spec.data(), ports, spec.environment()) : null;
     stores = kafka == null ? List.of(etcd, s3) : List.of(etcd, s3, kafka.service());
 
@@ -122,7 +126,7 @@ final class ClusterLayout {
     return Math.max(MIN_BUDGET_MB, machineMb * 3 / 4 / processes);
   }
 
-  private static Service role(
+  private Service role(
       ClusterSpec spec,
       String role,
       int number,
@@ -140,6 +144,8 @@ final class ClusterLayout {
     Map<String, String> environment = new HashMap<>(spec.environment());
     // A restarted role must not rebuild the jars that the others are running from.
     environment.put("ELANUS_BUILDING", "1");
+    // Not an argument, which other users of the machine could read.
+    environment.put("ELANUS_MINIO_SECRETACCESSKEY", s3Secret);
     return new Service(role + "-" + number, command, environment, port, managementPort);
   }
 

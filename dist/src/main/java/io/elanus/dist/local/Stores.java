@@ -6,6 +6,8 @@ import io.elanus.server.node.PrivateDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 
@@ -35,13 +37,23 @@ final class Stores {
             // Elanus never compacts etcd's history, which would otherwise fill its quota.
             "--auto-compaction-mode=periodic",
             "--auto-compaction-retention=10m",
+            // A web page can send JSON to a port on loopback, but not gRPC.
+            "--enable-grpc-gateway=false",
+            "--cors=" + clients,
             "--logger=zap");
     return new Service("etcd", command, Map.of(), port, -1);
   }
 
-  /// Describes an S3 server whose only account has the keys of `config`. Its objects are in the
-  /// subdirectory of `data` that has the name of the service.
-  static Service s3(Path data, Ports ports, Map<String, String> environment, S3Config config)
+  static String randomSecret() {
+    byte[] secret = new byte[16];
+    new SecureRandom().nextBytes(secret);
+    return HexFormat.of().formatHex(secret);
+  }
+
+  /// Describes an S3 server whose only account has the access key of `config` and `secret`. Its
+  /// objects are in the subdirectory of `data` that has the name of the service.
+  static Service s3(
+      Path data, Ports ports, Map<String, String> environment, S3Config config, String secret)
       throws StartupException {
     Program server = chooseS3Server(data, environment);
     String executable = server.require(environment);
@@ -53,8 +65,7 @@ final class Stores {
           server.executable(),
           List.of(
               executable, "--port", address, "--region", config.region(), "-q", "posix", objects),
-          Map.of(
-              "ROOT_ACCESS_KEY", config.accessKeyId(), "ROOT_SECRET_KEY", config.secretAccessKey()),
+          Map.of("ROOT_ACCESS_KEY", config.accessKeyId(), "ROOT_SECRET_KEY", secret),
           port,
           -1);
     }
@@ -62,11 +73,16 @@ final class Stores {
         server.executable(),
         List.of(executable, "server", objects, "--address", address),
         Map.of(
-            "HOME", data.toString(),
-            "MINIO_ROOT_USER", config.accessKeyId(),
-            "MINIO_ROOT_PASSWORD", config.secretAccessKey(),
-            "MINIO_BROWSER", "off",
-            "MINIO_UPDATE", "off"),
+            "HOME",
+            data.toString(),
+            "MINIO_ROOT_USER",
+            config.accessKeyId(),
+            "MINIO_ROOT_PASSWORD",
+            secret,
+            "MINIO_BROWSER",
+            "off",
+            "MINIO_UPDATE",
+            "off"),
         port,
         -1);
   }
