@@ -115,13 +115,13 @@ def test_a_corrupt_document_keeps_its_rows_while_the_others_are_synchronized(ser
 
 def test_later_imports_keep_the_selection_until_it_is_replaced(server, tmp_path):
     command = "import", tmp_path, "--collection", "selected"
-    write(tmp_path, dict.fromkeys(["a.md", "b.md", "c.md", "d.txt", "private/e.md"], "text"))
-    server.run(*command, "--model", "none", "--include", "*.md", "--exclude", "private/")
-    server.run(*command, "--sync", "--exclude", "c.md")
+    write(tmp_path, dict.fromkeys(["a.mdx", "b.mdx", "c.mdx", "d.txt", "private/e.mdx"], "text"))
+    server.run(*command, "--model", "none", "--include", "*.mdx", "--exclude", "private/")
+    server.run(*command, "--sync", "--exclude", "c.mdx")
     assert "add --yes" in server.run(*command, "--sync", "--reselect", "--include", "d.txt", status=1).stderr
     for mode in ["--append"], ["--replace", "--model", "none"], ["--sync"]:
         assert "--reselect" in server.run(*command, *mode).stderr
-        assert paths(server, "selected") == {"a.md", "b.md"}
+        assert paths(server, "selected") == {"a.mdx", "b.mdx"}
 
     server.run(*command, "--sync", "--reselect")
     server.run(*command, "--sync")
@@ -130,11 +130,11 @@ def test_later_imports_keep_the_selection_until_it_is_replaced(server, tmp_path)
 
 def test_secrets_are_skipped_and_named_in_documents_and_tables(server, tmp_path):
     key = "-----BEGIN PRIVATE KEY----- " + "A" * 64
-    write(tmp_path / "notes", {"a.md": "A key starts with\n-----BEGIN PRIVATE KEY-----", "b.md": "." * 8170 + key, "prod.env": "PW=1"})
+    write(tmp_path / "notes", {"a.mdx": "A key starts with\n-----BEGIN PRIVATE KEY-----", "b.mdx": "." * 8170 + key, "prod.env": "PW=1"})
     write_docx(tmp_path / "notes/c.docx", key)
     notes = server.run("import", tmp_path / "notes", "--collection", "public", "--model", "none").stderr
-    assert paths(server, "public") == {"a.md"} and all(name in notes for name in ("b.md", "c.docx", "prod.env"))
-    assert "--allow-secrets" in server.run("import", tmp_path / "notes/b.md", "--collection", "public", "--append", status=1).stderr
+    assert paths(server, "public") == {"a.mdx"} and all(name in notes for name in ("b.mdx", "c.docx", "prod.env"))
+    assert "--allow-secrets" in server.run("import", tmp_path / "notes/b.mdx", "--collection", "public", "--append", status=1).stderr
     sync(server, tmp_path / "notes", "public", "--allow-secrets")
     sync(server, tmp_path / "notes", "public")
     assert len(paths(server, "public")) == 4

@@ -30,7 +30,7 @@ class SecretsTest {
                 ".env.example",
                 "env.py",
                 "Credentials.java",
-                "secrets.md",
+                "secrets.rst",
                 "trade_secrets.json",
                 "id_rsa.pub",
                 "main.tf"))
