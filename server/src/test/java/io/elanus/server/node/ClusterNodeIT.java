@@ -361,8 +361,9 @@ class ClusterNodeIT {
     assertThat(conditions("query", count, "tag > 9")).containsExactly("tag > 9: zone skip 1500 0");
 
     String tuned =
-        "{\"collectionName\":\"c\",\"explain\":true,%s,\"searchParams\":{\"params\":{\"ef\":3}}}";
-    assertThat(post("entities/search", tuned.formatted(search)).findParents("effort.used"))
+        "{\"collectionName\":\"c\",\"explain\":true,%s,\"searchParams\":{\"params\":{\"ef\":3}}}"
+            .formatted(search);
+    assertThat(post("entities/search", tuned).findParents("effort.used"))
         .extracting(segment -> segment.get("effort.requested").asString())
         .containsExactly("ef=3", "ef=3");
   }
