@@ -146,7 +146,7 @@ final class SelectionOptions {
       return false;
     }
     // New files must not change how the others are read.
-    return syncs && isDirectory && existing != null
+    return (syncs && isDirectory && existing != null)
         ? DerivedFields.holdsDocuments(existing.schema()::hasFieldOrStruct)
         : null;
   }

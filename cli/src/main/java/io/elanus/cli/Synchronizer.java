@@ -159,8 +159,9 @@ final class Synchronizer {
   }
 
   private static boolean hasPaths(CollectionSchema schema, Input input) {
+    FieldSchema path = schema.field(PATH);
     return (input.passageColumn() != null || DerivedFields.holdsDocuments(schema::hasFieldOrStruct))
-        && schema.field(PATH) instanceof FieldSchema path
+        && path != null
         && path.type().isString();
   }
 
