@@ -136,7 +136,9 @@ def test_secrets_are_skipped_and_named_in_documents_and_tables(server, tmp_path)
     assert paths(server, "public") == {"a.mdx"} and all(name in notes for name in ("b.mdx", "c.docx", "prod.env"))
     assert "--allow-secrets" in server.run("import", tmp_path / "notes/b.mdx", "--collection", "public", "--append", status=1).stderr
     sync(server, tmp_path / "notes", "public", "--allow-secrets")
-    sync(server, tmp_path / "notes", "public")
+    for stored in {"allow-secrets": []}, {"no-ignore": []}, {"include": [".aws/"]}:
+        server.rest("collections/alter_properties", collectionName="public", properties={"elanus.import.selection": json.dumps(stored)})
+        assert "repeat that option" in server.run("import", tmp_path / "notes", "--collection", "public", "--sync", status=1).stderr
     assert len(paths(server, "public")) == 4
 
     rows = [{"id": 1, "name": "Ann", "pay": 9}, {"id": 2, "name": "Robot", "login": {"keys": [key]}}]

@@ -76,6 +76,7 @@ final class SelectionOptions {
       throw new CommandException(
           "the collection's property " + PROPERTY + " is malformed; --reselect replaces it", e);
     }
+    rejectInheritedAccess();
     if (!options.equals(given)) {
       invocation
           .terminal()
@@ -83,6 +84,22 @@ final class SelectionOptions {
               "the collection's options apply: "
                   + storedJson()
                   + "; --reselect uses only those of this command");
+    }
+  }
+
+  /// Whoever can alter the collection controls its property, so only the command line may select
+  /// the files that are skipped by default. Dropping such an option silently would remove their
+  /// rows.
+  private void rejectInheritedAccess() {
+    boolean namesHidden =
+        values("include").stream().anyMatch(each -> each.matches("(?s)(.*/)?\\.[^/].*"));
+    for (String name : options.keySet()) {
+      boolean widens = FLAGS.contains(name) || (name.equals("include") && namesHidden);
+      if (widens && !invocation.has(name)) {
+        throw new CommandException(
+            "the collection's --%s selects secret, ignored or hidden files; repeat that option, or add --reselect"
+                .formatted(name));
+      }
     }
   }
 
