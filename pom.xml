@@ -70,7 +70,8 @@
     <logback.version>1.6.10</logback.version>
     <netty.version>4.2.22.Final</netty.version>
     <jackson.version>3.3.1</jackson.version>
-    <micrometer.version>1.17.2</micrometer.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <!-- Version 11 has no separate jars for macOS and Windows. RocksEntryStore fixes the file format. -->
     <rocksdb.version>10.10.1.1</rocksdb.version>
     <caffeine.version>3.3.1</caffeine.version>
     <commons-cli.version>1.11.0</commons-cli.version>
@@ -81,10 +82,12 @@
     <hash4j.version>0.31.0</hash4j.version>
     <re2j.version>1.8</re2j.version>
     <jgit.version>7.8.1.202611041320-r</jgit.version>
-    <tika.version>3.3.3</tika.version>
+    <tika.version>4.2.0</tika.version>
+    <jsoup.version>1.24.1</jsoup.version>
     <jts.version>1.20.0</jts.version>
-    <lucene.version>10.4.0</lucene.version>
-    <icu4j.version>77.1</icu4j.version>
+    <lucene.version>10.5.0</lucene.version>
+    <!-- Stored terms depend on ICU and Lucene; see decision 0010 before an upgrade. -->
+    <icu4j.version>78.3</icu4j.version>
     <jieba.version>1.0.2</jieba.version>
     <language.detector.version>0.6</language.detector.version>
     <!-- Since 1.29, the Linux library sends telemetry (docs/internals/decisions/0013). -->
@@ -92,8 +95,10 @@
     <tokenizers.version>0.40.0</tokenizers.version>
     <milvus.sdk.version>2.6.22</milvus.sdk.version>
     <jackson.annotations.version>2.23</jackson.annotations.version>
+    <!-- Only other libraries use Jackson 2. They ask for a version with CVE-2026-68498. -->
+    <jackson2.core.version>2.23.1</jackson2.core.version>
     <jetcd.version>0.8.7</jetcd.version>
-    <kafka.version>4.3.1</kafka.version>
+    <kafka.version>4.4.0</kafka.version>
     <!-- Compression codecs for Parquet import, shared with the Kafka client. -->
     <brotli.version>0.1.2</brotli.version>
     <lz4.version>1.16.0</lz4.version>
@@ -104,7 +109,7 @@
     <awssdk.version>2.59.1</awssdk.version>
     <opentelemetry.version>1.68.0</opentelemetry.version>
     <!-- The web console's libraries. Preact's files are checked in; see decision 0017. -->
-    <preact.version>10.28.2</preact.version>
+    <preact.version>10.29.8</preact.version>
     <htm.version>3.1.1</htm.version>
     <uplot.version>1.6.30</uplot.version>
     <jmh.version>1.37</jmh.version>
@@ -145,6 +150,8 @@
       <dependency><groupId>org.apache.commons</groupId><artifactId>commons-csv</artifactId><version>${commons-csv.version}</version></dependency>
       <dependency><groupId>com.dynatrace.hash4j</groupId><artifactId>hash4j</artifactId><version>${hash4j.version}</version></dependency>
       <dependency><groupId>com.google.re2j</groupId><artifactId>re2j</artifactId><version>${re2j.version}</version></dependency>
+      <dependency><groupId>org.jsoup</groupId><artifactId>jsoup</artifactId><version>${jsoup.version}</version></dependency>
+      <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-core</artifactId><version>${jackson2.core.version}</version></dependency>
       <dependency><groupId>org.locationtech.jts</groupId><artifactId>jts-core</artifactId><version>${jts.version}</version></dependency>
       <dependency><groupId>org.apache.lucene</groupId><artifactId>lucene-analysis-common</artifactId><version>${lucene.version}</version></dependency>
       <dependency><groupId>org.apache.lucene</groupId><artifactId>lucene-analysis-kuromoji</artifactId><version>${lucene.version}</version></dependency>

@@ -17,7 +17,7 @@
   </licenses>
 
   <properties>
-    <grpc.version>1.84.3</grpc.version>
+    <grpc.version>1.86.0</grpc.version>
     <protobuf.version>4.36.2</protobuf.version>
   </properties>
 

@@ -4,7 +4,6 @@ import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -105,7 +104,7 @@ public final class DocumentWorker {
     // Skips images and attachments.
     context.set(Parser.class, EmptyParser.INSTANCE);
     context.set(DocumentSelector.class, _ -> false);
-    try (InputStream content = TikaInputStream.get(file)) {
+    try (TikaInputStream content = TikaInputStream.get(file)) {
       parser.parse(content, new BodyContentHandler(text), metadata, context);
     }
     return text.toString();
