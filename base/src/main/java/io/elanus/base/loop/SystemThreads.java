@@ -74,18 +74,6 @@ public final class SystemThreads implements Threads {
     this.node = node;
     this.faults = faults;
     this.priorities = new SystemPriorities(threadFactory(node + "/relay"));
-    // Tasks are not preempted: with few cores, spare threads keep two slow tasks from stopping all
-    // loops.
-    int carrierCount = Math.max(4, cores);
-    this.carriers =
-        new ThreadPoolExecutor(
-            carrierCount,
-            carrierCount,
-            30,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            threadFactory(node + "/loop"));
-    this.carriers.allowCoreThreadTimeOut(true);
     this.virtual =
         Executors.newThreadPerTaskExecutor(
             Thread.ofVirtual().name(node + "/blocking/", 0).factory());
@@ -98,6 +86,18 @@ public final class SystemThreads implements Threads {
             new SynchronousQueue<>(),
             threadFactory(node + "/blocking"),
             (task, _) -> virtual.execute(task));
+    // Tasks are not preempted: with few cores, spare threads keep two slow tasks from stopping all
+    // loops.
+    int carrierCount = Math.max(4, cores);
+    this.carriers =
+        new ThreadPoolExecutor(
+            carrierCount,
+            carrierCount,
+            30,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            LoopThread.factory(threadFactory(node + "/loop"), blocking("offload")));
+    this.carriers.allowCoreThreadTimeOut(true);
     this.timer = new ScheduledThreadPoolExecutor(1, threadFactory(node + "/timer"));
     this.timer.setRemoveOnCancelPolicy(true);
     this.timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);

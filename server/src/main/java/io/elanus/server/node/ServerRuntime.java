@@ -221,7 +221,10 @@ final class ServerRuntime implements AutoCloseable {
       int count = settings.frontend().port().netThreads();
       running =
           register(
-              new EventLoops("elanus", count > 0 ? count : Math.max(1, threads().cores() / 2)));
+              new EventLoops(
+                  "elanus",
+                  count > 0 ? count : Math.max(1, threads().cores() / 2),
+                  threads().blocking("offload")));
       loops = running;
     }
     return running;

@@ -3,6 +3,7 @@ package io.elanus.server.rpc;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.LoopThread;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.MemoryPool;
 import io.elanus.base.memory.MemoryUse;
@@ -122,17 +123,23 @@ public final class InternalServer {
         call.close(Status.INTERNAL.withDescription("no request"), new Metadata());
         return;
       }
+      LoopThread.offloadIfLarge(received.limit(), () -> serve(received));
+    }
+
+    private void serve(ByteBuffer received) {
       invoke(received)
-          .whenComplete((response, fault) -> {
-            try {
-              recorded.end();
-              if (!cancellation.isCancelled()) {
-                send(call, encodeResponse(endpoint, response, recorded, withSteps, fault));
-              }
-            } finally {
-              closed.thenRun(memory::close);
-            }
-          });
+          .whenCompleteAsync(
+              (response, fault) -> {
+                try {
+                  recorded.end();
+                  if (!cancellation.isCancelled()) {
+                    send(call, encodeResponse(endpoint, response, recorded, withSteps, fault));
+                  }
+                } finally {
+                  closed.thenRun(memory::close);
+                }
+              },
+              encode -> LoopThread.offloadIfLarge(endpoint.isRead() ? memory.bytes() : 0, encode));
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.elanus.server.rpc;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.LoopThread;
 import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
@@ -128,22 +129,25 @@ public final class RpcConnection implements AutoCloseable {
     }
     CompletableFuture<R> decoded = new CompletableFuture<>();
     CompletableFuture<ByteBuffer> responseFrame = new CompletableFuture<>();
-    responseFrame.whenComplete((received, error) -> {
-      if (error != null) {
-        decoded.completeExceptionally(error);
-        return;
-      }
-      try {
-        InternalBody body = InternalFrames.readResponse(received, context.span());
-        if (endpoint.isRead()) {
-          reserveAndDecode(endpoint, context, received.limit(), body, decoded);
-        } else {
-          decoded.complete(body.decode(endpoint.response()));
-        }
-      } catch (RuntimeException e) {
-        decoded.completeExceptionally(e);
-      }
-    });
+    responseFrame.whenComplete((received, error) ->
+        LoopThread.offloadIfLarge(
+            context.memory().bytes() + (error == null ? received.limit() : 0),
+            () -> {
+              if (error != null) {
+                decoded.completeExceptionally(error);
+                return;
+              }
+              try {
+                InternalBody body = InternalFrames.readResponse(received, context.span());
+                if (endpoint.isRead()) {
+                  reserveAndDecode(endpoint, context, received.limit(), body, decoded);
+                } else {
+                  decoded.complete(body.decode(endpoint.response()));
+                }
+              } catch (RuntimeException e) {
+                decoded.completeExceptionally(e);
+              }
+            }));
     ClientCall<ByteBuffer, ByteBuffer> call = newCall(endpoint, options);
     call.start(new ResponseListener(endpoint, tracker, responseFrame), headers(context));
     call.request(1);
@@ -212,7 +216,7 @@ public final class RpcConnection implements AutoCloseable {
             decoded.completeExceptionally(e);
           }
         },
-        granted.isDone() ? Runnable::run : executor);
+        granted.isDone() ? context::resume : task -> executor.execute(() -> context.resume(task)));
   }
 
   /// Creates the call in the root gRPC context. The current context is cancelled when its client

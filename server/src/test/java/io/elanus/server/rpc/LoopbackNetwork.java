@@ -38,7 +38,7 @@ public final class LoopbackNetwork implements AutoCloseable {
 
   public LoopbackNetwork(String node, InternalAuth auth) {
     this.auth = auth;
-    loops = new EventLoops(node, 1);
+    loops = new EventLoops(node, 1, Thread::startVirtualThread);
   }
 
   /// Returns a factory for this process's service definitions.

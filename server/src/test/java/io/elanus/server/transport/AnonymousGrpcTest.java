@@ -59,7 +59,7 @@ class AnonymousGrpcTest {
 
   private final MemoryBudget budget = new MemoryBudget(20 * MB, 20 * MB);
   private final MemoryPool requests = budget.pool(MemoryUse.REQUESTS);
-  private final EventLoops loops = new EventLoops("test", 1);
+  private final EventLoops loops = new EventLoops("test", 1, Thread::startVirtualThread);
   private final BlockingQueue<HeldCall> held = new LinkedBlockingQueue<>();
   private PortServer server;
   private ManagedChannel channel;

@@ -55,7 +55,7 @@ class GrpcAdmissionTest {
   private final MemoryBudget budget = new MemoryBudget(20 * MB, 20 * MB);
 
   private final MemoryPool requests = budget.pool(MemoryUse.REQUESTS);
-  private final EventLoops loops = new EventLoops("test", 1);
+  private final EventLoops loops = new EventLoops("test", 1, Thread::startVirtualThread);
   private final BlockingQueue<StreamObserver<QueryResults>> held = new LinkedBlockingQueue<>();
   private final PortServer server;
   private final ManagedChannel channel;

@@ -132,7 +132,8 @@ final class LocalCluster implements AutoCloseable {
 
   /// Returns the network thread that the members with `role` share.
   EventLoops network(Role role) {
-    return networks.computeIfAbsent(role, _ -> register(new EventLoops(role.label(), 1)));
+    return networks.computeIfAbsent(
+        role, _ -> register(new EventLoops(role.label(), 1, Thread::startVirtualThread)));
   }
 
   /// Starts `count` real members and returns the last.

@@ -87,7 +87,8 @@ final class Site implements AutoCloseable {
   final String id;
   private final @Nullable Path directory;
   private final Map<String, String> settings = new HashMap<>();
-  private final EventLoops loops = new EventLoops("site", /* threads= */ 1);
+  private final EventLoops loops =
+      new EventLoops("site", /* threads= */ 1, Thread::startVirtualThread);
   private final ByteArrayOutputStream output = new ByteArrayOutputStream();
 
   final BackgroundWork background = BackgroundWork.onFreePort();

@@ -1,6 +1,7 @@
 package io.elanus.wire.service;
 
 import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.loop.LoopThread;
 import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.trace.Span;
@@ -116,6 +117,17 @@ public record CallContext(
   /// Starts an execution of this request in its [lane][#fairKey] of `pool`.
   public Execution execution(FairPool pool, Object lane) {
     return new Execution(pool, fairKey(lane), cancellation, memory);
+  }
+
+  /// Runs the continuation of an asynchronous step, but not on an event loop if this request is
+  /// large.
+  public void resume(Runnable continuation) {
+    LoopThread.offloadIfLarge(LoopThread.isCurrent() ? memory.bytes() : 0, continuation);
+  }
+
+  /// Returns a future that mirrors `step`, and [resumes][#resume] this request when it completes.
+  public <T> CompletableFuture<T> after(CompletableFuture<T> step) {
+    return step.isDone() ? step : step.whenCompleteAsync((_, _) -> {}, this::resume);
   }
 
   /// Reserves `bytes` for the request, waiting until they are free or the request is cancelled.

@@ -1,6 +1,7 @@
 package io.elanus.role.proxy.access;
 
 import io.elanus.base.loop.Futures;
+import io.elanus.base.loop.LoopThread;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.wire.service.CallContext;
@@ -43,14 +44,16 @@ final class AccessCache {
     CallContext loadContext =
         new CallContext(Deadline.after(clock, LOAD_TIMEOUT), context.requestId());
     load(loadContext)
-        .whenComplete((snapshot, failure) -> {
-          if (failure == null) {
-            pending.complete(snapshot);
-          } else {
-            current.compareAndSet(pending, null);
-            pending.completeExceptionally(failure);
-          }
-        });
+        .whenCompleteAsync(
+            (snapshot, failure) -> {
+              if (failure == null) {
+                pending.complete(snapshot);
+              } else {
+                current.compareAndSet(pending, null);
+                pending.completeExceptionally(failure);
+              }
+            },
+            LoopThread::offload);
     return pending;
   }
 

@@ -3,6 +3,7 @@ package io.elanus.role.proxy.cache;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.loop.Futures;
+import io.elanus.base.loop.LoopThread;
 import io.elanus.base.memory.SharedCache;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
@@ -97,21 +98,24 @@ public final class CollectionCache {
     CallContext loadContext = context.detached(Deadline.after(clock, LOAD_TIMEOUT));
     CompletableFuture<CatalogService.CollectionView> response =
         Futures.call(() -> catalog.collection(loadContext, key));
-    response.whenComplete((view, failure) -> {
-      if (failure != null) {
-        finishLoad(key, pending, /* found= */ null);
-        pending.completeExceptionally(failure);
-        return;
-      }
-      try {
-        CachedCollection loaded = instanceOf(view);
-        finishLoad(key, pending, loaded.id());
-        pending.complete(loaded);
-      } catch (RuntimeException e) {
-        finishLoad(key, pending, /* found= */ null);
-        pending.completeExceptionally(e);
-      }
-    });
+    // An entry builds analyzers, and the requests that wait for it may be large.
+    response.whenCompleteAsync(
+        (view, failure) -> {
+          if (failure != null) {
+            finishLoad(key, pending, /* found= */ null);
+            pending.completeExceptionally(failure);
+            return;
+          }
+          try {
+            CachedCollection loaded = instanceOf(view);
+            finishLoad(key, pending, loaded.id());
+            pending.complete(loaded);
+          } catch (RuntimeException e) {
+            finishLoad(key, pending, /* found= */ null);
+            pending.completeExceptionally(e);
+          }
+        },
+        LoopThread::offload);
     return pending;
   }
 

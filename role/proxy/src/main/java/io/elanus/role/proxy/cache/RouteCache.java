@@ -5,6 +5,7 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Futures;
+import io.elanus.base.loop.LoopThread;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.wire.meta.IndexMeta;
@@ -72,14 +73,16 @@ public final class RouteCache {
     // The load is shared, so it must not inherit one caller's deadline.
     CallContext loadContext = context.detached(Deadline.after(clock, LOAD_TIMEOUT));
     load(loadContext, id)
-        .whenComplete((route, failure) -> {
-          if (failure != null) {
-            routes.remove(id, pending);
-            pending.completeExceptionally(failure);
-          } else {
-            pending.complete(route);
-          }
-        });
+        .whenCompleteAsync(
+            (route, failure) -> {
+              if (failure != null) {
+                routes.remove(id, pending);
+                pending.completeExceptionally(failure);
+              } else {
+                pending.complete(route);
+              }
+            },
+            LoopThread::offload);
     return pending;
   }
 

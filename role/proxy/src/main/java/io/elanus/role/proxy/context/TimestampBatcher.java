@@ -56,12 +56,12 @@ public final class TimestampBatcher {
     synchronized (this) {
       waiting.add(new Waiter(context, timestamp));
       if (inFlight) {
-        return timestamp;
+        return context.after(timestamp);
       }
       inFlight = true;
     }
     drain();
-    return timestamp;
+    return context.after(timestamp);
   }
 
   /// Like [#next], but returns empty if the TSO fails or does not respond promptly. Further calls

@@ -1,5 +1,6 @@
 package io.elanus.role.proxy.read;
 
+import io.elanus.base.loop.LoopThread;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.work.Execution;
 import io.elanus.base.work.FairPool;
@@ -40,11 +41,20 @@ public final class ReadStepRunner implements AutoCloseable {
   public <T> CompletableFuture<T> plan(
       CallContext context, CachedCollection collection, List<String> filters, Supplier<T> step) {
     long bytes = 0;
+    long passes = filters.size();
     boolean mayBeSlow = false;
     for (String filter : filters) {
       bytes += FilterSizeEstimator.of(filter);
       mayBeSlow |= FilterSizeEstimator.mayHaveRegex(filter);
+      for (int at = filter.indexOf('{'); at >= 0; at = filter.indexOf('{', at + 1)) {
+        passes++;
+      }
     }
+    // Each filter and each placeholder may process the rest of the request, such as its templates.
+    mayBeSlow |=
+        passes > 1
+            && LoopThread.isCurrent()
+            && passes * context.memory().bytes() > LoopThread.MAX_REQUEST_BYTES;
     return run(context, collection.id(), bytes, !mayBeSlow && bytes <= INLINE_BYTES, step);
   }
 
@@ -56,6 +66,12 @@ public final class ReadStepRunner implements AutoCloseable {
         Math.min(expectedBytes, context.memory().pool().guaranteedBytes()),
         /* inline= */ false,
         step);
+  }
+
+  /// Runs a step that applies the analyzers of a collection.
+  public <T> CompletableFuture<T> analyze(
+      CallContext context, CachedCollection collection, Supplier<T> step) {
+    return run(context, collection.id(), /* expectedBytes= */ 0, /* inline= */ false, step);
   }
 
   /// Runs a step that merges or reorders `rows` rows without reading their fields.
@@ -73,13 +89,25 @@ public final class ReadStepRunner implements AutoCloseable {
       rows += input.keys().size();
       bytes += input.fetchedBytes();
     }
-    return run(context, collection, ROW_BYTES * rows, bytes, step);
+    return runOffLoop(context, collection, ROW_BYTES * rows, bytes, step);
   }
 
   /// Runs a step that sorts or aggregates `inputBytes` of columns, and may copy them.
   public <T> CompletableFuture<T> reduce(
       CallContext context, CachedCollection collection, long inputBytes, Supplier<T> step) {
-    return run(context, collection, inputBytes, inputBytes, step);
+    return runOffLoop(context, collection, inputBytes, inputBytes, step);
+  }
+
+  /// Runs a step whose time also grows with the sort keys, aggregates or predicates of the request.
+  private <T> CompletableFuture<T> runOffLoop(
+      CallContext context,
+      CachedCollection collection,
+      long expectedBytes,
+      long readBytes,
+      Supplier<T> step) {
+    return LoopThread.isCurrent()
+        ? run(context, collection.id(), expectedBytes, /* inline= */ false, step)
+        : run(context, collection, expectedBytes, readBytes, step);
   }
 
   /// Runs the step that builds a response from the `outputs` of the final rows.

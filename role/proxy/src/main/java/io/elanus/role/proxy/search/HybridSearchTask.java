@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.loop.Futures;
+import io.elanus.base.loop.LoopThread;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.time.HybridTs;
@@ -47,6 +48,9 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe.
 public final class HybridSearchTask {
   private static final int MAX_BOOSTS = 16_384;
+
+  /// Each sub-search sends a request to each shard.
+  private static final int MAX_SEARCHES_ON_LOOP = 8;
 
   private final ProxyDeps deps;
   private final ShardReader shardReader;
@@ -165,7 +169,9 @@ public final class HybridSearchTask {
       return shardReader
           .timestampedGuarantee(
               context, collection, request.consistency(), AsOf.of(request), /* iterating= */ false)
-          .thenCompose(this::read)
+          .thenComposeAsync(
+              this::read,
+              searches.size() > MAX_SEARCHES_ON_LOOP ? LoopThread::offload : Runnable::run)
           .thenCompose(this::respond);
     }
 

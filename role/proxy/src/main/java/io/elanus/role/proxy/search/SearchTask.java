@@ -145,12 +145,17 @@ public final class SearchTask {
     OutputPlan outputs = SearchPlanner.outputs(collection, request.target());
     List<String> filters = BoostParser.filters(request.functionScore());
     filters.add(request.target().filter());
-    return steps
-        .plan(
-            context,
-            collection,
-            filters,
-            () -> new PlannedSearch(context, collection, request, outputs))
+    CompletableFuture<HighlightPlan> analyzed =
+        request.highlighter() == null
+            ? CompletableFuture.completedFuture(HighlightPlan.NONE)
+            : steps.analyze(context, collection, () -> HighlightPlan.parse(collection, request));
+    return analyzed
+        .thenCompose(highlights ->
+            steps.plan(
+                context,
+                collection,
+                filters,
+                () -> new PlannedSearch(context, collection, request, outputs, highlights)))
         .thenCompose(PlannedSearch::execute);
   }
 
@@ -169,12 +174,13 @@ public final class SearchTask {
         CallContext context,
         CachedCollection collection,
         SearchRequest request,
-        OutputPlan outputs) {
+        OutputPlan outputs,
+        HighlightPlan highlights) {
       this.context = context;
       this.collection = collection;
       this.request = request;
       this.outputs = outputs;
-      this.highlights = HighlightPlan.parse(collection, request);
+      this.highlights = highlights;
       this.plan = sampler.withEffort(context, collection, planner.plan(collection, request));
       this.scorer =
           RerankerParser.parseFunctions(
@@ -289,11 +295,22 @@ public final class SearchTask {
     }
 
     private CompletableFuture<SearchResponse> respond(ReducedHits merged) {
-      return steps.respond(
-          context, collection, "search", merged.hits(), outputs, () -> buildResponse(merged));
+      CompletableFuture<List<SearchResponse.Highlight>> highlighted =
+          request.highlighter() == null
+              ? CompletableFuture.completedFuture(List.of())
+              : steps.analyze(context, collection, () -> highlights.highlight(merged.hits()));
+      return highlighted.thenCompose(fragments ->
+          steps.respond(
+              context,
+              collection,
+              "search",
+              merged.hits(),
+              outputs,
+              () -> buildResponse(merged, fragments)));
     }
 
-    private SearchResponse buildResponse(ReducedHits merged) {
+    private SearchResponse buildResponse(
+        ReducedHits merged, List<SearchResponse.Highlight> fragments) {
       RankedRows hits = merged.hits();
       TimestampOptions timeOptions = TimestampOptions.of(collection, request.params());
       SearchIterator iterator = plan.iterator();
@@ -314,7 +331,7 @@ public final class SearchTask {
               Arrays.stream(hits.counts()).max().orElse(0),
               groupColumns(plan.grouping(), timeOptions, hits),
               plan.isElementLevel() ? hits.column(CollectionSchema.ELEMENT) : null,
-              highlights.highlight(hits),
+              fragments,
               List.of()),
           merged.stats(),
           new SearchResponse.Paging(

@@ -8,6 +8,8 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.loop.Futures;
+import io.elanus.base.loop.LoopThread;
+import io.elanus.base.loop.Tasks;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.merge.RowPartitions;
 import io.elanus.base.reduce.Reduction;
@@ -141,6 +143,11 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
 
   @Override
   public CompletableFuture<Done> applyDeletes(CallContext context, ApplyDeletes request) {
+    // Not on the read pool, since reads wait for deletes.
+    return Futures.done().thenComposeAsync(_ -> applyDeletes(request), LoopThread::offload);
+  }
+
+  private CompletableFuture<Done> applyDeletes(ApplyDeletes request) {
     try {
       HashedKeys keys = new HashedKeys(request.keys());
       for (SegmentId id : request.segments()) {
@@ -188,6 +195,29 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
 
   private static boolean hasStringKeys(ReadSnapshot snapshot) {
     return snapshot.schema().primaryKey().type() != DataType.INT64;
+  }
+
+  /// Starts a read, but not on an event loop if it compiles a filter or may build the analyzers of
+  /// functions.
+  private <T> CompletableFuture<T> plan(
+      CallContext context,
+      ReadSnapshot snapshot,
+      boolean hasFilter,
+      Supplier<CompletableFuture<T>> start) {
+    if (!LoopThread.isCurrent() || (!hasFilter && snapshot.schema().functions().isEmpty())) {
+      return start.get();
+    }
+    CompletableFuture<T> result = new CompletableFuture<>();
+    Supplier<CompletableFuture<T>> unlessCancelled =
+        () -> {
+          context.cancellation().check();
+          return start.get();
+        };
+    Tasks.executeOrFail(
+        context.execution(pool, snapshot.schema().name())::execute,
+        () -> Futures.forward(Futures.call(unlessCancelled), result),
+        result::completeExceptionally);
+    return result;
   }
 
   /// Runs a job on the read pool and releases the segments when it completes.
@@ -250,6 +280,11 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
 
   @Override
   public CompletableFuture<SegmentHits> search(CallContext context, SearchSegments request) {
+    boolean hasFilter = !request.search().filter().isEmpty() || request.search().boosting() != null;
+    return plan(context, request.snapshot(), hasFilter, () -> startSearch(context, request));
+  }
+
+  private CompletableFuture<SegmentHits> startSearch(CallContext context, SearchSegments request) {
     List<LoadedSegment> acquired = List.of();
     try {
       ReadRequest.Search search = request.search();
@@ -336,6 +371,14 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
 
   @Override
   public CompletableFuture<SegmentRows> query(CallContext context, QuerySegments request) {
+    return plan(
+        context,
+        request.snapshot(),
+        !request.filter().isEmpty(),
+        () -> startQuery(context, request));
+  }
+
+  private CompletableFuture<SegmentRows> startQuery(CallContext context, QuerySegments request) {
     List<LoadedSegment> acquired = List.of();
     try {
       List<PartitionId> partitions = request.partitionIds().stream().map(PartitionId::new).toList();
@@ -415,6 +458,15 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
 
   @Override
   public CompletableFuture<SegmentTerms> countTerms(
+      CallContext context, CountSegmentTerms request) {
+    return plan(
+        context,
+        request.snapshot(),
+        !request.filter().isEmpty(),
+        () -> startCount(context, request));
+  }
+
+  private CompletableFuture<SegmentTerms> startCount(
       CallContext context, CountSegmentTerms request) {
     List<LoadedSegment> acquired = List.of();
     try {
