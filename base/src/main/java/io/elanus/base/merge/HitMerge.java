@@ -1,5 +1,6 @@
 package io.elanus.base.merge;
 
+import io.elanus.base.bytes.SlotHash;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.work.WorkScope;
@@ -181,14 +182,14 @@ public final class HitMerge {
         && elementAt(a) == elementAt(b);
   }
 
-  /// Spreads a hit's key and element index by Fibonacci hashing.
+  /// Hashes a hit's key and element index.
   private int hash(int index) {
     long key =
         switch (keys[sources[index]]) {
           case PrimaryKeys.Longs(long[] values) -> values[positions[index]];
-          case PrimaryKeys.Strings(String[] values) -> values[positions[index]].hashCode();
+          case PrimaryKeys.Strings(String[] values) -> SlotHash.of(values[positions[index]]);
         };
-    return (int) (((key + 31L * elementAt(index)) * 0x9E3779B97F4A7C15L) >>> 32);
+    return (int) (SlotHash.of(key + 31L * elementAt(index)) >>> 32);
   }
 
   private int elementAt(int index) {

@@ -357,30 +357,36 @@ public final class RowAssembler {
     if (field.isDynamic()) {
       return EMPTY_OBJECT.length;
     }
+    return defaultOf(field).data().byteSize();
+  }
+
+  /// Returns one row with the field's default value, or with null if it has none. Parsing a default
+  /// can take far longer than copying it.
+  public static Column defaultOf(FieldSchema field) {
     ColumnBuilder builder =
         new ColumnBuilder(field.type(), field.dim(), /* expectedRows= */ 1, /* dataBytes= */ 0);
     addDefault(builder, field);
-    return builder.build().data().byteSize();
+    return builder.build();
   }
 
   /// Fills in the nulls of `column`, or all rows if none was supplied.
   private Column withDefaults(FieldSchema field, @Nullable Column column) {
     ColumnBuilder builder =
         new ColumnBuilder(field.type(), field.dim(), rows, dataBytes(field, column));
+    Column fallback = defaultOf(field);
     for (int i = 0; i < rows; i++) {
       if (column != null && !column.isNull(i)) {
         builder.addFrom(column, i);
       } else if (field.isDynamic()) {
         builder.addBytes(EMPTY_OBJECT);
       } else {
-        addDefault(builder, field);
+        builder.addFrom(fallback, 0);
       }
     }
     return builder.build();
   }
 
-  /// Adds the field's default value, or null when it has none.
-  public static void addDefault(ColumnBuilder builder, FieldSchema field) {
+  private static void addDefault(ColumnBuilder builder, FieldSchema field) {
     if (field.defaultValue() instanceof FieldSchema.DefaultValue.Text(String value)
         && StringEncodedTypes.hasUnparsedDefault(field.type())) {
       StringEncodedTypes.addDefault(builder, field.type(), value);

@@ -12,7 +12,9 @@ import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.CatalogService.FindCollection;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DataCoordService.CompactionOptions;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -49,7 +51,7 @@ final class SegmentRoutes {
   }
 
   private CompletableFuture<ObjectNode> describe(RestCall call) {
-    List<String> segmentIds = call.getStrings("segmentIDs");
+    Set<String> segmentIds = new HashSet<>(call.getStrings("segmentIDs"));
     CollectionId id = new CollectionId(call.getLong("collectionID", 0));
     return proxy
         .describeCollection(call.context(), FindCollection.byId(id))

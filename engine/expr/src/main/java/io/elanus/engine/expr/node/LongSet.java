@@ -1,5 +1,6 @@
 package io.elanus.engine.expr.node;
 
+import io.elanus.base.bytes.SlotHash;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.stream.LongStream;
@@ -57,9 +58,8 @@ final class LongSet {
     return new LongSet(sorted);
   }
 
-  /// Maps a value to a slot by Fibonacci hashing (Knuth, TAOCP vol. 3, section 6.4).
   private int slotOf(long value) {
-    return (int) ((value * 0x9e3779b97f4a7c15L) >>> shift);
+    return (int) (SlotHash.of(value) >>> shift);
   }
 
   boolean isEmpty() {

@@ -1,5 +1,6 @@
 package io.elanus.engine.segment.growing;
 
+import io.elanus.base.bytes.SlotHash;
 import io.elanus.engine.segment.memory.ReadEpochs;
 import io.elanus.engine.segment.memory.SegmentArena;
 import java.lang.foreign.MemorySegment;
@@ -22,10 +23,9 @@ final class KeyHashTable {
       return (int) INTS.getAcquire(heads, 4L * slot);
     }
 
-    /// Returns the slot that holds `hash`, or the empty slot where it belongs. Uses Fibonacci
-    /// hashing and linear probing.
+    /// Returns the slot that holds `hash`, or the empty slot where it belongs. Uses linear probing.
     int slotOf(long hash) {
-      int slot = (int) ((hash * 0x9E3779B97F4A7C15L) >>> 32) & (size - 1);
+      int slot = (int) (SlotHash.of(hash) >>> 32) & (size - 1);
       while (head(slot) != 0 && hashes.getAtIndex(LONG, slot) != hash) {
         slot = (slot + 1) & (size - 1);
       }

@@ -68,10 +68,13 @@ public record Highlighter(List<String> preTags, List<String> postTags, FragmentO
         });
     found.sort(Comparator.comparingInt(Span::from).thenComparingInt(Span::to));
     List<Span> matches = new ArrayList<>();
+    int countedChars = 0;
+    int from = 0;
     for (Span chars : found) {
       WorkScope.checkCancelled();
-      int from = text.codePointCount(0, chars.from);
-      int to = text.codePointCount(0, chars.to);
+      from += text.codePointCount(countedChars, chars.from);
+      countedChars = chars.from;
+      int to = from + text.codePointCount(chars.from, chars.to);
       if (!matches.isEmpty() && from <= matches.getLast().to) {
         Span joined = matches.removeLast();
         matches.add(new Span(joined.from, Math.max(joined.to, to)));

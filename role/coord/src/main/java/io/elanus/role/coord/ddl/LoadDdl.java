@@ -17,6 +17,7 @@ import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.service.DdlRequest.Load;
 import io.elanus.wire.service.DdlRequest.Release;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -74,8 +75,8 @@ final class LoadDdl {
   }
 
   private static List<PartitionId> partitionsOf(CollectionMeta meta, List<String> names) {
-    List<PartitionId> ids = new ArrayList<>(names.size());
-    for (String name : names) {
+    List<PartitionId> ids = new ArrayList<>();
+    for (String name : new LinkedHashSet<>(names)) {
       PartitionMeta partition = meta.partition(name);
       if (partition == null) {
         throw CatalogErrors.partitionNotFound(name);

@@ -97,7 +97,7 @@ public final class ImportRequestValidator {
     Matcher part = DURATION_PART.matcher(text);
     double nanos = 0;
     int offset = 0;
-    while (part.find() && part.start() == offset) {
+    while (part.region(offset, text.length()).lookingAt()) {
       nanos += Double.parseDouble(part.group(1)) * unitNanos(part.group(2));
       offset = part.end();
     }

@@ -13,6 +13,7 @@ import io.elanus.role.proxy.validation.NameValidator;
 import io.elanus.role.proxy.validation.RequestParams;
 import io.elanus.wire.meta.PartitionMeta;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -34,15 +35,13 @@ public final class ReadScopes {
           "not support manually specifying the partition names if partition key mode is used");
     }
     List<PartitionId> ids = new ArrayList<>();
-    for (String name : target.partitions()) {
+    for (String name : new LinkedHashSet<>(target.partitions())) {
       NameValidator.checkPartition(name, /* strict= */ false);
       var partition = collection.meta().partition(name);
       if (partition == null) {
         throw DbException.invalid("partition name " + name + " not found");
       }
-      if (!ids.contains(partition.id())) {
-        ids.add(partition.id());
-      }
+      ids.add(partition.id());
     }
     return ids;
   }

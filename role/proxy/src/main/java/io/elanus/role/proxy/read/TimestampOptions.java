@@ -27,6 +27,7 @@ import java.util.regex.Pattern;
 /// @param zone the zone of literals without an offset, and of output values
 /// @param timeFields the date-time components to return instead of a string; empty for a string
 public record TimestampOptions(ZoneId zone, List<ChronoField> timeFields) {
+  private static final int MAX_TIME_FIELDS = 64;
   private static final Pattern SEPARATOR = Pattern.compile("[, ]+");
 
   /// Parses `timezone`, which defaults to that of the collection, and `time_fields`. Throws
@@ -41,7 +42,11 @@ public record TimestampOptions(ZoneId zone, List<ChronoField> timeFields) {
                 .splitAsStream(names)
                 .filter(name -> !name.isEmpty())
                 .map(TimestampOptions::parseField)
+                .limit(MAX_TIME_FIELDS + 1)
                 .toList();
+    if (timeFields.size() > MAX_TIME_FIELDS) {
+      throw DbException.invalid("time_fields must have at most " + MAX_TIME_FIELDS + " names");
+    }
     return new TimestampOptions(zone(collection, params), timeFields);
   }
 

@@ -45,8 +45,9 @@ public final class FunctionValidator {
     }
     checkNames(function, function.inputs(), "input");
     checkNames(function, function.outputs(), "output");
+    Set<String> inputs = new HashSet<>(function.inputs());
     for (String output : function.outputs()) {
-      if (function.inputs().contains(output)) {
+      if (inputs.contains(output)) {
         throw DbException.invalid(
             "a single field cannot be both input and output in the same function, function: "
                 + function.name()

@@ -317,12 +317,13 @@ final class PartialUpdateMerger {
   private static Column copyStored(
       FieldSchema field, PrimaryKeys keys, Map<Object, Integer> rowOf, Column stored) {
     ColumnBuilder builder = new ColumnBuilder(field.type(), field.dim(), keys.size());
+    Column fallback = RowAssembler.defaultOf(field);
     for (int i = 0; i < keys.size(); i++) {
       Integer row = rowOf.get(keys.keyAt(i));
       if (row != null) {
         builder.addFrom(stored, row);
       } else if (field.defaultValue() != null || field.isNullable() || field.isDynamic()) {
-        RowAssembler.addDefault(builder, field);
+        builder.addFrom(fallback, 0);
       } else {
         throw DbException.invalid(
             "fieldSchema(" + field.name() + ") has no corresponding fieldData pass in");

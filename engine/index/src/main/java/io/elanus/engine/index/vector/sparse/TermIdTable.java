@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector.sparse;
 
+import io.elanus.base.bytes.SlotHash;
 import io.elanus.base.memory.IntArray;
 import io.elanus.base.memory.Workspace;
 
@@ -55,11 +56,10 @@ final class TermIdTable {
     return counts.get(id);
   }
 
-  /// Returns the slot that holds `term`, or the empty slot where it belongs. Uses Fibonacci hashing
-  /// and linear probing.
+  /// Returns the slot that holds `term`, or the empty slot where it belongs. Uses linear probing.
   private int slotOf(int term) {
     int mask = slots.length() - 1;
-    int slot = (int) ((term * 0x9E3779B97F4A7C15L) >>> 32) & mask;
+    int slot = (int) (SlotHash.of(term) >>> 32) & mask;
     while (slots.get(slot) != 0 && terms.get(slots.get(slot) - 1) != term) {
       slot = (slot + 1) & mask;
     }
