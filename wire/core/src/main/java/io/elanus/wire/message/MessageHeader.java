@@ -53,6 +53,9 @@ public record MessageHeader(
   /// The property with the [WriteReceipt] in base64.
   private static final String RECEIPT = "_rc";
 
+  /// The property that marks an insert whose keys all occur again later in its transaction.
+  private static final String SUPERSEDED = "_ss";
+
   public MessageHeader {
     properties =
         properties.isEmpty() ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(properties));
@@ -135,6 +138,18 @@ public record MessageHeader(
     return text == null
         ? null
         : WriteReceipt.readFrom(new ByteReader(Base64.getDecoder().decode(text)));
+  }
+
+  /// Returns a copy for an insert whose keys all occur again later in its transaction. Such inserts
+  /// must be its first messages.
+  public MessageHeader asSuperseded() {
+    return withProperty(SUPERSEDED, "");
+  }
+
+  /// Returns the MVCC timestamp of the rows of an insert (rule T-03). Superseded rows get the tick
+  /// before the commit's. That belongs to the same transaction, so no read sees them alone.
+  public HybridTs rowTs() {
+    return txnId != 0 && properties.containsKey(SUPERSEDED) ? timeTick.plus(-1) : timeTick;
   }
 
   private MessageHeader withProperty(String key, String value) {

@@ -76,6 +76,9 @@ public final class WalWriter {
     private final WriteProgress progress = new WriteProgress();
     private volatile @Nullable IdempotentWrite idempotency;
 
+    /// The messages that precede each VChannel's part of the running [#insert].
+    private volatile Map<VChannel, List<Message>> supersededRows = Map.of();
+
     /// The start of the range of generated ids, or 0.
     private volatile long firstId;
 
@@ -117,7 +120,8 @@ public final class WalWriter {
     CompletableFuture<Long> ids(int count) {
       return firstId != 0
           ? CompletableFuture.completedFuture(firstId)
-          : tso.allocId(context, new TsoService.AllocId(count))
+          : context
+              .after(tso.allocId(context, new TsoService.AllocId(count)))
               .thenApply(range -> firstId = range.first());
     }
 
@@ -156,7 +160,8 @@ public final class WalWriter {
               shard ->
                   retry
                       .onRoutingError(
-                          context, () -> streaming.receipts(context, keyed.lookupOn(shard)))
+                          context,
+                          () -> context.after(streaming.receipts(context, keyed.lookupOn(shard))))
                       .thenAccept(found -> {
                         for (WriteReceipt receipt : found.receipts()) {
                           if (keyed.recover(shard, receipt, progress)) {
@@ -218,6 +223,32 @@ public final class WalWriter {
       return appends.size() == 1 ? appends.getFirst() : Futures.allOf(appends);
     }
 
+    /// Like [#append] for an insert, of which `superseded` has the rows whose keys occur again in
+    /// `messages`.
+    CompletableFuture<Void> insert(
+        Map<VChannel, List<Message>> superseded, Map<VChannel, List<Message>> messages) {
+      supersededRows = superseded;
+      return append(messages, WriteProgress.Outcome.COMPLETE)
+          .whenComplete((_, _) -> supersededRows = Map.of());
+    }
+
+    private List<WalMessage> messagesOf(
+        MessageHeader header, List<Message> bodies, WriteProgress.Outcome outcome) {
+      List<Message> superseded = supersededRows.getOrDefault(header.vchannel(), List.of());
+      List<Message> all = new ArrayList<>(superseded);
+      all.addAll(bodies);
+      IdempotentWrite keyed = idempotency;
+      List<WalMessage> messages =
+          new ArrayList<>(
+              keyed == null
+                  ? all.stream().map(body -> new WalMessage(header, body)).toList()
+                  : keyed.messagesOf(header, all, outcome, firstId));
+      messages
+          .subList(0, superseded.size())
+          .replaceAll(each -> each.withHeader(each.header().asSuperseded()));
+      return messages;
+    }
+
     /// Appends one VChannel's part, which may be empty if the write is idempotent. All calls for a
     /// VChannel share one [WriteHeader], so at most one takes effect. Calls for different VChannels
     /// may overlap.
@@ -234,15 +265,13 @@ public final class WalWriter {
       CallContext traced = context.withSpan(span);
       return span.endAfter(
               headers
-                  .computeIfAbsent(channel, _ -> writeIds.begin(traced, channel.pchannel()))
+                  .computeIfAbsent(
+                      channel, _ -> context.after(writeIds.begin(traced, channel.pchannel())))
                   .thenCompose(writeHeader -> {
                     MessageHeader header =
                         MessageHeader.of(channel).withTraceContext(span).withWrite(writeHeader);
                     IdempotentWrite keyed = idempotency;
-                    List<WalMessage> messages =
-                        keyed == null
-                            ? bodies.stream().map(body -> new WalMessage(header, body)).toList()
-                            : keyed.messagesOf(header, bodies, outcome, firstId);
+                    List<WalMessage> messages = messagesOf(header, bodies, outcome);
                     var request =
                         new StreamingService.AppendRequest(
                             channel, messages, /* atomic= */ messages.size() > 1, precondition);
@@ -265,8 +294,8 @@ public final class WalWriter {
 
     private CompletableFuture<StreamingService.AppendResponse> send(
         CallContext traced, StreamingService.AppendRequest request) {
-      return streaming
-          .append(traced, request)
+      return context
+          .after(streaming.append(traced, request))
           .whenComplete((_, failure) -> {
             if (failure != null && !NOT_APPLIED.contains(WireStatus.classify(failure).code())) {
               uncertain = true;

@@ -8,8 +8,6 @@ import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Tasks;
-import io.elanus.base.memory.MemoryPool;
-import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.segment.growing.GrowingSegment;
 import io.elanus.role.query.load.LoadedSegment;
@@ -57,6 +55,7 @@ import org.slf4j.LoggerFactory;
 /// from any thread.
 final class ShardDelegator implements WalTail.Listener {
   private static final Logger log = LoggerFactory.getLogger(ShardDelegator.class);
+  private static final long MAX_TASK_BYTES = 1 << 20;
   private static final int MAILBOX_CAPACITY = 65_536;
 
   private final VChannel vchannel;
@@ -296,7 +295,8 @@ final class ShardDelegator implements WalTail.Listener {
   }
 
   /// Applies the messages of a batch from index `from`. Large deletes interrupt it: while a worker
-  /// applies them, the loop serves reads at the previous ServiceTime, and the WAL waits.
+  /// applies them, the loop serves reads at the previous ServiceTime, and the WAL waits. A large
+  /// batch takes several tasks.
   private void consume(TailBatch batch, int from) {
     if (closed) {
       return;
@@ -305,8 +305,11 @@ final class ShardDelegator implements WalTail.Listener {
       List<WalMessage> messages = batch.messages();
       boolean changed = false;
       int next = from;
-      while (next < messages.size() && !closed && bulkDelete == null) {
-        changed |= apply(messages.get(next++));
+      for (long bytes = 0;
+          next < messages.size() && !closed && bulkDelete == null && bytes < MAX_TASK_BYTES;
+          next++) {
+        changed |= apply(messages.get(next));
+        bytes += messages.get(next).heapBytes();
       }
       if (closed) {
         return;
@@ -315,8 +318,13 @@ final class ShardDelegator implements WalTail.Listener {
         publishView();
       }
       int resumeAt = next;
-      if (startBackgroundDeletes(() -> consume(batch, resumeAt))) {
+      Runnable rest = () -> consume(batch, resumeAt);
+      boolean awaitsDeletes = startBackgroundDeletes(rest);
+      if (awaitsDeletes || next < messages.size()) {
         Objects.requireNonNull(subscription).pause();
+        if (!awaitsDeletes) {
+          loop.post(rest, deps.threads().timers());
+        }
         return;
       }
       deps.metrics().recordConsumed(messages.size());
@@ -343,7 +351,8 @@ final class ShardDelegator implements WalTail.Listener {
       case Message.Insert insert -> {
         markActive();
         boolean isNew =
-            growing.insert(insert, schema.schema(), message.timeTick(), message.sourceTimeMs());
+            growing.insert(
+                insert, schema.schema(), message.header().rowTs(), message.sourceTimeMs());
         GrowingSegment segment = growing.get(insert.segmentId());
         if (segment != null) {
           encoder.onAppended(segment, schema);
@@ -710,24 +719,13 @@ final class ShardDelegator implements WalTail.Listener {
           serviceTime.get(),
           current.version(),
           status,
-          !(isFollower() && status.isEmpty()) && isUnderMemoryPressure(status),
+          !(isFollower() && status.isEmpty()) && deps.isUnderMemoryPressure(status),
           new Serving(current.schema().load(), List.copyOf(current.remote().copies().keySet())),
           waiters.summary(),
           idleMs());
     } finally {
       current.unpin();
     }
-  }
-
-  /// Returns whether segments exceed their guaranteed share of memory, or metadata uses more than
-  /// half of its limit.
-  private boolean isUnderMemoryPressure(List<GrowingStatus> segments) {
-    MemoryPool rows = deps.memory().pool(MemoryUse.SEGMENTS);
-    MemoryPool heap = deps.memory().pool(MemoryUse.METADATA);
-    // Unlike the pool's total, the segment sizes include spilled data.
-    long growingBytes = segments.stream().mapToLong(GrowingStatus::memoryBytes).sum();
-    return Math.max(growingBytes, rows.reservedBytes()) > rows.guaranteedBytes()
-        || heap.reservedBytes() > heap.limitBytes() / 2;
   }
 
   // Shutdown

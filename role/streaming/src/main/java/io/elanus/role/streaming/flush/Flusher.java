@@ -528,7 +528,8 @@ public final class Flusher {
     WalUnit unit = item.unit();
     switch (item.message().body()) {
       case Message.Insert insert -> {
-        CompletableFuture<?> buffered = buffer(shard, insert, unit);
+        CompletableFuture<?> buffered =
+            buffer(shard, insert, item.message().header().rowTs(), unit);
         return buffered.isDone() ? flushDeltasIfFull(shard, item) : buffered;
       }
       case Message.Delete delete -> {
@@ -587,14 +588,15 @@ public final class Flusher {
   }
 
   /// Buffers an insert. Completes immediately unless both memory and the spill disk are full.
-  private CompletableFuture<?> buffer(ShardFlushState shard, Message.Insert insert, WalUnit unit) {
+  private CompletableFuture<?> buffer(
+      ShardFlushState shard, Message.Insert insert, HybridTs rowTs, WalUnit unit) {
     return uploader.ignoreIfDropped(
         shard,
         retry.call(
             "buffering rows",
             _ -> tail.isDropped(shard.vchannel()),
             () -> {
-              shard.insert(insert, unit);
+              shard.insert(insert, rowTs, unit);
               return CompletableFuture.completedFuture(true);
             }));
   }

@@ -41,12 +41,12 @@ final class SegmentBuffer implements AutoCloseable {
   }
 
   /// Adds an insert of `unit`. Safe to retry if it throws.
-  void add(Message.Insert insert, WalUnit unit) {
+  void add(Message.Insert insert, HybridTs rowTs, WalUnit unit) {
     if (firstPosition.isNone()) {
       firstPosition = unit.first();
       firstTick = unit.tick();
     }
-    content.append(insert.rows(), unit.tick(), unit.messages().getFirst().sourceTimeMs());
+    content.append(insert.rows(), rowTs, unit.messages().getFirst().sourceTimeMs());
     bytes += insert.rows().sizeBytes();
     memory.bufferedRowBytes().addAndGet(insert.rows().sizeBytes());
   }

@@ -120,11 +120,11 @@ final class ShardFlushState {
     ids.forEach(id -> flushedSegments.putIfAbsent(id, MessageId.NONE));
   }
 
-  void insert(Message.Insert insert, WalUnit unit) {
+  void insert(Message.Insert insert, HybridTs rowTs, WalUnit unit) {
     if (!flushedSegments.containsKey(insert.segmentId())) {
       buffers
-          .computeIfAbsent(insert.segmentId(), _ -> newBuffer(insert, unit.tick()))
-          .add(insert, unit);
+          .computeIfAbsent(insert.segmentId(), _ -> newBuffer(insert, rowTs))
+          .add(insert, rowTs, unit);
     }
   }
 

@@ -41,6 +41,7 @@ class ShardFlushStateTest {
     Message.Insert insert = (Message.Insert) message.body();
     shard.insert(
         insert.withSegment(FLUSHED),
+        new HybridTs(100 + position),
         WalUnit.of(
             message.withHeader(
                 message.header().stamped(new HybridTs(100 + position), MessageId.NONE)),
