@@ -7,7 +7,8 @@ import threading
 
 import pytest
 
-from harness import ROOT
+from harness import ROOT, CallFailed
+from harness.process import wait_for
 from harness.server import standalone
 
 MODELS = ROOT / "test/testkit/src/main/resources/io/elanus/testkit/models"
@@ -119,3 +120,89 @@ def test_installation_requires_admin(server, tmp_path):
     server.rest("users/grant_role", userName="ann", roleName="writer")
     assert "permission deny to ann" in failed_import(server, tmp_path, "a/forbidden", ELANUS_TOKEN="ann:secret")
     assert not any("forbidden" in path for _, path in Hub.requests)
+
+
+class Repository(http.server.BaseHTTPRequestHandler):
+    """Serves the test kit's model with other bytes in each commit. `server.commits` maps the known revisions to their commits."""
+
+    def do_GET(self):
+        revision, name = self.path.split("/resolve/")[1].split("/", 1)
+        commit, file = self.server.commits.get(revision), MODELS / "embedder" / name
+        content = file.read_bytes() if commit and file.exists() else b""
+        if content and name.endswith(".onnx"):
+            content += b"\x32" + bytes([len(commit)]) + commit.encode()  # The graph's doc_string.
+        self.send_response(200 if content else 404)
+        self.send_header("X-Repo-Commit", commit or "")
+        self.send_header("Content-Length", len(content))
+        self.end_headers()
+        self.wfile.write(content)
+
+
+def function_params(server, collection):
+    functions = server.rest("collections/describe", collectionName=collection)["functions"]
+    return {param["key"]: param["value"] for function in functions for param in function["params"] or []}
+
+
+def test_a_restored_collection_gets_its_own_weights_or_none(tmp_path):
+    def machine(name):
+        return standalone(tmp_path / name, f"elanus.model.hub=http://127.0.0.1:{hub.server_port}",
+                          environment=os.environ | {"XDG_CACHE_HOME": str(tmp_path / name)})
+
+    def search(collection, **options):
+        return second.run("search", collection, "license", "--field", "text_dense", **options)
+
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Repository) as hub:
+        threading.Thread(target=hub.serve_forever, daemon=True).start()
+        hub.commits = {"main": "one"}
+        with machine("first") as first:
+            first.run("import", ROOT / "dist/NOTICE", "--collection", "old", "--model", "a/tiny")
+            assert function_params(first, "old")["model_revision"] == "one"
+            first.run("backup", "--to", tmp_path / "backup")
+        hub.commits = {"main": "two"}
+        with machine("second") as second:
+            second.run("models", "install", "a/tiny")
+            assert "other weights" in second.run("restore", "--from", tmp_path / "backup").stderr
+            assert "differs from the function's" in search("old", status=1).stderr
+            assert "the stored vectors need" in second.run("models", "install", status=1).stderr
+            hub.commits["one"] = "one"
+            second.run("models", "install")
+            second.run("import", ROOT / "dist/NOTICE", "--collection", "new", "--model", "a/tiny")
+            assert function_params(second, "new")["model_revision"] == "two"
+            assert search("old").stdout and search("new").stdout
+            assert [model["state"] for model in second.json("models")] == ["installed"] * 2
+            second.run("export", "old", "--output", tmp_path / "old.parquet")
+            appended = second.run("import", tmp_path / "old.parquet", "--collection", "new", "--append", status=1)
+            assert "but the collection uses" in appended.stderr
+        hub.shutdown()
+
+
+def test_a_function_without_a_digest_adopts_the_installed_weights(tmp_path):
+    def restart():
+        server.kill()
+        server.start()
+        server.await_ready()
+
+    def insert(collection):
+        server.rest("entities/insert", collectionName=collection, data=[{"id": 1, "text": "a"}])
+
+    with standalone(tmp_path) as server:
+        model = shutil.copytree(MODELS / "embedder", server.data / "models/other")
+        dimension = server.rest("models/describe", modelName="other")["dimension"]
+        schema = {"fields": [{"fieldName": "id", "dataType": "Int64", "isPrimary": True},
+                             {"fieldName": "text", "dataType": "VarChar", "elementTypeParams": {"max_length": 9}},
+                             {"fieldName": "vector", "dataType": "FloatVector", "elementTypeParams": {"dim": dimension}}],
+                  "functions": [{"name": "embed", "type": "TextEmbedding", "inputFieldNames": ["text"], "outputFieldNames": ["vector"],
+                                 "params": {"provider": "onnx", "model_name": "tiny"}}]}
+        for name in "used", "unused":
+            server.rest("collections/create", collectionName=name, schema=schema, properties={"disable_func_runtime_check": "true"})
+        model = model.rename(model.with_name("tiny"))
+        insert("used")
+        digest = wait_for("the adoption", lambda: function_params(server, "used").get("model_digest"))
+        assert digest == "31263646519243b4d5ca9e54c3d290ef1d7888e3bfb4558f8d7bb2eec63fc45b", "stored functions depend on the definition"
+        restart()
+        assert wait_for("the adoption", lambda: function_params(server, "unused").get("model_digest")) == digest
+
+        with open(model / "tokenizer.json", "a") as tokenizer:
+            tokenizer.write(" ")
+        with pytest.raises(CallFailed, match=digest):
+            insert("unused")

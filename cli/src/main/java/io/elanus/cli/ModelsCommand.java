@@ -1,16 +1,20 @@
 package io.elanus.cli;
 
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.schema.ModelId;
 import io.elanus.cli.client.ApiClient;
 import io.elanus.cli.client.CommandException;
 import io.elanus.cli.client.RemoteCollection;
 import io.elanus.cli.terminal.Terminal;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 
@@ -24,7 +28,7 @@ final class ModelsCommand implements Command {
 
     Lists the models that the server has or that the collections of a database need. 'install' makes the
     server download the Hugging Face repository NAME, such as Xenova/all-MiniLM-L6-v2, or all missing
-    models. That requires an administrator.
+    models, with the weights that the collections were created with. That requires an administrator.
     """;
   }
 
@@ -47,29 +51,45 @@ final class ModelsCommand implements Command {
     }
     ApiClient client = invocation.client();
     ServerModels server = new ServerModels(client, invocation.terminal(), /* isDryRun= */ false);
-    Map<String, Set<String>> users = users(client, invocation.database());
+    Map<ModelId, Set<String>> users = users(client, invocation.database());
     boolean succeeded = true;
-    if (!name.isEmpty()) {
-      server.install(name);
-    } else if (action.equals("install")) {
-      for (String model : users.keySet()) {
+    if (action.equals("install")) {
+      List<ModelId> needed =
+          (name.isEmpty() ? Stream.of(invocation.database()) : databases(invocation))
+              .flatMap(database -> users(client, database).keySet().stream())
+              .distinct()
+              .filter(model -> name.isEmpty() || model.name().equals(name))
+              .toList();
+      for (ModelId model : needed) {
         try {
           server.install(model);
         } catch (CommandException e) {
-          invocation.terminal().note(model + ": " + e.getMessage());
+          invocation.terminal().note(model.name() + ": " + e.getMessage());
           succeeded = false;
         }
       }
     }
+    if (!name.isEmpty()) {
+      server.install(ModelId.unpinned(name)); // For new collections.
+    }
     List<String> installed = server.installed();
-    installed.forEach(model -> users.putIfAbsent(model, Set.of()));
+    for (String path : installed) {
+      if (users.keySet().stream()
+          .noneMatch(model -> model.name().equals(path) || model.versionedName().equals(path))) {
+        users.put(ModelId.unpinned(path), Set.of());
+      }
+    }
     ArrayNode json = JsonNodeFactory.instance.arrayNode();
     List<List<String>> lines = new ArrayList<>();
     users.forEach((model, collections) -> {
-      String state = installed.contains(model) ? "installed" : "missing";
+      boolean isInstalled =
+          installed.contains(model.versionedName())
+              || (installed.contains(model.name()) && server.isReady(model));
+      String state = isInstalled ? "installed" : "missing";
       collections.forEach(
-          json.addObject().put("name", model).put("state", state).putArray("collections")::add);
-      lines.add(List.of(model, state, String.join(", ", collections)));
+          json.addObject().put("name", model.name()).put("state", state).putArray("collections")
+              ::add);
+      lines.add(List.of(model.name(), state, String.join(", ", collections)));
     });
     invocation
         .terminal()
@@ -81,12 +101,22 @@ final class ModelsCommand implements Command {
     return succeeded;
   }
 
+  private static Stream<String> databases(Invocation invocation) {
+    return invocation.has("db")
+        ? Stream.of(invocation.database())
+        : invocation
+            .client()
+            .rest("databases/list", JsonNodeFactory.instance.objectNode())
+            .valueStream()
+            .map(JsonNode::stringValue);
+  }
+
   /// Returns the collections that use each model, as far as the user may describe them.
-  private static Map<String, Set<String>> users(ApiClient client, String database) {
-    Map<String, Set<String>> users = new TreeMap<>();
+  private static Map<ModelId, Set<String>> users(ApiClient client, String database) {
+    Map<ModelId, Set<String>> users = new TreeMap<>(Comparator.comparing(ModelId::versionedName));
     for (String name : CollectionsCommand.names(client, database)) {
       try {
-        ServerModels.modelsOf(new RemoteCollection(client, database, name).describe().schema())
+        ModelId.allOf(new RemoteCollection(client, database, name).describe().schema())
             .forEach(model -> users.computeIfAbsent(model, _ -> new TreeSet<>()).add(name));
       } catch (CommandException e) {
         if (!e.is(ErrorCode.PRIVILEGE_NOT_PERMITTED) && !e.is(ErrorCode.COLLECTION_NOT_FOUND)) {

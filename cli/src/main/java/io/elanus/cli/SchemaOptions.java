@@ -4,6 +4,7 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
+import io.elanus.base.schema.ModelId;
 import io.elanus.cli.client.CollectionDefinition;
 import io.elanus.cli.client.CommandException;
 import io.elanus.cli.source.DerivedFields;
@@ -130,7 +131,10 @@ final class SchemaOptions {
     }
     Model model;
     try {
-      model = !hasText || modelName.equals(NO_MODEL) ? null : models.install(modelName);
+      model =
+          !hasText || modelName.equals(NO_MODEL)
+              ? null
+              : models.install(ModelId.unpinned(modelName));
     } catch (CommandException e) {
       throw new CommandException(e.getMessage() + "; --model none searches by keywords alone", e);
     }

@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FunctionSchema;
+import io.elanus.base.schema.ModelId;
 import io.elanus.cli.client.ApiClient;
 import io.elanus.cli.client.CommandException;
 import io.elanus.cli.source.SchemaInference.Model;
@@ -13,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -43,7 +45,8 @@ public record ServerModels(ApiClient client, Terminal terminal, boolean isDryRun
     List<String> needed = new ArrayList<>();
     for (FunctionSchema function : schema.functions()) {
       Map<String, String> params = function.params();
-      String name = params.getOrDefault("model_name", "");
+      ModelId model = Objects.requireNonNullElse(ModelId.of(params), ModelId.unpinned(""));
+      String name = model.name();
       // The server ignores the case of a parameter's name.
       if (params.entrySet().stream()
           .anyMatch(each ->
@@ -53,7 +56,7 @@ public record ServerModels(ApiClient client, Terminal terminal, boolean isDryRun
             "send texts to a provider with the parameters " + params + " (allow it with --yes)");
       } else if (named.contains(name)) {
         unused.removeIf(name::equals);
-      } else if (REPOSITORY.matcher(name).matches() && isMissing(describe(name))) {
+      } else if (REPOSITORY.matcher(name).matches() && isMissing(describe(model))) {
         needed.add("download the model %1$s (allow it with --model %1$s)".formatted(name));
       }
     }
@@ -69,12 +72,34 @@ public record ServerModels(ApiClient client, Terminal terminal, boolean isDryRun
     }
   }
 
-  private static ObjectNode request(String name) {
-    return JsonNodeFactory.instance.objectNode().put("modelName", name);
+  /// Throws if the vectors of an export come from other weights than the same field of `target`
+  /// uses.
+  static void checkSameWeights(CollectionSchema exported, CollectionSchema target) {
+    for (FunctionSchema from : exported.functions()) {
+      for (FunctionSchema to : target.functions()) {
+        ModelId source = ModelId.of(from.params());
+        ModelId model = from.outputs().equals(to.outputs()) ? ModelId.of(to.params()) : null;
+        if (source != null
+            && model != null
+            && source.isPinned()
+            && !model.accepts(source.digest())) {
+          throw new CommandException(
+              "the file's vectors in %s are from the model %s, but the collection uses %s; import it as a new collection"
+                  .formatted(to.outputs(), source.versionedName(), model.versionedName()));
+        }
+      }
+    }
   }
 
-  private JsonNode describe(String name) {
-    return client.rest("models/describe", request(name));
+  private static ObjectNode request(ModelId model) {
+    ObjectNode request = JsonNodeFactory.instance.objectNode().put("modelName", model.name());
+    return model.isPinned()
+        ? request.put("modelDigest", model.digest()).put("modelRevision", model.revision())
+        : request;
+  }
+
+  private JsonNode describe(ModelId model) {
+    return client.rest("models/describe", request(model));
   }
 
   private static boolean isMissing(JsonNode status) {
@@ -83,7 +108,9 @@ public record ServerModels(ApiClient client, Terminal terminal, boolean isDryRun
 
   /// Installs the models that the functions of `schema` use.
   void installFor(CollectionSchema schema) {
-    modelsOf(schema).filter(REPOSITORY.asMatchPredicate()).forEach(this::install);
+    ModelId.allOf(schema)
+        .filter(model -> REPOSITORY.matcher(model.name()).matches())
+        .forEach(this::install);
   }
 
   List<String> installed() {
@@ -94,22 +121,15 @@ public record ServerModels(ApiClient client, Terminal terminal, boolean isDryRun
         .toList();
   }
 
-  static Stream<String> modelsOf(CollectionSchema schema) {
-    return schema.functions().stream()
-        .map(FunctionSchema::params)
-        .filter(params -> "onnx".equalsIgnoreCase(params.get("provider")))
-        .map(params -> params.getOrDefault("model_name", ""));
-  }
-
   /// Prints a warning for each local model of `schemas` that the server cannot run. A failure of
   /// the stream is only a warning too, because the copy is valid without its models.
   public void reportMissing(Stream<CollectionSchema> schemas) {
     try {
-      for (String name : schemas.flatMap(ServerModels::modelsOf).distinct().toList()) {
-        if (!isReady(name)) {
+      for (ModelId model : schemas.flatMap(ModelId::allOf).distinct().toList()) {
+        if (!isReady(model)) {
           terminal.note(
-              "warning: the server %s lacks the local model %s, so requests that embed text with it fail; run 'elanus models install %2$s --uri %1$s', or copy it to elanus.model.folder"
-                  .formatted(client.uri(), name));
+              "warning: the server %s lacks the local model %s or has other weights, so requests that embed text with it fail; run 'elanus models install %2$s --uri %1$s', or copy it to elanus.model.folder"
+                  .formatted(client.uri(), model.name()));
         }
       }
     } catch (CommandException | DbException e) {
@@ -117,9 +137,9 @@ public record ServerModels(ApiClient client, Terminal terminal, boolean isDryRun
     }
   }
 
-  private boolean isReady(String name) {
+  boolean isReady(ModelId model) {
     try {
-      return describe(name).path("state").asString().equals("Ready");
+      return describe(model).path("state").asString().equals("Ready");
     } catch (CommandException e) {
       if (!e.isResponse() || e.is(ErrorCode.PRIVILEGE_NOT_PERMITTED)) {
         throw e;
@@ -129,15 +149,16 @@ public record ServerModels(ApiClient client, Terminal terminal, boolean isDryRun
   }
 
   /// Returns the model once it is ready, or null if a dry run finds it missing.
-  @Nullable Model install(String name) {
-    JsonNode status = describe(name);
+  @Nullable Model install(ModelId model) {
+    String name = model.name();
+    JsonNode status = describe(model);
     if (isMissing(status)) {
       if (isDryRun) {
         terminal.note("the import would install the model " + name + " on the server");
         return null;
       }
       terminal.note("installing the model " + name + " on the server, which requires an admin");
-      status = client.rest("models/install", request(name));
+      status = client.rest("models/install", request(model));
     }
     try (Progress progress = new Progress(terminal, "downloading", "MB")) {
       while (status.path("state").asString().equals("Downloading")) {
@@ -145,9 +166,9 @@ public record ServerModels(ApiClient client, Terminal terminal, boolean isDryRun
             status.path("downloadedBytes").asLong() >> 20,
             status.path("totalBytes").asLong() >> 20);
         ApiClient.pause(POLL_INTERVAL);
-        status = describe(name);
+        status = describe(model);
         // A load balancer may have chosen a proxy that does not know of the download.
-        status = isMissing(status) ? client.rest("models/install", request(name)) : status;
+        status = isMissing(status) ? client.rest("models/install", request(model)) : status;
       }
     }
     if (isMissing(status)) {

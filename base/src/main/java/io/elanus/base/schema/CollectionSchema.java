@@ -231,6 +231,19 @@ public record CollectionSchema(
         newFields.stream().anyMatch(field -> field.id().compareTo(last) >= 0) ? null : last);
   }
 
+  /// Returns a copy with other functions and the same version.
+  public CollectionSchema withFunctions(List<FunctionSchema> newFunctions) {
+    return new CollectionSchema(
+        name,
+        description,
+        dynamicFieldEnabled,
+        version,
+        fields,
+        structs,
+        newFunctions,
+        lastDropped);
+  }
+
   /// Returns a copy with other fields and the same version.
   public CollectionSchema withFields(List<FieldSchema> newFields) {
     return new CollectionSchema(

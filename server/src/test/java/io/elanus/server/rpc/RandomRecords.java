@@ -6,6 +6,7 @@ import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.ModelId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.wire.message.ChangeSet;
 import io.elanus.wire.message.Message;
@@ -81,6 +82,9 @@ final class RandomRecords {
     if (raw == WalMessage.class) {
       List<Class<?>> subtypes = subtypes(Message.class);
       return message(subtypes.get(rng.nextInt(subtypes.size())));
+    }
+    if (raw == ModelId.class) {
+      return new ModelId("a/model", "%064x".formatted(rng.nextLong()), "commit");
     }
     if (raw == HybridTs.class) {
       return new HybridTs(rng.nextLong());

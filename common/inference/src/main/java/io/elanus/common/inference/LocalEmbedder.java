@@ -23,7 +23,7 @@ record LocalEmbedder(LocalModels models, EmbeddingParams params, int dim) implem
   public CompletableFuture<List<float[]>> embed(
       List<String> texts, boolean areQueries, CallContext context) {
     return models.embed(
-        params.required("model_name"),
+        params.localModel(),
         params.prompt(areQueries),
         texts,
         callOf(context),

@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.fs.LocalDirectory;
 import io.elanus.base.loop.Threads;
+import io.elanus.base.schema.ModelId;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.model.LocalModels;
 import io.elanus.wire.http.OriginList;
@@ -47,6 +48,7 @@ final class ModelDownload {
           "1_Pooling/config.json",
           "sentence_bert_config.json",
           "tokenizer_config.json");
+  private static final String MAIN = "main";
   private static final long MAX_BYTES = 2L << 30;
 
   /// A download must leave this much space for the data.
@@ -56,6 +58,7 @@ final class ModelDownload {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private final ModelConfig config;
+  private final ModelId model;
   private final String name;
   private final ModelHub hub;
   private final HttpClient client;
@@ -63,12 +66,16 @@ final class ModelDownload {
   private final AtomicLong totalBytes = new AtomicLong();
   private long bytesAtLastCheck = -1;
 
-  ModelDownload(ModelConfig config, ModelHub hub, String name) {
+  /// The commit that the hub has reported for the files so far, or empty. Confined to [#run].
+  private String commit = "";
+
+  ModelDownload(ModelConfig config, ModelHub hub, ModelId model) {
     this.hub = hub;
     this.client =
         hub.newClient().followRedirects(HttpClient.Redirect.NEVER).connectTimeout(TIMEOUT).build();
     this.config = config;
-    this.name = name;
+    this.model = model;
+    this.name = model.name();
   }
 
   ModelStatus status() {
@@ -76,10 +83,10 @@ final class ModelDownload {
         ModelStatus.State.DOWNLOADING, downloadedBytes.get(), totalBytes.get(), /* dimension= */ 0);
   }
 
-  /// Installs the model as `target`. Throws PARAMETER_INVALID if the hub has no such model or it is
-  /// unusable, and SERVICE_UNAVAILABLE if the transfer fails.
-  void run(Path target, LocalModels models, @Nullable SharedModels shared, Threads threads) {
-    Path parent = Objects.requireNonNull(target.getParent());
+  /// Installs the model, beside any other weights that have its name. Throws PARAMETER_INVALID if
+  /// the hub has no such model or it is unusable, and SERVICE_UNAVAILABLE if the transfer fails.
+  void run(LocalModels models, @Nullable SharedModels shared, Threads threads) {
+    Path parent = Objects.requireNonNull(models.directory().resolve(name).getParent());
 
     Timers.Cancellable watchdog =
         threads.timers().every(TIMEOUT, Runnable::run, this::cancelIfStalled);
@@ -87,16 +94,25 @@ final class ModelDownload {
       Path temporary = newTemporary(parent, threads.clock().wallMs());
       try {
         // An installed model is never downloaded again.
-        Runnable check = () -> models.check(temporary, name);
+        Runnable check = () -> models.check(temporary, model);
         Optional<Path> cached = hub.cacheOf(name);
+        boolean isCurrent = true;
         if (cached.isEmpty() || !ModelCache.restore(cached.get(), temporary, check)) {
-          fetchAll(temporary);
+          isCurrent = fetchAll(temporary);
           check.run();
-          cached.ifPresent(entry -> ModelCache.save(temporary, entry));
+          if (isCurrent) {
+            cached.ifPresent(entry -> ModelCache.save(temporary, entry));
+          }
         }
+        // The revision that one function names must not become the default of all others.
+        String path =
+            isCurrent && !Files.isDirectory(models.directory().resolve(name))
+                ? name
+                : model.versionedName();
+        Path target = models.directory().resolve(path);
         if (shared != null) {
-          shared.publish(name, temporary);
-          shared.fetch(name);
+          shared.publish(path, temporary);
+          shared.fetch(path);
         } else if (!Files.isDirectory(target)) {
           Files.move(temporary, target, StandardCopyOption.ATOMIC_MOVE);
         }
@@ -139,16 +155,42 @@ final class ModelDownload {
     return parent.resolve(".%x.download".formatted(new SecureRandom().nextLong()));
   }
 
-  private void fetchAll(Path directory) throws IOException, InterruptedException {
-    if (!fetch("tokenizer.json", directory)
-        || !(fetch("onnx/model.onnx", directory) || fetch("model.onnx", directory))) {
+  /// Returns whether the files are those of the main branch, rather than of another revision.
+  private boolean fetchAll(Path directory) throws IOException, InterruptedException {
+    String revision = MAIN;
+    boolean hasTokenizer = fetch(MAIN, "tokenizer.json", directory);
+    if (!model.revision().isEmpty() && !model.revision().equals(commit)) {
+      LocalDirectory.deleteTree(directory);
+      commit = "";
+      // A mirror may know only the branch. The digest then tells whether that is the same model.
+      revision = fetch(model.revision(), "tokenizer.json", directory) ? model.revision() : MAIN;
+      hasTokenizer = Files.exists(directory) || fetch(MAIN, "tokenizer.json", directory);
+    }
+    if (!hasTokenizer
+        || !(fetch(revision, "onnx/model.onnx", directory)
+            || fetch(revision, "model.onnx", directory))) {
       throw DbException.invalid(
           "%s has no public model [%s] with tokenizer.json and onnx/model.onnx; expected a name such as Xenova/all-MiniLM-L6-v2"
               .formatted(hub.address(), name));
     }
     for (String file : OPTIONAL_FILES) {
-      fetch(file, directory);
+      fetch(revision, file, directory);
     }
+    if (!commit.isEmpty()) {
+      LocalDirectory.force(
+          Files.writeString(
+              directory.resolve(LocalModels.SOURCE_FILE), "{\"revision\": \"" + commit + "\"}"));
+    }
+    return revision.equals(MAIN);
+  }
+
+  private void recordCommit(HttpResponse<?> response) throws IOException {
+    String reported =
+        response.headers().firstValue("x-repo-commit").filter(ModelId::isRevision).orElse(commit);
+    if (!commit.isEmpty() && !commit.equals(reported)) {
+      throw new IOException("the repository changed during the download");
+    }
+    commit = reported;
   }
 
   private synchronized void cancelIfStalled() {
@@ -163,14 +205,16 @@ final class ModelDownload {
   }
 
   /// Returns false if the hub does not have the file.
-  private boolean fetch(String file, Path directory) throws IOException, InterruptedException {
-    URI uri = URI.create(hub.address() + "/" + name + "/resolve/main/" + file);
+  private boolean fetch(String revision, String file, Path directory)
+      throws IOException, InterruptedException {
+    URI uri = URI.create(hub.address() + "/" + name + "/resolve/" + revision + "/" + file);
     for (int redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
       HttpResponse<InputStream> response =
           client.send(
               HttpRequest.newBuilder(uri).timeout(TIMEOUT).build(),
               HttpResponse.BodyHandlers.ofInputStream());
       try (InputStream body = response.body()) {
+        recordCommit(response);
         switch (response.statusCode()) {
           case 200 -> {
             save(

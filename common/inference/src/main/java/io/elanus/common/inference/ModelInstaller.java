@@ -3,7 +3,9 @@ package io.elanus.common.inference;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Threads;
+import io.elanus.base.schema.ModelId;
 import io.elanus.engine.model.LocalModels;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
@@ -29,7 +31,11 @@ public final class ModelInstaller implements AutoCloseable {
   /// A repository of Hugging Face, or a subdirectory of the model directory.
   private static final Pattern NAME = Pattern.compile("(\\w[\\w.-]{0,95}/)?\\w[\\w.-]{0,95}");
 
-  private record Job(String name, ModelDownload download, CompletableFuture<Void> done) {}
+  private record Job(ModelId model, ModelDownload download, CompletableFuture<Void> done) {
+    boolean installs(ModelId wanted) {
+      return model.name().equals(wanted.name()) && wanted.accepts(model.digest());
+    }
+  }
 
   private final ModelConfig config;
   private final LocalModels models;
@@ -75,6 +81,12 @@ public final class ModelInstaller implements AutoCloseable {
         () -> (shared == null ? namesIn(root) : shared.names()), blocking);
   }
 
+  /// Returns whether this process has the files of any model. Fails if local models are disabled.
+  public CompletableFuture<Boolean> hasLocalFiles() {
+    return Futures.call(() -> CompletableFuture.completedFuture(models.directory()))
+        .thenApplyAsync(root -> !namesIn(root).isEmpty(), blocking);
+  }
+
   private static List<String> namesIn(Path root) {
     return children(root)
         .flatMap(owner -> Stream.concat(Stream.of(owner), children(owner)))
@@ -91,28 +103,36 @@ public final class ModelInstaller implements AutoCloseable {
 
   /// Returns the state of a model, and loads it if it is installed. Fails with the error of its
   /// last download, or with PARAMETER_INVALID if the name is invalid or the model is unusable.
-  public CompletableFuture<ModelStatus> describe(String name, CallContext context) {
-    Path directory = directoryOf(name);
-    return fetch(shared, name, blocking)
-        .thenApplyAsync(_ -> statusUnlessInstalled(name, directory), blocking)
+  public CompletableFuture<ModelStatus> describe(ModelId model, CallContext context) {
+    return fetchValid(model)
+        .thenApplyAsync(_ -> statusUnlessInstalled(model), blocking)
         .thenCompose(status ->
             status != null
                 ? CompletableFuture.completedFuture(status)
                 : models
-                    .embed(name, List.of("dimension"), LocalEmbedder.callOf(context))
+                    .embed(model, List.of("dimension"), LocalEmbedder.callOf(context))
                     .thenApply(vectors ->
                         new ModelStatus(ModelStatus.State.READY, 0, 0, vectors.getFirst().length)));
   }
 
-  private synchronized @Nullable ModelStatus statusUnlessInstalled(String name, Path directory) {
+  private @Nullable ModelStatus statusUnlessInstalled(ModelId model) {
     // First, because the download creates the directory before it completes.
-    if (job != null && job.name.equals(name) && !job.done.isDone()) {
-      return job.download.status();
+    synchronized (this) {
+      if (job != null && job.installs(model) && !job.done.isDone()) {
+        return job.download.status();
+      }
     }
-    if (Files.isDirectory(directory)) {
-      return null;
-    }
-    if (job != null && job.name.equals(name) && job.done.isCompletedExceptionally()) {
+    return isInstalled(model) ? null : statusOfMissing(model);
+  }
+
+  private boolean isInstalled(ModelId model) {
+    return model.isPinned()
+        ? models.isInstalled(model)
+        : Files.isDirectory(models.directory().resolve(model.name()));
+  }
+
+  private synchronized ModelStatus statusOfMissing(ModelId model) {
+    if (job != null && job.installs(model) && job.done.isCompletedExceptionally()) {
       Throwable failure = job.done.exceptionNow();
       job = null; // The failure is reported once.
       throw WireStatus.classify(failure);
@@ -122,21 +142,35 @@ public final class ModelInstaller implements AutoCloseable {
 
   /// Starts the download of a model unless it is installed or being installed, and then behaves
   /// like [#describe]. Fails with TOO_MANY_REQUESTS while another model is being installed.
-  public CompletableFuture<ModelStatus> install(String name, CallContext context) {
-    Path directory = directoryOf(name);
-    return fetch(shared, name, blocking)
-        .thenRunAsync(() -> start(name, directory), blocking)
-        .thenCompose(_ -> describe(name, context));
+  public CompletableFuture<ModelStatus> install(ModelId model, CallContext context) {
+    return fetchValid(model)
+        .thenRunAsync(
+            () -> {
+              if (!isInstalled(model)) {
+                start(model);
+              }
+            },
+            blocking)
+        .thenCompose(_ -> describe(model, context));
   }
 
-  private synchronized void start(String name, Path directory) {
+  private synchronized void start(ModelId model) {
+    String name = model.name();
     boolean isBusy = job != null && !job.done.isDone();
-    if (Files.isDirectory(directory) || (job != null && isBusy && job.name.equals(name))) {
+    if (job != null && isBusy && job.installs(model)) {
       return;
     }
     if (isBusy) {
       throw DbException.withMessageSuffix(
           ErrorCode.TOO_MANY_REQUESTS, "another model is being installed");
+    }
+    if (model.isPinned()
+        && Files.isDirectory(models.directory().resolve(model.versionedName()))
+        && !models.isInstalled(model)) {
+      throw DbException.invalid(
+          "the files of "
+              + model.versionedName()
+              + " in the model directory have changed; remove them first");
     }
     if (config.hub().isEmpty()) {
       throw DbException.invalid(
@@ -147,21 +181,23 @@ public final class ModelInstaller implements AutoCloseable {
         .addKeyValue("model", name)
         .addKeyValue("hub", hub.address())
         .log("installing model");
-    ModelDownload download = new ModelDownload(config, hub, name);
+    ModelDownload download = new ModelDownload(config, hub, model);
     job =
         new Job(
-            name,
+            model,
             download,
-            CompletableFuture.runAsync(
-                () -> download.run(directory, models, shared, threads), blocking));
+            CompletableFuture.runAsync(() -> download.run(models, shared, threads), blocking));
   }
 
-  private Path directoryOf(String name) {
-    if (!NAME.matcher(name).matches()) {
+  private CompletableFuture<Void> fetchValid(ModelId model) {
+    if (!model.isPinned() && !model.revision().isEmpty()) {
+      throw DbException.invalid("the revision of a model needs its digest");
+    }
+    if (!NAME.matcher(model.name()).matches()) {
       throw DbException.invalid(
           "the model name must be NAME or OWNER/NAME, such as Xenova/all-MiniLM-L6-v2");
     }
-    return models.directory().resolve(name);
+    return fetch(shared, model.name(), blocking);
   }
 
   /// Cancels a running download.

@@ -2,11 +2,13 @@ package io.elanus.common.inference;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.schema.ModelId;
 import io.elanus.wire.http.OriginList;
 import java.net.URI;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -58,6 +60,12 @@ class ModelParams {
       throw DbException.missing(name + " is required for the provider " + provider);
     }
     return value;
+  }
+
+  /// Returns the model of a function that [is local][#isLocal].
+  final ModelId localModel() {
+    required("model_name");
+    return Objects.requireNonNull(ModelId.of(values));
   }
 
   final String model() {

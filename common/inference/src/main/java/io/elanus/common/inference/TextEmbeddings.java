@@ -13,6 +13,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
+import io.elanus.base.schema.ModelId;
 import io.elanus.engine.model.LocalModels;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
@@ -67,6 +68,38 @@ public final class TextEmbeddings implements AutoCloseable {
     return schema.functions().stream()
         .filter(function -> function.type() == FunctionType.TEXT_EMBEDDING)
         .toList();
+  }
+
+  /// Returns whether `function` embeds with a local model that it has not pinned.
+  public static boolean isUnpinned(FunctionSchema function) {
+    ModelId model =
+        function.type() == FunctionType.TEXT_EMBEDDING ? ModelId.of(function.params()) : null;
+    return model != null && !model.isPinned();
+  }
+
+  /// Pins a function that [is unpinned][#isUnpinned] to the installed weights. Returns it unchanged
+  /// if there are none, which [#check] and each use report.
+  public CompletableFuture<FunctionSchema> pin(FunctionSchema function, CallContext context) {
+    if (!isUnpinned(function)) {
+      return CompletableFuture.completedFuture(function);
+    }
+    ModelId wanted = Objects.requireNonNull(ModelId.of(function.params()));
+    return Futures.call(() -> local.identify(wanted.name(), LocalEmbedder.callOf(context)))
+        .handle((installed, failure) -> {
+          if (failure != null) {
+            return function;
+          }
+          if (!wanted.revision().isEmpty() && !wanted.revision().equals(installed.revision())) {
+            throw DbException.invalid(
+                "the installed model [%s] is not known to have the %s %s; omit it, or add %s"
+                    .formatted(
+                        wanted.name(),
+                        ModelId.REVISION_PARAM,
+                        wanted.revision(),
+                        ModelId.DIGEST_PARAM));
+          }
+          return installed.pin(function);
+        });
   }
 
   /// Embeds a probe string with each function of the schema, to verify that the model is available

@@ -3,6 +3,7 @@ package io.elanus.common.inference;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Threads;
+import io.elanus.base.schema.ModelId;
 import io.elanus.engine.model.LocalModels;
 import io.elanus.wire.service.CallContext;
 import java.util.ArrayList;
@@ -49,7 +50,7 @@ public final class TextReranker implements AutoCloseable {
     Ranker ranker;
     int batchSize;
     if (modelParams.isLocal()) {
-      String model = modelParams.required("model_name");
+      ModelId model = modelParams.localModel();
       ranker =
           (query, documents) ->
               local.scores(model, query, documents, LocalEmbedder.callOf(context));

@@ -109,7 +109,7 @@ final class LoadedModels implements AutoCloseable {
       if (deadline.hasPassed(threads.clock())) {
         throw DbException.of(ErrorCode.DEADLINE_EXCEEDED);
       }
-      unloadIf(each -> each.process.hasEnded());
+      unloadIf(each -> each.process.hasEnded() || files.replaces(each.process.files()));
       Entry entry = entries.get(files.directory());
       if (entry == null
           && entries.size() < MAX_MODELS

@@ -4,13 +4,16 @@ import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.schema.ModelId;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.work.FairKey;
 import io.elanus.base.work.FairPool;
+import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -22,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// | error | cause |
 /// | --- | --- |
-/// | PARAMETER_INVALID | the model is missing or unusable |
+/// | PARAMETER_INVALID | the model is missing or unusable, or has another digest |
 /// | FUNCTION_FAILED | inference failed, or its process crashed or timed out |
 /// | MEMORY_LIMIT_EXCEEDED, RATE_LIMIT | the model does not fit in the memory budget, or not now |
 /// | TOO_MANY_REQUESTS | the queue is full |
@@ -33,6 +36,9 @@ import org.jspecify.annotations.Nullable;
 public final class LocalModels implements AutoCloseable {
   /// The setting behind [Limits#minMemoryBytes], for error messages.
   public static final String MIN_MEMORY_SETTING = "elanus.model.minMemoryMb";
+
+  /// The JSON file of a downloaded model whose member `revision` is its commit.
+  public static final String SOURCE_FILE = "elanus_source.json";
 
   private static final int QUEUE_CAPACITY = 4096;
 
@@ -61,6 +67,12 @@ public final class LocalModels implements AutoCloseable {
   private final FairPool pool;
   private final LoadedModels loaded;
   private final Set<FairBatchRunner<?>> inFlight = ConcurrentHashMap.newKeySet();
+
+  /// The digest of a directory while its files have the same [stamp][ModelDirectory#stampOf].
+  private record Mismatch(String stamp, String digest) {}
+
+  /// Rejects further requests for another digest without reading all weights again.
+  private final Map<Path, Mismatch> mismatches = new ConcurrentHashMap<>();
 
   /// Creates the pools without starting a process.
   ///
@@ -95,26 +107,24 @@ public final class LocalModels implements AutoCloseable {
 
   /// Returns one embedding per text, in input order. Input beyond the model's token limit is
   /// truncated.
-  ///
-  /// @param model the path of the model relative to the model directory
-  public CompletableFuture<List<float[]>> embed(String model, List<String> texts, Call call) {
+  public CompletableFuture<List<float[]>> embed(ModelId model, List<String> texts, Call call) {
     return embed(model, /* prompt= */ "", texts, call, vector -> vector);
   }
 
-  /// Like [#embed(String, List, Call)], with `prompt` in front of each text.
+  /// Like [#embed(ModelId, List, Call)], with `prompt` in front of each text.
   ///
   /// @param converter receives each vector as soon as it is computed, and may throw to reject it
   ///   before more accumulate
   public <T> CompletableFuture<List<T>> embed(
-      String model, String prompt, List<String> texts, Call call, Function<float[], T> converter) {
+      ModelId model, String prompt, List<String> texts, Call call, Function<float[], T> converter) {
     return run(model, new Input(/* query= */ null, prompt, texts), call, converter);
   }
 
   /// Returns the relevance of each text to `query`, between 0 and 1.
   ///
-  /// @param model the path of a cross-encoder relative to the model directory
+  /// @param model a cross-encoder
   public CompletableFuture<List<Float>> scores(
-      String model, String query, List<String> texts, Call call) {
+      ModelId model, String query, List<String> texts, Call call) {
     return run(model, new Input(query, /* prompt= */ "", texts), call, score -> score[0]);
   }
 
@@ -129,19 +139,19 @@ public final class LocalModels implements AutoCloseable {
   private record Input(@Nullable String query, String prompt, List<String> texts) {}
 
   private <T> CompletableFuture<List<T>> run(
-      String model, Input input, Call call, Function<float[], T> converter) {
+      ModelId model, Input input, Call call, Function<float[], T> converter) {
     directory();
     FairBatchRunner<T> runner =
         new FairBatchRunner<>(
             pool,
             // The model comes first, because its process has memory for only one spare thread.
-            new FairKey(keyOf(model), call.user),
+            new FairKey(keyOf(model.name()), call.user),
             call.cancellation,
             input.texts,
             batch -> call(model, input, batch, call.deadline).stream().map(converter).toList());
     inFlight.add(runner);
     return provider
-        .apply(model)
+        .apply(model.name())
         .thenCompose(_ -> runner.start())
         .whenComplete((_, _) -> inFlight.remove(runner));
   }
@@ -155,11 +165,68 @@ public final class LocalModels implements AutoCloseable {
     }
   }
 
-  private List<float[]> call(String model, Input input, List<String> batch, Deadline deadline) {
+  /// Returns the pinned id of the files that are installed as `name`, which it reads completely.
+  public CompletableFuture<ModelId> identify(String name, Call call) {
+    Path root = directory();
+    return provider
+        .apply(name)
+        .thenApplyAsync(
+            _ -> {
+              call.cancellation.check();
+              ModelDirectory files = ModelDirectory.read(ModelDirectory.find(root, name), name);
+              return new ModelId(name, files.digest(), files.revision());
+            },
+            task -> pool.execute(new FairKey(keyOf(name), call.user), call.cancellation, task));
+  }
 
-    Path directory = ModelDirectory.find(directory(), model);
-    ModelDirectory cached = loaded.filesOf(directory);
-    ModelDirectory files = cached == null ? ModelDirectory.read(directory, model) : cached;
+  /// Returns whether the model directory has `model`, with its digest if that is pinned. Blocks.
+  public boolean isInstalled(ModelId model) {
+    return locate(model) != null;
+  }
+
+  private @Nullable ModelDirectory locate(ModelId model) {
+    ModelDirectory files = model.isPinned() ? filesAt(model.versionedName(), model) : null;
+    if (files == null) {
+      files = filesAt(model.name(), model);
+    }
+    // Only now, because it costs a request to the object store.
+    if (files == null && model.isPinned()) {
+      provider.apply(model.versionedName()).join();
+      files = filesAt(model.versionedName(), model);
+    }
+    return files;
+  }
+
+  /// Returns the files at `path` if they are `model`. They are read unless they are loaded.
+  private @Nullable ModelDirectory filesAt(String path, ModelId model) {
+    Path directory = ModelDirectory.resolveWithin(directory(), path);
+    if (directory == null || !Files.isDirectory(directory)) {
+      return null;
+    }
+    ModelDirectory files = loaded.filesOf(directory);
+    if (files == null || !model.accepts(files.digest())) {
+      String stamp = ModelDirectory.stampOf(directory);
+      Mismatch known = mismatches.get(directory);
+      if (known != null && known.stamp.equals(stamp) && !model.accepts(known.digest)) {
+        return null;
+      }
+      files = ModelDirectory.read(directory, model.name());
+      if (!model.accepts(files.digest())) {
+        mismatches.put(directory, new Mismatch(stamp, files.digest()));
+      }
+    }
+    return model.accepts(files.digest()) ? files : null;
+  }
+
+  private List<float[]> call(ModelId model, Input input, List<String> batch, Deadline deadline) {
+    ModelDirectory files = locate(model);
+    if (files == null) {
+      ModelDirectory.find(directory(), model.name()); // Throws if there are no files at all.
+      throw DbException.invalid(
+          "the installed model [%s] differs from the function's, whose %s is %s, so their vectors cannot be compared; run 'elanus models install', or copy the original files to %s in the model directory"
+              .formatted(
+                  model.name(), ModelId.DIGEST_PARAM, model.digest(), model.versionedName()));
+    }
     TextTruncator truncator = new TextTruncator(files.maxTokens(), files.truncatesLeft());
     // Truncating before the concatenation as well avoids a copy of the whole text.
     List<String> texts =
@@ -168,13 +235,24 @@ public final class LocalModels implements AutoCloseable {
             .toList();
     String query = input.query == null ? null : truncator.truncate(input.query);
     return loaded.call(
-        Path.of(model).normalize().toString(), files, query, texts, deadline, limits.minTimeout());
+        Path.of(model.name()).normalize().toString(),
+        files,
+        query,
+        texts,
+        deadline,
+        limits.minTimeout());
   }
 
-  /// Throws unless `directory` holds a model that loads, and embeds a short and a long text.
+  /// Throws unless `directory` holds `model`, and that loads and embeds a short and a long text.
   /// Blocks.
-  public void check(Path directory, String name) {
+  public void check(Path directory, ModelId model) {
+    String name = model.name();
     ModelDirectory files = ModelDirectory.read(directory, name);
+    if (!model.accepts(files.digest())) {
+      throw DbException.invalid(
+          "the available model [%s] has the digest %s, but the stored vectors need %s; copy the original files into the model directory"
+              .formatted(name, files.digest(), model.digest()));
+    }
     try {
       List<String> texts = List.of("check", "a b ".repeat(files.maxTokens()));
       // A machine that is slow for the longest text can still be fast enough for the user's texts.

@@ -1,13 +1,24 @@
 package io.elanus.engine.model;
 
+import io.elanus.base.bytes.Sha256;
 import io.elanus.base.error.DbException;
-import java.io.File;
+import io.elanus.base.schema.ModelId;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
@@ -26,6 +37,7 @@ import tools.jackson.databind.node.StringNode;
 ///
 /// @param maxTokens the length at which input is truncated
 /// @param weightBytes the size of the ONNX file and of its external data
+/// @param digest covers the weights, the tokenizer and the options, but not the layout of the files
 record ModelDirectory(
     Path directory,
     Path onnx,
@@ -35,7 +47,8 @@ record ModelDirectory(
     int maxTokens,
     boolean truncatesLeft,
     long weightBytes,
-    long tokenizerBytes) {
+    long tokenizerBytes,
+    String digest) {
   /// Does not retain property names, of which a tokenizer has one per token.
   private static final JsonMapper JSON =
       JsonMapper.builder(
@@ -88,7 +101,8 @@ record ModelDirectory(
     return directory;
   }
 
-  /// Reads the configuration. Throws PARAMETER_INVALID for a missing file or an unsupported module.
+  /// Reads the configuration, and all weights for the digest. Throws PARAMETER_INVALID for a
+  /// missing file or an unsupported module.
   static ModelDirectory read(Path directory, String name) {
     Path onnx = findFile(directory, "model.onnx", MAX_ONNX_BYTES);
     if (onnx == null) {
@@ -117,16 +131,58 @@ record ModelDirectory(
         }
       }
     }
+    Pooling mode = pooling(name, readJson(directory, pooling + "/config.json"));
+    int maxTokens = maxTokens(directory);
+    List<Path> weights = weightFiles(onnx);
     return new ModelDirectory(
         directory,
         onnx,
         tokenizer,
-        pooling(name, readJson(directory, pooling + "/config.json")),
+        mode,
         normalizes,
-        maxTokens(directory),
+        maxTokens,
         truncatesLeft(directory, name),
-        weightBytes(onnx),
-        tokenizer.toFile().length());
+        weights.stream().mapToLong(file -> file.toFile().length()).sum(),
+        tokenizer.toFile().length(),
+        digestOf(mode.name() + " " + normalizes + " " + maxTokens, tokenizer, weights));
+  }
+
+  /// Functions store the result, so its definition must not change.
+  private static String digestOf(String options, Path tokenizer, List<Path> weights) {
+    StringBuilder parts = new StringBuilder(options).append(' ').append(digestOf(tokenizer));
+    weights.forEach(file -> parts.append(' ').append(digestOf(file)));
+    return Sha256.hex(parts.toString().getBytes(StandardCharsets.UTF_8));
+  }
+
+  private static String digestOf(Path file) {
+    try (InputStream content = Files.newInputStream(file)) {
+      return Sha256.hex(content);
+    } catch (IOException e) {
+      throw DbException.invalid("model file " + file.getFileName() + " can't be read").causedBy(e);
+    }
+  }
+
+  /// Returns a summary of the names, sizes and modification times of a model's files.
+  static String stampOf(Path directory) {
+    try (Stream<Path> paths = Files.walk(directory, /* maxDepth= */ 2)) {
+      return paths
+          .map(Path::toFile)
+          .map(file -> file.getName() + " " + file.length() + " " + file.lastModified())
+          .collect(Collectors.joining("/"));
+    } catch (IOException | UncheckedIOException e) {
+      return "";
+    }
+  }
+
+  /// Returns whether the directory of `other` now has this different model.
+  boolean replaces(ModelDirectory other) {
+    return directory.equals(other.directory) && !digest.equals(other.digest);
+  }
+
+  /// Returns the commit from which the model was downloaded, or an empty string.
+  String revision() {
+    String revision = readJson(directory, LocalModels.SOURCE_FILE).path("revision").asString("");
+    return ModelId.isRevision(revision) ? revision : "";
   }
 
   /// Estimates the memory of the model's process while it is idle.
@@ -150,11 +206,20 @@ record ModelDirectory(
     return Duration.ofNanos(weightBytes / 4 * maxTokens * texts);
   }
 
-  /// Includes files such as `model.onnx_data`.
-  private static long weightBytes(Path onnx) {
-    String prefix = String.valueOf(onnx.getFileName());
-    File[] files = onnx.toFile().getParentFile().listFiles((_, file) -> file.startsWith(prefix));
-    return files == null ? onnx.toFile().length() : Stream.of(files).mapToLong(File::length).sum();
+  /// Includes the external data that the graph names or that has a conventional name, but not a
+  /// copy such as `model.onnx.old`.
+  private static List<Path> weightFiles(Path onnx) {
+    Path parent = Objects.requireNonNull(onnx.getParent());
+    String conventional = Pattern.quote(String.valueOf(onnx.getFileName())) + "([._]data(_\\d+)?)?";
+    Set<Path> files = new TreeSet<>(Set.of(onnx));
+    Consumer<String> add =
+        name -> Stream.ofNullable(findFile(parent, name, Long.MAX_VALUE)).forEach(files::add);
+    Stream.ofNullable(parent.toFile().list())
+        .flatMap(Stream::of)
+        .filter(name -> name.matches(conventional))
+        .forEach(add);
+    ExternalData.forEachLocation(onnx, add);
+    return List.copyOf(files);
   }
 
   private static boolean truncatesLeft(Path directory, String name) {
@@ -261,7 +326,7 @@ record ModelDirectory(
 
   /// Returns the real path of `name`, or null if it does not exist or escapes `root` through `..`
   /// or a symbolic link.
-  private static @Nullable Path resolveWithin(Path root, String name) {
+  static @Nullable Path resolveWithin(Path root, String name) {
     try {
       Path real = root.toRealPath();
       Path path = real.resolve(name).normalize();

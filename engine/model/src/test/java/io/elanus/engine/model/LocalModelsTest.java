@@ -10,6 +10,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.schema.ModelId;
 import io.elanus.base.time.Deadline;
 import io.elanus.testkit.TinyModels;
 import java.io.IOException;
@@ -59,7 +60,7 @@ class LocalModelsTest {
   }
 
   private List<float[]> embed(String model, List<String> texts) {
-    return models.embed(model, texts, LocalModels.Call.BACKGROUND).join();
+    return models.embed(ModelId.unpinned(model), texts, LocalModels.Call.BACKGROUND).join();
   }
 
   private void assertRejected(String model, String message) {
@@ -145,7 +146,7 @@ class LocalModelsTest {
     List<Float> scores =
         models
             .scores(
-                "reranker",
+                ModelId.unpinned("reranker"),
                 "b ".repeat(255) + many,
                 List.of("b ".repeat(255) + many),
                 LocalModels.Call.BACKGROUND)
@@ -175,15 +176,22 @@ class LocalModelsTest {
   void crossEncodersScoreTextsAgainstAQuery() {
     List<Float> scores =
         models
-            .scores("reranker", "a a", List.of("b", "a", "b a a b a"), LocalModels.Call.BACKGROUND)
+            .scores(
+                ModelId.unpinned("reranker"),
+                "a a",
+                List.of("b", "a", "b a a b a"),
+                LocalModels.Call.BACKGROUND)
             .join();
 
     // The logit is the product of the counts of `a` (0, 2 and 6); the score is its sigmoid.
     assertThat(scores).isSortedAccordingTo(Float::compare);
     assertThat(scores.get(0)).isEqualTo(0.5f);
     assertThat(scores.get(2)).isCloseTo(0.99753f, within(1e-5f));
-    assertThatThrownBy(
-            () -> models.scores("embedder", "a", List.of("a"), LocalModels.Call.BACKGROUND).join())
+    assertThatThrownBy(() ->
+            models
+                .scores(
+                    ModelId.unpinned("embedder"), "a", List.of("a"), LocalModels.Call.BACKGROUND)
+                .join())
         .hasMessageContaining("model [embedder] is not a reranker");
   }
 
@@ -230,7 +238,9 @@ class LocalModelsTest {
     assertThatThrownBy(() ->
             models
                 .embed(
-                    "embedder", List.of("a"), new LocalModels.Call("", expired, Cancellation.NONE))
+                    ModelId.unpinned("embedder"),
+                    List.of("a"),
+                    new LocalModels.Call("", expired, Cancellation.NONE))
                 .join())
         .cause()
         .extracting(failure -> ((DbException) failure).code())
@@ -243,7 +253,7 @@ class LocalModelsTest {
     AtomicInteger embedded = new AtomicInteger();
     CompletableFuture<List<Integer>> vectors =
         models.embed(
-            "embedder",
+            ModelId.unpinned("embedder"),
             /* prompt= */ "",
             Collections.nCopies(1000, "a"),
             new LocalModels.Call("ann", Deadline.NONE, cancellation),
@@ -261,7 +271,9 @@ class LocalModelsTest {
     embed("embedder", List.of("a")); // Loads the model.
     CompletableFuture<List<float[]>> vectors =
         models.embed(
-            "embedder", Collections.nCopies(100_000, "a b c"), LocalModels.Call.BACKGROUND);
+            ModelId.unpinned("embedder"),
+            Collections.nCopies(100_000, "a b c"),
+            LocalModels.Call.BACKGROUND);
 
     models.close();
 
@@ -271,7 +283,8 @@ class LocalModelsTest {
   @Test
   void rejectsRequestsWithoutModelDirectory() {
     try (LocalModels none = new LocalModels("", LIMITS, MemoryBudget.unlimited(), threads)) {
-      assertThatThrownBy(() -> none.embed("embedder", List.of("a"), LocalModels.Call.BACKGROUND))
+      assertThatThrownBy(() ->
+              none.embed(ModelId.unpinned("embedder"), List.of("a"), LocalModels.Call.BACKGROUND))
           .hasMessageContaining("elanus.model.folder is not set");
     }
   }

@@ -9,6 +9,7 @@ import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.MemoryPool;
 import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.memory.Reservation;
+import io.elanus.base.schema.ModelId;
 import io.elanus.testkit.TinyModels;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -77,7 +78,7 @@ class ModelIsolationTest {
   }
 
   private CompletableFuture<List<float[]>> embed(String model) {
-    return models.embed(model, List.of("a"), LocalModels.Call.BACKGROUND);
+    return models.embed(ModelId.unpinned(model), List.of("a"), LocalModels.Call.BACKGROUND);
   }
 
   private void assertFails(String message) {
@@ -100,7 +101,7 @@ class ModelIsolationTest {
         """
             + intact.substring(1));
 
-    assertThatThrownBy(() -> models.check(embedder, "embedder"))
+    assertThatThrownBy(() -> models.check(embedder, ModelId.unpinned("embedder")))
         .hasMessageContaining("its process ended");
     assertFails("its process ended");
 
@@ -157,7 +158,7 @@ class ModelIsolationTest {
     models.close();
     models = open(/* timeout= */ Duration.ZERO);
 
-    assertThatThrownBy(() -> models.check(embedder, "embedder"))
+    assertThatThrownBy(() -> models.check(embedder, ModelId.unpinned("embedder")))
         .hasMessageContaining("not a finite number");
   }
 
@@ -179,6 +180,18 @@ class ModelIsolationTest {
     assertThat(embed("embedder").join()).hasSize(1);
 
     assertThat(looping).isNotDone();
+  }
+
+  @Test
+  void digestCoversExternalDataOfAnyName() throws IOException {
+    Path weights = Files.write(embedder.resolve("w".repeat(200)), new byte[32]);
+    replaceGraph(OnnxGraphs.external("w".repeat(200)));
+    String digest = ModelDirectory.read(embedder, "embedder").digest();
+
+    Files.write(embedder.resolve("model.onnx.old"), new byte[1]);
+    assertThat(ModelDirectory.read(embedder, "embedder").digest()).isEqualTo(digest);
+    Files.writeString(weights, "x".repeat(32));
+    assertThat(ModelDirectory.read(embedder, "embedder").digest()).isNotEqualTo(digest);
   }
 
   @Test
@@ -229,7 +242,13 @@ class ModelIsolationTest {
     long oneModel = pool.reservedBytes();
     assertThat(oneModel).isPositive();
 
-    models.scores("reranker", "a", List.of("a ".repeat(500)), LocalModels.Call.BACKGROUND).join();
+    models
+        .scores(
+            ModelId.unpinned("reranker"),
+            "a",
+            List.of("a ".repeat(500)),
+            LocalModels.Call.BACKGROUND)
+        .join();
     assertThat(pool.reservedBytes()).isBetween(1L, oneModel * 3 / 2);
 
     MemoryPool network = budget.pool(MemoryUse.NETWORK);

@@ -85,6 +85,11 @@ final class CollectionRoutes {
             .required("collectionName", "newCollectionName")
             .optional("newDbName")
             .ddl(proxy, CollectionRoutes::rename),
+        RestRoute.post("/collections/replace", Operation.DROP_COLLECTION)
+            .summary("Drops a collection, and gives its name, aliases and grants to another one")
+            .required("collectionName", "successorName")
+            .actsOnRows()
+            .ddl(proxy, CollectionRoutes::replace),
         RestRoute.post("/collections/alter_properties", Operation.ALTER_COLLECTION)
             .summary("Sets collection properties")
             .required("collectionName", "properties")
@@ -101,6 +106,11 @@ final class CollectionRoutes {
 
   private static DdlRequest truncate(RestCall call) {
     return new DdlRequest.TruncateCollection(call.database(), call.collectionName());
+  }
+
+  private static DdlRequest replace(RestCall call) {
+    return new DdlRequest.ReplaceCollection(
+        call.database(), call.collectionName(), call.requireString("successorName"));
   }
 
   private static DdlRequest rename(RestCall call) {

@@ -1,5 +1,7 @@
 package io.elanus.frontend.rest.route;
 
+import io.elanus.base.schema.ModelId;
+import io.elanus.frontend.rest.convert.RestCall;
 import io.elanus.frontend.rest.convert.RestJson;
 import io.elanus.role.proxy.api.AdminApi.LocalModel;
 import io.elanus.role.proxy.api.ProxyApi;
@@ -22,20 +24,25 @@ final class ModelRoutes {
         RestRoute.post("/models/describe", Operation.DESCRIBE_MODEL)
             .summary("Returns the state and the dimension of a local model")
             .required("modelName")
+            .optional("modelDigest", "modelRevision")
             .handler(call ->
-                proxy
-                    .describeModel(call.context(), call.requireString("modelName"))
-                    .thenApply(ModelRoutes::toJson)),
+                proxy.describeModel(call.context(), modelOf(call)).thenApply(ModelRoutes::toJson)),
         RestRoute.post("/models/install", Operation.INSTALL_MODEL)
             .summary("Starts to download a model from the model hub")
             .required("modelName")
+            .optional("modelDigest", "modelRevision")
             .handler(call ->
-                proxy
-                    .installModel(call.context(), call.requireString("modelName"))
-                    .thenApply(ModelRoutes::toJson)),
+                proxy.installModel(call.context(), modelOf(call)).thenApply(ModelRoutes::toJson)),
         RestRoute.post("/models/list", Operation.DESCRIBE_MODEL)
             .summary("Lists the installed local models")
             .handler(call -> proxy.listModels(call.context()).thenApply(RestJson::names)));
+  }
+
+  private static ModelId modelOf(RestCall call) {
+    return new ModelId(
+        call.requireString("modelName"),
+        call.getString("modelDigest", ""),
+        call.getString("modelRevision", ""));
   }
 
   private static ObjectNode toJson(LocalModel model) {

@@ -1,5 +1,6 @@
 package io.elanus.wire.message;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.id.CollectionId;
@@ -50,7 +51,7 @@ public sealed interface Message {
   /// A watermark: no later message has a time tick at or below this one (rule W-04).
   record TimeTick() implements Message {}
 
-  /// Inserts rows into one partition. Their MVCC timestamp is the message's time tick (rule T-03).
+  /// Inserts rows into one partition. Their MVCC timestamp is [MessageHeader#rowTs].
   ///
   /// @param collectionId the target collection
   /// @param partitionId the partition of all rows
@@ -172,11 +173,26 @@ public sealed interface Message {
   /// @param retainedSinceMs the time of the drop in epoch milliseconds if the collection is
   ///   *retained*, which hides it but keeps its shards and files; 0 to remove it, also if it is
   ///   retained
+  /// @param successor the collection of that database that takes over the name, the aliases and the
+  ///   grants, or null
   record DropCollection(
-      DatabaseId databaseId, CollectionId collectionId, String name, long retainedSinceMs)
+      DatabaseId databaseId,
+      CollectionId collectionId,
+      String name,
+      long retainedSinceMs,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable CollectionId successor)
       implements Broadcast {
+    public DropCollection(
+        DatabaseId databaseId, CollectionId collectionId, String name, long retainedSinceMs) {
+      this(databaseId, collectionId, name, retainedSinceMs, /* successor= */ null);
+    }
+
     public DropCollection(DatabaseId databaseId, CollectionId collectionId, String name) {
       this(databaseId, collectionId, name, /* retainedSinceMs= */ 0);
+    }
+
+    public DropCollection withSuccessor(CollectionId id) {
+      return new DropCollection(databaseId, collectionId, name, retainedSinceMs, id);
     }
 
     public boolean retains() {

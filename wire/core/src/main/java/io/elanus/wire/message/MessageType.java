@@ -35,7 +35,7 @@ public enum MessageType {
   FLUSH(21, 1, Message.Flush.class, NONE),
   MANUAL_FLUSH(22, 1, Message.ManualFlush.class, VCHANNEL),
   CREATE_COLLECTION(30, 1, Message.CreateCollection.class, VCHANNEL, SHARDS, COLLECTION),
-  DROP_COLLECTION(31, 2, Message.DropCollection.class, VCHANNEL, SHARDS, COLLECTION),
+  DROP_COLLECTION(31, 2, Message.DropCollection.class, VCHANNEL, SHARDS, COLLECTION, RENAME),
   ALTER_COLLECTION(32, 2, Message.AlterCollection.class, VCHANNEL, SHARDS, COLLECTION, RENAME),
   CREATE_PARTITION(33, 1, Message.CreatePartition.class, VCHANNEL, SHARDS, COLLECTION),
   DROP_PARTITION(34, 1, Message.DropPartition.class, VCHANNEL, SHARDS, COLLECTION),

@@ -19,6 +19,9 @@ public final class ClusterVersion {
   /// Adds delegators on QueryNodes.
   public static final int FOLLOWERS = 4;
 
+  /// Adds the successor of a dropped collection.
+  public static final int SUCCESSORS = 4;
+
   public static final int LATEST = ERAS;
 
   private ClusterVersion() {}

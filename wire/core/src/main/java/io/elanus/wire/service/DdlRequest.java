@@ -7,6 +7,7 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
+import io.elanus.base.schema.ModelId;
 import io.elanus.base.schema.StructSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.wire.meta.GrantMeta;
@@ -71,6 +72,10 @@ public sealed interface DdlRequest {
 
   /// Deletes all rows of the collection `name`, keeping its schema, indexes and load state.
   record TruncateCollection(String database, String name) implements DdlRequest {}
+
+  /// Atomically drops the collection `name`, and gives its name, aliases and grants to the
+  /// collection `successor`.
+  record ReplaceCollection(String database, String name, String successor) implements DdlRequest {}
 
   /// Renames the collection `name` to `newName` in `newDatabase`. Its id does not change.
   record RenameCollection(String database, String name, String newDatabase, String newName)
@@ -163,6 +168,10 @@ public sealed interface DdlRequest {
       return index.collection();
     }
   }
+
+  /// Records `model` in `function`, unless the collection no longer has exactly that function.
+  record PinModel(String database, String collection, FunctionSchema function, ModelId model)
+      implements Functions {}
 
   /// Replaces the function of the same name with `function`.
   record AlterFunction(String database, String collection, FunctionSchema function)

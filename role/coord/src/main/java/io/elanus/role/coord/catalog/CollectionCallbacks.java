@@ -10,7 +10,9 @@ import io.elanus.role.coord.context.RestoreJobs;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.Message.CreateCollection.Restore;
+import io.elanus.wire.meta.AliasMeta;
 import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
@@ -138,10 +140,7 @@ final class CollectionCallbacks {
                 .put(CatalogKeys.retained(id), WireJson.write(retention))
                 .delete(CatalogKeys.load(id))
             : removalOf(id);
-    Message.AlterAccess grants = catalog.rbac().revokeGrants(meta);
-    return new Effect(
-        rbac.writesOf(grants),
-        txn,
+    Runnable drop =
         () -> {
           if (catalog.collection(id) != null) {
             placer.remove(meta);
@@ -152,8 +151,58 @@ final class CollectionCallbacks {
             catalog.removeCollection(id);
           }
           notifier.notifyListeners(listener -> listener.collectionDropped(meta));
+        };
+    CollectionMeta successor =
+        message.successor() == null ? null : catalog.collection(message.successor());
+    if (successor != null) {
+      return replaceCollection(meta, successor, txn, drop);
+    }
+    Message.AlterAccess grants = catalog.rbac().revokeGrants(meta);
+    return new Effect(
+        rbac.writesOf(grants),
+        txn,
+        () -> {
+          drop.run();
           CompletableFuture<Void> rbacApplied = rbac.apply(grants);
           return notifier.invalidate(meta).thenCompose(_ -> rbacApplied);
+        });
+  }
+
+  /// Extends the `drop` of `old` and its `txn`. The grants of `old` are stored by name, so they
+  /// apply to the successor once that is renamed.
+  private Effect replaceCollection(
+      CollectionMeta old, CollectionMeta successor, Txn.Builder txn, Runnable drop) {
+    CollectionMeta renamed = successor.withSchema(successor.schema().withName(old.name()));
+    txn.put(CatalogKeys.collection(renamed.id()), WireJson.write(renamed));
+    DatabaseMeta database = catalog.requireDatabase(old.owner().databaseName());
+    List<AliasMeta> aliases =
+        catalog.aliases(database).stream()
+            .filter(each -> each.collectionId().equals(old.id()))
+            .map(each ->
+                new AliasMeta(each.databaseId(), each.alias(), renamed.id(), each.createdTs()))
+            .toList();
+    // Its own grants would open the rows that the users of `old` write from now on.
+    Message.AlterAccess grants = catalog.rbac().revokeGrants(successor);
+    // One transaction may be too small for all aliases.
+    Txn.Builder earlierWrites = rbac.writesOf(grants);
+    aliases.forEach(alias ->
+        earlierWrites.put(
+            CatalogKeys.alias(alias.databaseId(), alias.alias()), WireJson.write(alias)));
+    return new Effect(
+        earlierWrites,
+        txn,
+        () -> {
+          // In this order, a concurrent lookup always finds one of the two collections.
+          catalog.putCollection(renamed);
+          aliases.forEach(catalog::putAlias);
+          drop.run();
+          notifier.notifyListeners(listener -> listener.collectionAltered(renamed));
+          CompletableFuture<Void> rbacApplied = rbac.apply(grants);
+          return CompletableFuture.allOf(
+              notifier.invalidate(old),
+              notifier.invalidate(renamed),
+              notifier.invalidate(database.name(), List.of(successor.name()), renamed.id()),
+              rbacApplied);
         });
   }
 

@@ -93,7 +93,8 @@ final class CatalogServiceImpl implements CatalogService {
     this.files =
         new FileResourceDdl(
             catalog, runner, services.objects(), services.blocking(), services.tso());
-    this.collections = new CollectionDdl(catalog, files, deps.placer(), retention, config);
+    this.collections =
+        new CollectionDdl(catalog, files, deps.placer(), retention, services.version(), config);
     importCoord.dropFailedRestoresWith(this::dropById);
     this.alterations = new AlterCollectionDdl(catalog, files, loads, importCoord.admission());
     this.fieldDrops = new DropFieldDdl(catalog);
@@ -137,6 +138,8 @@ final class CatalogServiceImpl implements CatalogService {
       case DdlRequest.DropDatabase r -> runner.run(context, r, databases::drop);
       case DdlRequest.CreateCollection r -> runner.run(context, r, collections::create);
       case DdlRequest.DropCollection r -> runner.run(context, r, collections::drop);
+      case DdlRequest.ReplaceCollection r ->
+          runner.run(context, r, _ -> collections.replace(r, importCoord::lacksRestoredRows));
       case DdlRequest.UndropCollection r -> runner.run(context, r, collections::undrop);
       case DdlRequest.PurgeCollection r -> runner.run(context, r, retention::purge);
       case DdlRequest.TruncateCollection r -> runner.run(context, r, collections::truncate);

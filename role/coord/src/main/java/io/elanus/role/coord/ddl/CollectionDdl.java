@@ -16,11 +16,14 @@ import io.elanus.base.work.Shares;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
 import io.elanus.role.coord.catalog.ChannelPlacer;
+import io.elanus.role.coord.context.ClusterVersionStore;
 import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.Message.CreateCollection.Restore;
+import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
+import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.meta.SnapshotMeta;
@@ -35,9 +38,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// Creates, drops, undrops, truncates and renames collections.
+/// Creates, drops, undrops, replaces, truncates and renames collections.
 ///
 /// [DdlRunner] validates each request under its locks by calling back into this class, and
 /// broadcasts the resulting [DdlPlan].
@@ -52,6 +56,7 @@ final class CollectionDdl {
   private final ChannelPlacer placer;
   private final CoordConfig config;
   private final DropRetention retention;
+  private final ClusterVersionStore version;
 
   // Reserved by in-flight creations, so that together they cannot exceed the limits.
   private int reservedCollections;
@@ -62,7 +67,9 @@ final class CollectionDdl {
       FileResourceDdl files,
       ChannelPlacer placer,
       DropRetention retention,
+      ClusterVersionStore version,
       CoordConfig config) {
+    this.version = version;
     this.retention = retention;
     this.catalog = catalog;
     this.files = files;
@@ -364,6 +371,33 @@ final class CollectionDdl {
     return meta == null
         ? DdlPlan.NO_OP
         : drop(new DropCollection(meta.owner().databaseName(), meta.name()));
+  }
+
+  DdlPlan replace(DdlRequest.ReplaceCollection request, Predicate<CollectionId> lacksRestoredRows) {
+    ClusterVersion.require(ClusterVersion.SUCCESSORS, version.current(), "replacing a collection");
+    CollectionMeta old = requireByOwnName(request.database(), request.name());
+    CollectionMeta successor = requireByOwnName(request.database(), request.successor());
+    if (old.id().equals(successor.id())) {
+      throw DbException.invalid("a collection cannot replace itself");
+    }
+    if (lacksRestoredRows.test(successor.id())) {
+      throw ImportStatus.restoreIsRunning(successor.qualifiedName());
+    }
+    if (!catalog.snapshots(old.id()).isEmpty()) {
+      throw DbException.invalid(
+          "collection "
+              + old.name()
+              + " has snapshots, which would be dropped with it; drop them first, or use another name");
+    }
+    return DdlPlan.change(retention.drop(old).withSuccessor(successor.id()));
+  }
+
+  private CollectionMeta requireByOwnName(String database, String name) {
+    CollectionMeta meta = catalog.requireCollection(database, name);
+    if (!meta.name().equals(name)) {
+      throw DbException.invalid(name + " is an alias; name its collection " + meta.name());
+    }
+    return meta;
   }
 
   DdlPlan undrop(DdlRequest.UndropCollection request) {

@@ -64,6 +64,7 @@ import io.elanus.wire.service.DdlRequest.PurgeCollection;
 import io.elanus.wire.service.DdlRequest.Release;
 import io.elanus.wire.service.DdlRequest.RemoveFileResource;
 import io.elanus.wire.service.DdlRequest.RenameCollection;
+import io.elanus.wire.service.DdlRequest.ReplaceCollection;
 import io.elanus.wire.service.DdlRequest.ResourceGroups;
 import io.elanus.wire.service.DdlRequest.RestoreExternalSnapshot;
 import io.elanus.wire.service.DdlRequest.RestoreSnapshot;
@@ -101,6 +102,9 @@ record DdlScope(DdlLocks locks, DdlIdempotency idempotency) {
       case RenameCollection r ->
           inDatabase(
               ALTER_COLLECTION, r.database(), DdlLocks.rename(r.database(), r.newDatabase()));
+      case ReplaceCollection r ->
+          inDatabase(
+              DROP_COLLECTION, r.database(), DdlLocks.rename(r.database(), /* target= */ ""));
       case CreateCollection r -> onName(CREATE_COLLECTION, r.database(), r.schema().name());
       case DropCollection r -> onName(DROP_COLLECTION, r.database(), r.name());
       case RestoreExternalSnapshot r -> onName(CREATE_COLLECTION, r.targetDatabase(), r.target());

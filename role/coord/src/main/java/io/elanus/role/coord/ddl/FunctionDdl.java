@@ -52,6 +52,8 @@ final class FunctionDdl {
         FunctionSchema altered = alter.function().withId(old.id()).since(old.since());
         yield old.equals(altered) ? DdlPlan.NO_OP : planReplace(before, old, altered);
       }
+      case DdlRequest.PinModel pin ->
+          functions.contains(pin.function()) ? pinModel(before, pin) : DdlPlan.NO_OP;
       case DdlRequest.DropFunction drop -> {
         FunctionSchema old = findByName(functions, drop.name());
         // Each cluster runs its own backfill, and the drop would end an unfinished one.
@@ -67,6 +69,15 @@ final class FunctionDdl {
         yield old == null ? DdlPlan.NO_OP : planReplace(before, old, /* added= */ null);
       }
     };
+  }
+
+  /// Keeps the schema version, because rows and clients are not affected.
+  private static DdlPlan pinModel(CollectionMeta before, DdlRequest.PinModel request) {
+    List<FunctionSchema> functions = new ArrayList<>(before.schema().functions());
+    functions.set(functions.indexOf(request.function()), request.model().pin(request.function()));
+    CollectionMeta after = before.withSchema(before.schema().withFunctions(functions));
+    return DdlPlan.change(
+        new Message.AlterCollection(after, before.name(), /* schemaChanged= */ false));
   }
 
   private FunctionSchema withBackfill(CollectionSchema schema, FunctionSchema added) {

@@ -3,6 +3,8 @@ package io.elanus.role.proxy.access;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.role.proxy.api.DdlDescriptor;
+import io.elanus.role.proxy.api.PermissionDenied;
+import io.elanus.wire.access.Operation;
 import io.elanus.wire.access.Privileges;
 import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.ImportStatus;
@@ -71,6 +73,7 @@ public record DdlAuthorizer(
           authorizer.requireDatabase(context, r.name(), "AlterDatabase");
       case DdlRequest.CreateCollection r -> requireCreateIn(context, r.database());
       case DdlRequest.RenameCollection r -> authorizeRename(context, r);
+      case DdlRequest.ReplaceCollection r -> authorizeReplace(context, r);
       case DdlRequest.CreateAlias r ->
           authorizeAlias(context, r.database(), r.alias(), r.collection());
       case DdlRequest.AlterAlias r ->
@@ -110,6 +113,29 @@ public record DdlAuthorizer(
     return authorizer
         .requireCollection(context, database, target)
         .thenCompose(_ -> authorizer.requireAliasTarget(context, database, alias));
+  }
+
+  /// Requires the privileges with which the caller could copy the rows and drop both collections.
+  /// With fewer, the grants on one collection would open the rows of the other.
+  private CompletableFuture<Void> authorizeReplace(
+      CallContext context, DdlRequest.ReplaceCollection request) {
+    String database = request.database();
+    return authorizer
+        .requireCollection(context, database, request.name())
+        .thenCompose(_ -> authorizer.requireCollection(context, database, request.successor()))
+        .thenCompose(_ -> requireAlso(context, Operation.QUERY, database, request.successor()))
+        .thenCompose(_ -> requireAlso(context, Operation.INSERT, database, request.name()));
+  }
+
+  private CompletableFuture<Void> requireAlso(
+      CallContext context, Operation operation, String database, String collection) {
+    return authorizer
+        .privileges(context)
+        .thenAccept(privileges -> {
+          if (!privileges.allows(operation, database, collection)) {
+            throw PermissionDenied.error(context.caller().user(), operation.privilege(), database);
+          }
+        });
   }
 
   /// Moving a collection to another database requires the privilege in all databases.

@@ -2,6 +2,7 @@ package io.elanus.role.proxy.api;
 
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.schema.ModelId;
 import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.RoleMeta;
 import io.elanus.wire.meta.UserMeta;
@@ -55,14 +56,14 @@ public interface AdminApi {
   /// Checks that the caller may see the processes of the deployment.
   CompletableFuture<Void> authorizeMonitoring(CallContext context);
 
-  /// Returns the state of the local model `name` on this proxy.
-  CompletableFuture<LocalModel> describeModel(CallContext context, String name);
+  /// Returns the state of a local model on this proxy.
+  CompletableFuture<LocalModel> describeModel(CallContext context, ModelId model);
 
   /// Returns the names of the installed local models.
   CompletableFuture<List<String>> listModels(CallContext context);
 
-  /// Starts to download the model `name`. Requires an administrator.
-  CompletableFuture<LocalModel> installModel(CallContext context, String name);
+  /// Starts to download a model. Requires an administrator.
+  CompletableFuture<LocalModel> installModel(CallContext context, ModelId model);
 
   /// A local model whose `state` is `NotInstalled`, `Downloading` or `Ready`. A download has
   /// received `downloadedBytes` of `totalBytes`, and a ready model returns vectors of length

@@ -21,6 +21,8 @@ public record DdlDescriptor(Operation operation, String database, @Nullable Stri
       case DdlRequest.CreateCollection r ->
           new DdlDescriptor(Operation.CREATE_COLLECTION, r.database(), /* collection= */ null);
       case DdlRequest.DropCollection r -> on(Operation.DROP_COLLECTION, r.database(), r.name());
+      case DdlRequest.ReplaceCollection r -> on(Operation.DROP_COLLECTION, r.database(), r.name());
+      case DdlRequest.PinModel r -> on(Operation.ALTER_COLLECTION, r.database(), r.collection());
       case DdlRequest.UndropCollection _ -> global(Operation.UNDROP_COLLECTION);
       case DdlRequest.PurgeCollection _ -> global(Operation.PURGE_COLLECTION);
       case DdlRequest.TruncateCollection r ->

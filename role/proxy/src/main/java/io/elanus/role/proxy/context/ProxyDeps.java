@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.PartitionId;
+import io.elanus.base.loop.LoopThread;
 import io.elanus.base.work.FairPool;
 import io.elanus.common.inference.InferenceRuntime;
 import io.elanus.role.proxy.cache.CachedCollection;
@@ -34,6 +35,7 @@ public record ProxyDeps(
     GuaranteeTs guarantees,
     ProxyConfig config,
     InferenceRuntime models,
+    ModelPins modelPins,
     AnalyzerFiles files,
     FairPool conversionPool) {
 
@@ -123,19 +125,26 @@ public record ProxyDeps(
     if (!collection.mayBlockOnAnalyzers() && bytes <= INLINE_BYTES) {
       return work.get();
     }
-    return runOnPool(context, collection, work);
+    return runOnPool(context, collection.id(), work);
+  }
+
+  /// Runs `work`, whose time does not follow from the size of the request, on the conversion pool
+  /// if the calling thread is that of an event loop.
+  ///
+  /// @param lane usually a collection id
+  public <T> CompletableFuture<T> runOffLoop(
+      CallContext context, Object lane, Supplier<CompletableFuture<T>> work) {
+    return LoopThread.isCurrent() ? runOnPool(context, lane, work) : work.get();
   }
 
   private <T> CompletableFuture<T> runOnPool(
-      CallContext context, CachedCollection collection, Supplier<CompletableFuture<T>> work) {
+      CallContext context, Object lane, Supplier<CompletableFuture<T>> work) {
     return CompletableFuture.supplyAsync(
             () -> {
               context.cancellation().check();
               return work.get();
             },
-            task ->
-                conversionPool.execute(
-                    context.fairKey(collection.id()), context.cancellation(), task))
+            task -> conversionPool.execute(context.fairKey(lane), context.cancellation(), task))
         .thenCompose(Function.identity());
   }
 
@@ -150,7 +159,7 @@ public record ProxyDeps(
     CompletableFuture<Void> reserved = context.reserve(bytes);
     return reserved.isDone() && bytes <= INLINE_BYTES
         ? reserved.thenCompose(_ -> work.get())
-        : reserved.thenCompose(_ -> runOnPool(context, collection, work));
+        : reserved.thenCompose(_ -> runOnPool(context, collection.id(), work));
   }
 
   /// Classifies a failure, attributing an unknown database, collection, alias or partition to the

@@ -2,12 +2,15 @@ package io.elanus.role.proxy.ddl;
 
 import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
+import io.elanus.base.loop.Futures;
+import io.elanus.base.loop.LoopThread;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.schema.PropertyKeys;
+import io.elanus.common.inference.TextEmbeddings;
 import io.elanus.common.ingest.StringEncodedTypes;
 import io.elanus.role.proxy.context.ProxyConfig;
 import io.elanus.role.proxy.context.ProxyDeps;
@@ -67,6 +70,18 @@ public final class DdlTask {
           "at most " + MAX_IDEMPOTENCY_KEY_LENGTH,
           context.idempotencyKey().length());
     }
+    boolean mayBuildAnalyzers =
+        request instanceof DdlRequest.CreateCollection
+            || request instanceof DdlRequest.Functions
+            || request instanceof DdlRequest.FieldChanges
+            || request instanceof DdlRequest.AlterField;
+    return mayBuildAnalyzers
+        ? deps.runOffLoop(context, DdlTask.class, () -> validateAndSubmit(context, request))
+        : validateAndSubmit(context, request);
+  }
+
+  private CompletableFuture<CatalogService.DdlResponse> validateAndSubmit(
+      CallContext context, DdlRequest request) {
     UnsupportedOptionValidator.check(request);
     return request instanceof DdlRequest.Functions change
         ? functionValidator.validateAndSubmit(context, change, this::submit)
@@ -100,22 +115,26 @@ public final class DdlTask {
     };
   }
 
-  /// Validates a new collection and resolves the files of its analyzers. Also probes the model of
-  /// each embedding function, unless `disable_func_runtime_check` is set.
+  /// Validates a new collection, pins its local models and resolves the files of its analyzers.
+  /// Also probes the model of each embedding function, unless `disable_func_runtime_check` is set.
   private CompletableFuture<DdlRequest> prepareCreateCollection(
       CallContext context, DdlRequest.CreateCollection create) {
     DdlRequest.CreateCollection prepared = validateAndApplyDefaults(create);
     String skipModelCheck = create.options().properties().get("disable_func_runtime_check");
-    CompletableFuture<?> modelCheck =
-        Booleans.isTrue(skipModelCheck)
-            ? CompletableFuture.completedFuture(true)
-            : deps.models().embeddings().check(prepared.schema(), context);
-    return modelCheck
-        .thenCompose(_ -> deps.files().bindFiles(context, prepared.schema().fields()))
-        .thenApply(fields ->
+    TextEmbeddings embeddings = deps.models().embeddings();
+    return Futures.allAsList(
+            prepared.schema().functions().stream()
+                .map(each -> embeddings.pin(each, context))
+                .toList())
+        .thenApply(prepared.schema()::withFunctions)
+        .thenCompose(schema ->
+            (Booleans.isTrue(skipModelCheck) ? Futures.done() : embeddings.check(schema, context))
+                .thenCompose(_ -> deps.files().bindFiles(context, schema.fields()))
+                .thenApply(schema::withFields))
+        .thenApply(schema ->
             new DdlRequest.CreateCollection(
                 prepared.database(),
-                prepared.schema().withFields(fields),
+                schema,
                 prepared.shards(),
                 prepared.partitions(),
                 prepared.options()));
@@ -130,16 +149,21 @@ public final class DdlTask {
     return deps.services()
         .catalog()
         .exportedCollection(context, new CatalogService.SnapshotExported(restore.uri()))
-        .thenApply(stored -> {
-          DdlRequest.CreateCollection create = RestoredDefinition.of(restore, stored.meta());
-          schemaValidator.checkCollection(
-              create.schema(), create.shards(), create.partitions(), create.options().properties());
-          for (IndexMeta index : stored.indexes()) {
-            FieldSchema field = stored.meta().schema().field(index.fieldId());
-            IndexParamsResolver.checkStored(Objects.requireNonNull(field), index.buildParams());
-          }
-          return restore;
-        });
+        .thenApplyAsync(
+            stored -> {
+              DdlRequest.CreateCollection create = RestoredDefinition.of(restore, stored.meta());
+              schemaValidator.checkCollection(
+                  create.schema(),
+                  create.shards(),
+                  create.partitions(),
+                  create.options().properties());
+              for (IndexMeta index : stored.indexes()) {
+                FieldSchema field = stored.meta().schema().field(index.fieldId());
+                IndexParamsResolver.checkStored(Objects.requireNonNull(field), index.buildParams());
+              }
+              return restore;
+            },
+            LoopThread::offload);
   }
 
   /// The defaults are one shard and, with a partition key, 16 partitions.

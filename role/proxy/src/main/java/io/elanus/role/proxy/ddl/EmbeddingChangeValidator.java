@@ -4,7 +4,9 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
+import io.elanus.base.schema.ModelId;
 import io.elanus.base.time.Deadline;
+import io.elanus.common.inference.TextEmbeddings;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.wire.service.CallContext;
@@ -45,6 +47,7 @@ record EmbeddingChangeValidator(ProxyDeps deps, CallContext context, CachedColle
           "location",
           "projectid",
           "user",
+          ModelId.REVISION_PARAM,
           "dim");
 
   /// The parameters that decide whether a text that is too long is an error.
@@ -134,9 +137,13 @@ record EmbeddingChangeValidator(ProxyDeps deps, CallContext context, CachedColle
 
   private CompletableFuture<Boolean> isEquivalent(
       FunctionSchema old, FunctionSchema function, FieldSchema output) {
+    Map<String, String> newParams = modelParams(function);
+    if (TextEmbeddings.isUnpinned(old)) {
+      newParams.remove(ModelId.DIGEST_PARAM);
+    }
     if (!old.inputs().equals(function.inputs())
         || !old.outputs().equals(function.outputs())
-        || !modelParams(old).equals(modelParams(function))) {
+        || !modelParams(old).equals(newParams)) {
       return CompletableFuture.completedFuture(false);
     }
     if (Objects.equals(params(old).get(ENDPOINT), params(function).get(ENDPOINT))) {

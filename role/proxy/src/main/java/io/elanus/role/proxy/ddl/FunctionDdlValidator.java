@@ -1,6 +1,7 @@
 package io.elanus.role.proxy.ddl;
 
 import io.elanus.base.error.DbException;
+import io.elanus.base.error.InvariantViolation;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
@@ -50,7 +51,15 @@ final class FunctionDdlValidator {
     return switch (request) {
       case DdlRequest.AddFunction add -> {
         requireTextEmbedding(add.function(), "adding");
-        yield checkWithModel(context, add, add.function(), submit);
+        yield deps.models()
+            .embeddings()
+            .pin(add.function(), context)
+            .thenCompose(pinned ->
+                checkWithModel(
+                    context,
+                    new DdlRequest.AddFunction(add.database(), add.collection(), pinned),
+                    pinned,
+                    submit));
       }
       case DdlRequest.AddFunctionField add ->
           deps.resolveCollection(context, add.database(), add.collection())
@@ -66,8 +75,17 @@ final class FunctionDdlValidator {
                               add.function().name()))));
       case DdlRequest.AlterFunction alter -> {
         requireTextEmbedding(alter.function(), "alter");
-        yield checkWithModel(context, alter, alter.function(), submit);
+        yield deps.models()
+            .embeddings()
+            .pin(alter.function(), context)
+            .thenCompose(pinned ->
+                checkWithModel(
+                    context,
+                    new DdlRequest.AlterFunction(alter.database(), alter.collection(), pinned),
+                    pinned,
+                    submit));
       }
+      case DdlRequest.PinModel _ -> throw new InvariantViolation("no client can pin a model");
       case DdlRequest.DropFunction drop ->
           deps.resolveCollection(context, drop.database(), drop.collection())
               .thenCompose(collection -> {

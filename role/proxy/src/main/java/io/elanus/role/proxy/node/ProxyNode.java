@@ -21,6 +21,7 @@ import io.elanus.role.proxy.cache.LookupLimiter;
 import io.elanus.role.proxy.cache.RouteCache;
 import io.elanus.role.proxy.consistency.GuaranteeTs;
 import io.elanus.role.proxy.context.AnalyzerFiles;
+import io.elanus.role.proxy.context.ModelPins;
 import io.elanus.role.proxy.context.ProxyConfig;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.context.ProxyServices;
@@ -119,6 +120,7 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
             new GuaranteeTs(config.timing().gracefulTime(), environment.hasSlowWal()),
             config,
             environment.models(),
+            new ModelPins(services.catalog(), environment.models(), retry),
             new AnalyzerFiles(
                 services.catalog(),
                 threads.clock(),
@@ -164,6 +166,7 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
             new AnalyzerTask(deps, readSteps));
     this.dispatcher =
         new RequestDispatcher(deps, pipeline, metrics, tasks, ddl, access, authorizer);
+    deps.modelPins().adoptAll();
   }
 
   private static FairPool newConversionPool(Threads threads) {

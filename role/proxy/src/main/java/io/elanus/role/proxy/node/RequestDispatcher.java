@@ -5,6 +5,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.schema.ModelId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.common.inference.ModelStatus;
 import io.elanus.engine.text.token.Token;
@@ -305,13 +306,13 @@ final class RequestDispatcher implements ProxyApi {
   }
 
   @Override
-  public CompletableFuture<LocalModel> describeModel(CallContext context, String name) {
+  public CompletableFuture<LocalModel> describeModel(CallContext context, ModelId model) {
     return pipeline
         .run(
             Operation.DESCRIBE_MODEL,
             context,
             AccessRule.none(),
-            () -> deps.models().installer().describe(name, context))
+            () -> deps.models().installer().describe(model, context))
         .thenApply(RequestDispatcher::toLocalModel);
   }
 
@@ -322,13 +323,13 @@ final class RequestDispatcher implements ProxyApi {
   }
 
   @Override
-  public CompletableFuture<LocalModel> installModel(CallContext context, String name) {
+  public CompletableFuture<LocalModel> installModel(CallContext context, ModelId model) {
     return pipeline
         .run(
             Operation.INSTALL_MODEL,
             context,
             AccessRule.admin(),
-            () -> deps.models().installer().install(name, context))
+            () -> deps.models().installer().install(model, context))
         .thenApply(RequestDispatcher::toLocalModel);
   }
 

@@ -32,6 +32,7 @@ final class QueryEmbedder {
     if (function == null) {
       return CompletableFuture.completedFuture(request);
     }
+    deps.modelPins().adopt(collection.meta());
     List<String> texts = QueryVectors.decodeStrings(queries, FunctionType.TEXT_EMBEDDING);
     // Each vector exists as floats and as bytes.
     long vectorBytes = 2 * (Float.BYTES * (long) field.dim() + ARRAY_BYTES);

@@ -16,6 +16,10 @@ public final class DdlValidator {
       case DdlRequest.CreateDatabase create -> NameValidator.checkDatabase(create.name());
       case DdlRequest.DropDatabase drop -> NameValidator.checkDatabase(drop.name());
       case DdlRequest.DropCollection drop -> NameValidator.checkCollection(drop.name());
+      case DdlRequest.ReplaceCollection replace -> {
+        NameValidator.checkCollection(replace.name());
+        NameValidator.checkCollection(replace.successor());
+      }
       case DdlRequest.UndropCollection undrop when !undrop.name().isEmpty() ->
           NameValidator.checkCollection(undrop.name());
       case DdlRequest.TruncateCollection truncate -> NameValidator.checkCollection(truncate.name());

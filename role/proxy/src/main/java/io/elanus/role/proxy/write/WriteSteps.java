@@ -176,6 +176,7 @@ public final class WriteSteps {
 
   private CompletableFuture<ColumnBatch> embed(
       CallContext context, CachedCollection collection, RowAssembler rows) {
+    deps.modelPins().adopt(collection.meta());
     return deps.models().embeddings().complete(collection.schema(), rows.build(), context);
   }
 

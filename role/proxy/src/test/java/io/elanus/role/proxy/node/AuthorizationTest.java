@@ -13,6 +13,7 @@ import io.elanus.base.id.DatabaseId;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.ModelId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.role.proxy.access.AccessConfig;
@@ -397,6 +398,9 @@ final class AuthorizationTest {
   private static @Nullable Object example(Class<?> type) throws ReflectiveOperationException {
     if (type == CallContext.class) {
       return asAnn("NewMethod");
+    }
+    if (type == ModelId.class) {
+      return ModelId.unpinned("hidden");
     }
     Object known = EXAMPLES.get(type);
     // A BucketRequest is optional, and recursive.
