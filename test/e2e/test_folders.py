@@ -5,7 +5,6 @@ import os
 import subprocess
 
 from harness.documents import pdf, write_docx
-from harness.server import standalone
 
 
 def write(directory, files):
@@ -151,15 +150,28 @@ def test_secrets_are_skipped_and_named_in_documents_and_tables(server, tmp_path)
     server.run("import", tmp_path / "more.jsonl", "--collection", "staff", "--append")
 
 
-def test_a_user_who_may_not_rename_replaces_nothing(tmp_path):
-    write(tmp_path, {"a.txt": "Kite"})
-    command = "import", tmp_path / "a.txt", "--collection", "birds", "--model", "none"
-    with standalone(tmp_path / "server", token="root:Milvus") as secured:
-        secured.run(*command)
-        secured.rest("users/create", userName="editor", password="Secret12")
-        secured.rest("roles/create", roleName="editors")
-        secured.rest("users/grant_role", userName="editor", roleName="editors")
-        for group in "DatabaseAdmin", "CollectionAdmin":
-            secured.rest("roles/grant_privilege_v2", roleName="editors", privilege=group, dbName="default", collectionName="*")
-        assert "RenameCollection" in secured.run(*command, "--replace", status=1, ELANUS_TOKEN="editor:Secret12").stderr
-        assert secured.rest("collections/list") == ["birds"]
+def test_stored_patterns_follow_a_moved_directory_but_not_to_another_level(server, tmp_path):
+    write(tmp_path, {"old/a.txt": "Kite", "old/hr/pay.txt": "Salary"})
+    sync(server, tmp_path / "old", "levels", "--exclude", "hr/pay.txt")
+    moved = (tmp_path / "old").rename(tmp_path / "new")
+    sync(server, moved, "levels")
+    for other in tmp_path, moved / "hr":
+        assert "--reselect" in server.run("import", other, "--collection", "levels", "--model", "none", "--replace", status=1).stderr
+    assert paths(server, "levels") == {"a.txt"}
+
+
+def test_a_replacement_keeps_the_selected_rows_of_json(server, tmp_path):
+    write(tmp_path, {"a.json": json.dumps({"public": [{"id": 1, "name": "Kite"}], "private": [{"id": 2, "name": "Salary"}]})})
+    for options in ["--rows", "public"], ["--replace"]:
+        server.run("import", tmp_path / "a.json", "--collection", "chosen", "--model", "none", *options)
+    assert "Salary" not in str(server.rows("chosen"))
+
+
+def test_a_broken_link_keeps_its_rows_and_a_commented_key_is_skipped(server, tmp_path):
+    key = "-----BEGIN PGP PRIVATE KEY BLOCK-----\n" + "Comment: the key of the release manager\n" * 5 + "\n" + "A" * 64
+    write(tmp_path, {"a.txt": "Kite", "b.txt": "Owl", "c.txt": "word " * 5000 + key})
+    sync(server, tmp_path, "linked")
+    (tmp_path / "b.txt").unlink()
+    (tmp_path / "b.txt").symlink_to("absent")
+    assert "b.txt is a link" in server.run("import", tmp_path, "--collection", "linked", "--sync", status=1).stderr
+    assert paths(server, "linked") == {"a.txt", "b.txt"}

@@ -110,7 +110,7 @@ def test_append_replaces_a_row_of_another_partition(server, tmp_path):
     server.run("export", "split", "--output", tmp_path / "a.parquet")
     assert "same primary key 1" in server.run("import", tmp_path / "a.parquet", "--collection", "split", "--append", status=1).stderr
     server.rest("aliases/create", collectionName="split", aliasName="current")
-    assert "aliases [current]" in server.run("import", tmp_path / "a.jsonl", "--collection", "split", "--replace", status=1).stderr
+    assert "is an alias" in server.run("import", tmp_path / "a.jsonl", "--collection", "current", "--replace", status=1).stderr
 
 
 def test_documents_are_searched_by_keywords_without_a_model(server, tmp_path):

@@ -1,6 +1,5 @@
 package io.elanus.cli;
 
-import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.cli.client.CollectionDefinition;
@@ -49,7 +48,7 @@ final class ImportCommand implements Command {
       --sync                 Creates the collection, or makes it equal to PATH again: writes the rows that
                              are new or changed, and removes those that it imported and that are gone.
                              Repeat the command to resume it.
-      --yes                  Lets --sync remove more than half of its rows,
+      --yes                  Lets --sync remove more than half of its rows, --replace use an empty input,
                              and an export use the models and providers that it names.
       --include PATTERN      Reads only the files that match, such as '*.py' or docs/. Can be repeated.
       --exclude PATTERN      Skips the files that match. Both take the patterns of .gitignore.
@@ -83,7 +82,8 @@ final class ImportCommand implements Command {
       --quotes yes|no        Whether double quotes enclose values in CSV files (default: yes).
       --skip-invalid         Omits the rows with an invalid value or a repeated key instead of failing.
       --dry-run              Prints the schema and checks every row, but changes nothing.
-      --replace              Drops an existing collection of that name once the new one is complete.
+      --replace              Replaces an existing collection of that name once the new one is complete. Its
+                             aliases and grants are kept.
       --append               Writes to an existing collection, after checking every row. Rows replace those
                              with the same primary key.
     """;
@@ -134,13 +134,10 @@ final class ImportCommand implements Command {
   public boolean run(Invocation invocation) {
     RemoteCollection target = invocation.collection(invocation.required("collection"));
     Path path = Path.of(invocation.argument(0));
-    SelectionOptions selection = new SelectionOptions(invocation, target);
+    SelectionOptions selection = new SelectionOptions(invocation, target, path);
     try (Input input =
         Input.of(
-            path,
-            readOptions(invocation),
-            selection.selectionOf(path),
-            invocation.terminal()::note)) {
+            path, readOptions(invocation), selection.selection(), invocation.terminal()::note)) {
       return run(invocation, target, input, selection);
     }
   }
@@ -159,6 +156,9 @@ final class ImportCommand implements Command {
     CollectionDefinition definition =
         define(invocation, target, options, input, exists ? target.describe() : exported, exists);
     CollectionSchema schema = definition.schema();
+    if (appends && exported != null) {
+      ServerModels.checkSameWeights(exported.schema(), schema);
+    }
     if (!terminal.json() && !(syncs && exists)) {
       terminal.out().println(SchemaReport.table(schema) + System.lineSeparator());
     }
@@ -314,8 +314,11 @@ final class ImportCommand implements Command {
   private static void checkTarget(Invocation invocation, RemoteCollection target, Input input) {
     invocation.checkExclusive("append", "replace");
     invocation.checkExclusive("append", "sync");
-    if (invocation.has("yes") && !invocation.has("sync") && input.exportedCollection() == null) {
-      throw new UsageException("--yes needs --sync or an export");
+    if (invocation.has("yes")
+        && !invocation.has("sync")
+        && !invocation.has("replace")
+        && input.exportedCollection() == null) {
+      throw new UsageException("--yes needs --sync, --replace or an export");
     }
     if (!invocation.has("replace")
         && !invocation.has("sync")
@@ -328,12 +331,10 @@ final class ImportCommand implements Command {
                   + " exists already; choose another name, or add --sync, --append or --replace");
     }
     if (invocation.has("replace") && target.exists()) {
-      List<String> aliases = target.describe().description().getAliasesList();
-      if (!aliases.isEmpty()) {
+      String name = target.describe().description().getSchema().getName();
+      if (!name.equals(target.name())) {
         throw new CommandException(
-            "a collection with the aliases "
-                + aliases
-                + " cannot be dropped; import under a new name and move them there");
+            target + " is an alias; name its collection " + name + ", which keeps its aliases");
       }
     }
   }
@@ -389,10 +390,15 @@ final class ImportCommand implements Command {
         target.sibling(prefix + HexFormat.of().toHexDigits(new SecureRandom().nextInt()));
     Map<String, String> temporary =
         writer != null && writer.isExport() ? definition.copyProperties() : Map.of();
-    invocation.onAbort(() -> discard(staging, terminal));
+    invocation.onAbort(() -> discard(staging, terminal, "nothing was imported"));
     Map<String, String> properties = new TreeMap<>(temporary);
     properties.putAll(selection.properties());
     staging.create(definition, properties);
+    invocation.onAbort(() ->
+        discard(
+            staging,
+            terminal,
+            "nothing was imported, because a later import of " + target + " has taken over"));
     staging.createParts(definition, terminal::note);
     long rows = writer == null ? 0 : writer.insert(staging);
     staging.resetProperties(temporary.keySet(), definition);
@@ -402,47 +408,43 @@ final class ImportCommand implements Command {
     if (stored > rows || (stored < rows && !definition.hasTimeToLive())) {
       throw new CommandException("the server has %d rows instead of %d".formatted(stored, rows));
     }
-    if (writer != null && invocation.has("replace") && target.exists()) {
+    boolean replaces = writer != null && invocation.has("replace") && target.exists();
+    if (writer != null && replaces) {
+      checkHasMostRows(invocation, target, rows, writer.skippedRows());
       Synchronizer.checkReplaceable(target, writer.input(), terminal);
-      checkMayRename(staging, target);
-      target.drop();
-      invocation.onAbort(() ->
-          terminal.note(
-              "the old collection was dropped; unless "
-                  + target
-                  + " exists, the new rows are in "
-                  + staging));
     }
-    rename(staging, target);
+    // The server may apply the request although its response is lost.
+    invocation.onAbort(
+        () -> discard(staging, terminal, "the import may have completed; check " + target));
+    if (replaces) {
+      target
+          .client()
+          .rest("collections/replace", target.request().put("successorName", staging.name()));
+    } else {
+      target
+          .client()
+          .rest("collections/rename", staging.request().put("newCollectionName", target.name()));
+    }
     invocation.onAbort(null);
     return rows;
   }
 
-  private static void rename(RemoteCollection staging, RemoteCollection target) {
-    target
-        .client()
-        .rest("collections/rename", staging.request().put("newCollectionName", target.name()));
-  }
-
-  /// Attempts the rename while the name is still taken, which the server checks after the user's
-  /// privileges.
-  private static void checkMayRename(RemoteCollection staging, RemoteCollection target) {
-    try {
-      rename(staging, target);
-    } catch (CommandException e) {
-      if (e.is(ErrorCode.PARAMETER_INVALID)) {
-        return;
-      }
-      throw e;
+  private static void checkHasMostRows(
+      Invocation invocation, RemoteCollection target, long rows, long skipped) {
+    if ((rows == 0 || rows < skipped) && !invocation.has("yes")) {
+      throw new CommandException(
+          "the input has %s and %s; to replace %s anyway, add --yes"
+              .formatted(
+                  Terminal.count(rows, "valid row"),
+                  Terminal.count(skipped, "invalid row"),
+                  target));
     }
-    throw new CommandException(
-        "another client dropped " + target + " meanwhile; it now has the new rows");
   }
 
-  private static void discard(RemoteCollection staging, Terminal terminal) {
+  /// Erases `staging`, or prints `noteIfGone` if it does not exist.
+  private static void discard(RemoteCollection staging, Terminal terminal, String noteIfGone) {
     try {
-      staging.erase();
-      terminal.note("nothing was imported");
+      terminal.note(staging.erase() ? "nothing was imported" : noteIfGone);
     } catch (CommandException e) {
       terminal.note(
           "the incomplete collection "

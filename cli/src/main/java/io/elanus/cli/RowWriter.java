@@ -218,7 +218,7 @@ final class RowWriter {
                   Terminal.count(finishedRows, "row"),
                   target,
                   key.isAutoId()
-                      ? "repeating the command would add them again"
+                      ? "unless the input has their keys, repeating the command would add them again"
                       : "it is safe to repeat the command"));
       throw e;
     }
@@ -233,7 +233,14 @@ final class RowWriter {
     } else if (key.isAutoId()) {
       // An upsert would generate new keys.
       target.delete(/* partition= */ "", page.keyFilter(key.name()));
-      target.insert(partition, columns, rows.size());
+      try {
+        target.insert(partition, columns, rows.size());
+      } catch (CommandException e) {
+        throw new CommandException(
+            e.getMessage()
+                + "; the earlier rows with the keys of this batch were deleted, so repeat the command",
+            e);
+      }
     } else {
       target.upsert(partition, columns, rows.size());
       deleteFromOtherPartitions(target, partition, page);

@@ -5,6 +5,7 @@ import io.elanus.cli.client.CommandException;
 import io.elanus.cli.client.RemoteCollection;
 import io.elanus.cli.source.DerivedFields;
 import io.elanus.cli.source.Selection;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -25,9 +26,13 @@ final class SelectionOptions {
   /// Holds a JSON object with the list of values of each option.
   private static final String PROPERTY = "elanus.import.selection";
 
+  /// Holds the absolute directory to which the stored patterns are relative.
+  private static final String ROOT_PROPERTY = "elanus.import.root";
+
   private static final List<String> RESTRICTIONS = List.of("include", "exclude", "omit");
 
-  /// These describe one input, so only a synchronization inherits them.
+  /// These describe one input, so only a synchronization inherits them, and any import of JSON
+  /// `rows`.
   private static final List<String> OTHERS = List.of("no-ignore", "allow-secrets", "rows", "null");
 
   private static final List<String> FLAGS = List.of("no-ignore", "allow-secrets");
@@ -36,9 +41,11 @@ final class SelectionOptions {
   private final RemoteCollection target;
   private final @Nullable CollectionDefinition existing;
   private final boolean syncs;
+  private final Path path;
   private final Map<String, List<String>> options = new TreeMap<>();
 
-  SelectionOptions(Invocation invocation, RemoteCollection target) {
+  SelectionOptions(Invocation invocation, RemoteCollection target, Path path) {
+    this.path = path;
     this.invocation = invocation;
     this.target = target;
     this.syncs = invocation.has("sync") && !invocation.has("replace");
@@ -61,6 +68,8 @@ final class SelectionOptions {
 
   private void inherit() {
     Map<String, List<String>> given = Map.copyOf(options);
+    boolean mayBeJson =
+        Files.isDirectory(path) || path.toString().matches("(?is).*\\.json(\\.\\w+)?");
     try {
       for (Map.Entry<String, JsonNode> stored :
           JsonMapper.shared().readTree(storedJson()).properties()) {
@@ -68,7 +77,7 @@ final class SelectionOptions {
         List<String> values = stored.getValue().valueStream().map(JsonNode::stringValue).toList();
         if (RESTRICTIONS.contains(name)) {
           options.put(name, narrow(name, values, values(name)));
-        } else if (invocation.has("sync")) {
+        } else if (invocation.has("sync") || (name.equals("rows") && mayBeJson)) {
           options.putIfAbsent(name, values);
         }
       }
@@ -77,6 +86,7 @@ final class SelectionOptions {
           "the collection's property " + PROPERTY + " is malformed; --reselect replaces it", e);
     }
     rejectInheritedAccess();
+    rejectOtherLevel();
     if (!options.equals(given)) {
       invocation
           .terminal()
@@ -100,6 +110,38 @@ final class SelectionOptions {
             "the collection's --%s selects secret, ignored or hidden files; repeat that option, or add --reselect"
                 .formatted(name));
       }
+    }
+  }
+
+  /// A moved directory is accepted, but above or below the stored one, the patterns match other
+  /// files.
+  private void rejectOtherLevel() {
+    String stored = storedRoot();
+    String root = root();
+    if (!stored.isEmpty()
+        && !root.isEmpty()
+        && !root.equals(stored)
+        && (root.startsWith(stored) || stored.startsWith(root))) {
+      throw new CommandException(
+          "the collection's options %s are relative to %s; import that directory, or add --reselect and patterns for this one"
+              .formatted(storedJson(), stored));
+    }
+  }
+
+  private String storedRoot() {
+    return existing == null ? "" : existing.properties().getOrDefault(ROOT_PROPERTY, "");
+  }
+
+  /// Returns the real path of the input with a final separator, or an empty string if no patterns
+  /// apply.
+  private String root() {
+    if (!Files.isDirectory(path) || (values("include").isEmpty() && values("exclude").isEmpty())) {
+      return "";
+    }
+    try {
+      return path.toRealPath() + path.getFileSystem().getSeparator();
+    } catch (IOException e) {
+      throw CommandException.of(path, e);
     }
   }
 
@@ -133,9 +175,13 @@ final class SelectionOptions {
     return options.getOrDefault(option, List.of());
   }
 
-  Selection selectionOf(Path path) {
+  Selection selection() {
     // The stored patterns are for a directory, and a file that the user names is selected.
     boolean isDirectory = Files.isDirectory(path);
+    // An omitted column that is gone may only have been renamed.
+    boolean acceptsNewColumns =
+        invocation.has("replace")
+            || (syncs && existing != null && existing.schema().dynamicFieldEnabled());
     return new Selection(
         isDirectory ? values("include") : invocation.options("include"),
         isDirectory ? values("exclude") : invocation.options("exclude"),
@@ -146,7 +192,7 @@ final class SelectionOptions {
             : values("rows").getFirst(),
         values("null"),
         values("omit"),
-        invocation.options("omit"),
+        acceptsNewColumns ? values("omit") : invocation.options("omit"),
         options.containsKey("allow-secrets"));
   }
 
@@ -170,7 +216,7 @@ final class SelectionOptions {
 
   /// Returns the properties of a collection that is created with these options.
   Map<String, String> properties() {
-    return options.isEmpty() ? Map.of() : Map.of(PROPERTY, json());
+    return options.isEmpty() ? Map.of() : Map.of(PROPERTY, json(), ROOT_PROPERTY, root());
   }
 
   private String json() {
@@ -179,10 +225,14 @@ final class SelectionOptions {
 
   /// Stores the options in the target, if it existed before the command and has other ones.
   void update() {
-    if (existing != null && !json().equals(storedJson())) {
+    boolean isChanged = !json().equals(storedJson());
+    if (existing != null && (isChanged || !root().equals(storedRoot()))) {
       try {
-        target.setProperties(Map.of(PROPERTY, json()));
+        target.setProperties(Map.of(PROPERTY, json(), ROOT_PROPERTY, root()));
       } catch (CommandException e) {
+        if (!isChanged) {
+          return; // A user who may only write can still synchronize a moved directory.
+        }
         throw new CommandException(
             "cannot store the changed selection in " + target + ": " + e.getMessage(), e);
       }

@@ -325,9 +325,10 @@ public record RemoteCollection(ApiClient client, String database, String name) {
   }
 
   /// Drops the collection if it exists, and ends its retention if the user is an administrator.
-  public void erase() {
+  /// Returns whether it existed.
+  public boolean erase() {
     if (!exists()) {
-      return;
+      return false;
     }
     JsonNode id = client.rest("collections/describe", request()).path("collectionID");
     drop();
@@ -337,6 +338,7 @@ public record RemoteCollection(ApiClient client, String database, String name) {
     } catch (CommandException _) {
       // It is not retained, or expires by itself.
     }
+    return true;
   }
 
   @Override

@@ -191,7 +191,7 @@ final class FileWalker {
         } else if (Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)) {
           files.add(path);
         } else {
-          skipped.add("link or special file", path);
+          skipped.addSpecial(directory, path);
         }
       }
     } catch (IOException e) {

@@ -344,7 +344,10 @@ public final class Input implements AutoCloseable {
       List<String> unknown =
           selection.expected().stream().filter(name -> !omitted.contains(name)).toList();
       if (!unknown.isEmpty()) {
-        throw new CommandException("the input has none of the columns " + unknown + " of --omit");
+        throw new CommandException(
+            "the input has none of the columns "
+                + unknown
+                + " of --omit; if the collection has stored that option, --reselect discards it");
       }
       return null;
     }

@@ -9,7 +9,7 @@ import tools.jackson.databind.JsonNode;
 final class Secrets {
   /// Exceeds the length of a match of [#containsKey], so text can be searched in pieces that
   /// overlap by this many characters.
-  static final int OVERLAP_CHARS = 256;
+  static final int OVERLAP_CHARS = 1024;
 
   private static final Pattern FILE_NAME =
       Pattern.compile(
@@ -29,8 +29,9 @@ final class Secrets {
       Pattern.compile(
           "(?m)\\APuTTY-User-Key-File|(^|\"private_key\": ?\")-----BEGIN [A-Z ]{0,20}PRIVATE KEY");
 
+  /// The body of a PGP key may follow several lines of comments.
   private static final Pattern EMBEDDED_KEY =
-      Pattern.compile("(?s)PRIVATE KEY( BLOCK)?-----.{1,120}?[A-Za-z0-9+/]{60}");
+      Pattern.compile("(?s)PRIVATE KEY(-----.{1,120}?| BLOCK-----.{1,900}?)[A-Za-z0-9+/]{60}");
 
   /// The text that was extracted from a document contains a private key.
   static final class PrivateKeyException extends IOException {

@@ -34,7 +34,7 @@ public final class SkippedFiles {
   /// paths. An earlier run may have read them.
   final Map<Path, String> inaccessible = new TreeMap<>();
 
-  /// The message about one of those that is a directory, or null.
+  /// The message about one of those that is a directory or a broken link to a table, or null.
   @Nullable String inaccessibleDirectory;
 
   void add(String reason, Path path) {
@@ -59,6 +59,18 @@ public final class SkippedFiles {
     String type =
         Files.isDirectory(path) ? name + "/" : name.substring(Math.max(0, name.lastIndexOf('.')));
     counts.computeIfAbsent(reason, _ -> new TreeMap<>()).merge(type, 1, Integer::sum);
+  }
+
+  /// Adds a link or a special file of `directory`, which may have taken the place of an imported
+  /// file.
+  void addSpecial(Path directory, Path path) {
+    add("link or special file", path);
+    String fault = path + " is a link or a special file";
+    inaccessible.put(realPath(directory).resolve(directory.relativize(path)), fault);
+    // An intact link such as latest.csv must not keep all removed rows for good.
+    if (Format.of(path) != null && !Files.exists(path)) {
+      inaccessibleDirectory = fault;
+    }
   }
 
   static Path realPath(Path path) {
