@@ -16,7 +16,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// A standalone server started by the launcher, with default settings except for its memory budget.
+/// A server started by the launcher, with default settings except for its memory budget.
 public final class SoakServer implements AutoCloseable {
   private static final Pattern RESERVED =
       Pattern.compile("elanus_memory_reserved_bytes\\{pool=\"(\\w+)\"} (\\S+)");
@@ -34,6 +34,13 @@ public final class SoakServer implements AutoCloseable {
   /// Starts a server with further settings.
   public SoakServer(Path directory, int budgetMb, Map<String, String> settings)
       throws IOException, InterruptedException {
+    this("standalone", /* jvmOptions= */ "", directory, budgetMb, settings);
+  }
+
+  /// Runs the launcher's `command`, whose words are separated by spaces, with further JVM options.
+  public SoakServer(
+      String command, String jvmOptions, Path directory, int budgetMb, Map<String, String> settings)
+      throws IOException, InterruptedException {
     try (ServerSocket first = new ServerSocket(0);
         ServerSocket second = new ServerSocket(0)) {
       port = first.getLocalPort();
@@ -43,7 +50,6 @@ public final class SoakServer implements AutoCloseable {
     ProcessBuilder launcher =
         new ProcessBuilder(
             System.getenv().getOrDefault("ELANUS", "../../bin/elanus"),
-            "standalone",
             "--data",
             directory.resolve("data").toString(),
             "--port",
@@ -54,6 +60,8 @@ public final class SoakServer implements AutoCloseable {
             "elanus.memory.budgetMb=" + budgetMb,
             "--set",
             "elanus.import.folder=" + directory.resolve("import"));
+    launcher.command().addAll(1, List.of(command.split(" ")));
+    launcher.environment().merge("JAVA_OPTS", jvmOptions, (given, added) -> given + " " + added);
     settings.forEach(
         (key, value) -> launcher.command().addAll(List.of("--set", key + "=" + value)));
     launcher.environment().put("ELANUS_JAVA_HOME", System.getProperty("java.home"));
@@ -115,6 +123,8 @@ public final class SoakServer implements AutoCloseable {
   /// Sends SIGKILL.
   @Override
   public void close() {
+    List<ProcessHandle> children = process.descendants().toList();
     process.destroyForcibly().onExit().join();
+    children.forEach(ProcessHandle::destroyForcibly);
   }
 }

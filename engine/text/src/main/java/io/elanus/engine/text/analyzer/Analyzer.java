@@ -2,6 +2,7 @@ package io.elanus.engine.text.analyzer;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.LoopThread;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.text.filter.TokenFilter;
 import io.elanus.engine.text.token.Token;
@@ -59,6 +60,7 @@ public final class Analyzer implements Tokenizer {
 
   /// Like [#tokenize], for a caller that has reserved the working memory.
   void tokenizeReserved(String text, Consumer<Token> out) {
+    LoopThread.forbid("an analyzer");
     Consumer<Token> chain = out;
     for (TokenFilter filter : filters.reversed()) {
       chain = filter.wrap(filter.canExpand() ? bounded(text, chain) : chain);

@@ -5,6 +5,7 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.LoopThread;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.TypeParamKeys;
 import io.elanus.base.work.WorkScope;
@@ -80,6 +81,7 @@ public final class FieldAnalyzer {
   /// @throws DbException `PARAMETER_INVALID`, `PARAMETER_TOO_LARGE` or `UNIMPLEMENTED` if it cannot
   ///   be built
   public static FieldAnalyzer of(FieldSchema field) {
+    LoopThread.forbid("the construction of an analyzer");
     // What is built can be reclaimed, so it is reserved only while it is built.
     try (var _ = WorkScope.temporary()) {
       return field.files().isEmpty()

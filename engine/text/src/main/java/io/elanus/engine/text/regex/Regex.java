@@ -2,6 +2,7 @@ package io.elanus.engine.text.regex;
 
 import com.google.re2j.Pattern;
 import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.loop.LoopThread;
 import io.elanus.base.work.WorkScope;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -19,6 +20,7 @@ public record Regex(Pattern pattern, long sizeBytes) {
   /// @param flags those of [Pattern], except `CASE_INSENSITIVE`
   /// @throws com.google.re2j.PatternSyntaxException if the expression is malformed or too large
   public static Regex compile(String expression, int flags) {
+    LoopThread.forbid("a regular expression");
     long sizeBytes = RegexSizeEstimator.estimateBytes(expression);
     WorkScope.reserve(sizeBytes);
     return new Regex(Pattern.compile(expression, flags), sizeBytes);
@@ -26,6 +28,7 @@ public record Regex(Pattern pattern, long sizeBytes) {
 
   /// Returns whether the expression matches anywhere in `text`.
   public boolean find(String text) {
+    LoopThread.forbid("a regular expression");
     return pattern.matcher(new CancellableText(text, WorkScope.cancellation())).find();
   }
 
