@@ -13,6 +13,7 @@ Needs Linux, numpy, pymilvus, and the stores of `elanus cluster`, with MinIO on 
 import contextlib
 import os
 import re
+import secrets
 import shlex
 import shutil
 import signal
@@ -53,7 +54,7 @@ class Cluster:
     """A local cluster, and a QueryNode that the benchmark starts and kills itself."""
 
     def __init__(self, args, stack):
-        self._args, self._node = args, None
+        self._args, self._node, self._secret = args, None, secrets.token_hex(16)
         self.data, self.node_files = args.work / "cluster", args.work / "querynode"
         counters, store = args.work / "counters", args.work / "slow-minio"
         counters.write_bytes(bytes(24))
@@ -74,12 +75,16 @@ class Cluster:
         self.stub = milvus_pb2_grpc.MilvusServiceStub(stack.enter_context(grpc.insecure_channel(f"127.0.0.1:{self.launcher.port}")))
 
     def _settings(self, *settings):
-        return [f"common.session.ttl={SESSION_TTL_S}", *settings, *self._args.set]
+        return [f"common.session.ttl={SESSION_TTL_S}", f"minio.secretAccessKey={self._secret}", f"elanus.cluster.secret={self._secret}",
+                *settings, *self._args.set]
 
     def start_node(self, *settings):
         """Returns when the QueryNode is ready."""
         ports = {name: each["port"] for name, each in self._processes.items()}
         settings = self._settings(f"etcd.endpoints=127.0.0.1:{ports['etcd']}", f"minio.address=127.0.0.1:{ports['minio']}",
+                                  "etcd.ssl.enabled=true", "etcd.ssl.tlsMinVersion=1.2",
+                                  f"etcd.ssl.tlsKey={self.data}/credentials/etcd.key",
+                                  *(f"etcd.ssl.{key}={self.data}/credentials/etcd.pem" for key in ("tlsCACert", "tlsCert")),
                                   f"localStorage.path={self.node_files}", *settings)
         port = free_port()
         self._node = Process([self._args.launcher, "querynode", "--management-port", port, *(f"--set={each}" for each in settings)],

@@ -3,6 +3,8 @@ import os
 import re
 import shutil
 import signal
+import socket
+import struct
 import subprocess
 
 import pytest
@@ -62,6 +64,8 @@ def test_lifecycle(launcher):
     port = str(launcher.processes()["proxy-1"]["managementPort"])
     subprocess.run([ROOT / "deploy/healthcheck"], env=os.environ | {"ELANUS_COMMON_HTTP_MANAGEMENTPORT": port}, check=True)
 
+    assert_stores_are_closed(launcher.processes())
+
     second = subprocess.run(launcher.command, capture_output=True, text=True, timeout=TIMEOUT_SECONDS)
     assert second.returncode == 1 and "in use by another cluster" in second.stderr
 
@@ -87,12 +91,18 @@ def test_lifecycle(launcher):
 
 
 def assert_stores_are_closed(processes):
-    """Sends what a web page could: JSON to etcd, and a request with the well-known keys to the S3 server."""
+    """Sends requests without credentials to etcd and Kafka, and one with the well-known keys to the S3 server."""
     def status(store, path, *options):
         return subprocess.check_output(["curl", "-s", "--noproxy", "*", "-o", os.devnull, "-w", "%{http_code}", *options,
                                         f"http://127.0.0.1:{store['port']}{path}"], text=True)
 
-    assert status(processes["etcd"], "/v3/kv/put", "-d", '{"key": "eA=="}') == "404"
+    for scheme in "http", "https":
+        url = f"{scheme}://127.0.0.1:{processes['etcd']['port']}/version"
+        assert subprocess.run(["curl", "-skf", "--noproxy", "*", url]).returncode != 0
+    if "kafka" in processes:
+        with socket.create_connection(("127.0.0.1", processes["kafka"]["port"]), TIMEOUT_SECONDS) as broker:
+            broker.sendall(struct.pack(">ihhihi", 14, 3, 1, 0, 0, -1))  # A Metadata request for all topics.
+            assert b"dml" not in broker.recv(1 << 16)
     assert status(processes.get("minio") or processes["versitygw"], "/", "--aws-sigv4", "aws:amz:us-east-1:s3",
                   "-u", "minioadmin:minioadmin", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD") == "403"
 

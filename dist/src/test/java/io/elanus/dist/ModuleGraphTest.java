@@ -246,7 +246,8 @@ class ModuleGraphTest {
                     "io.elanus.server.transport",
                     "io.elanus.server.rpc",
                     "io.elanus.adapter.etcd")),
-            Map.entry("org.bouncycastle", List.of("io.elanus.server.transport")),
+            Map.entry(
+                "org.bouncycastle", List.of("io.elanus.server.transport", "io.elanus.dist.local")),
             Map.entry(
                 "io.grpc",
                 List.of(

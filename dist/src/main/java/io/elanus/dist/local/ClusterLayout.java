@@ -28,10 +28,9 @@ final class ClusterLayout {
   private static final int MIN_BUDGET_MB = 512;
   private static final String DRAIN_DELAY = "elanus.cluster.drainDelay";
   private static final String MODEL_FOLDER = "elanus.model.folder";
-  private static final String S3_SECRET = "minio.secretAccessKey";
 
   private final @Nullable LocalKafka kafka;
-  private final String s3Secret;
+  private final Credentials credentials;
   private final List<Service> stores;
   private final List<Service> roles = new ArrayList<>();
 
@@ -43,15 +42,17 @@ final class ClusterLayout {
         spec.processes().getOrDefault(ClusterSpec.NODE, 0)
             + spec.processes().getOrDefault(ClusterSpec.PROXY, 0);
     claimChosenPorts(ports, clients, server, proxies);
-    Service etcd = Stores.etcd(spec.data(), ports, spec.environment());
+    credentials = new Credentials(spec.data(), spec.settings());
+    Service etcd = Stores.etcd(spec.data(), ports, spec.environment(), credentials);
     S3Config account = ConfigBinder.bind(S3Config.class, spec.settings());
-    s3Secret =
-        spec.settings().get(S3_SECRET) == null ? Stores.randomSecret() : account.secretAccessKey();
-    Service s3 = Stores.s3(spec.data(), ports, spec.environment(), account, s3Secret);
-    kafka = spec.usesKafka() ? new LocalKafka(spec.data(), ports, spec.environment()) : null;
+    Service s3 = Stores.s3(spec.data(), ports, spec.environment(), account, credentials.s3Secret);
+    kafka =
+        spec.usesKafka()
+            ? new LocalKafka(spec.data(), ports, spec.environment(), credentials)
+            : null;
     stores = kafka == null ? List.of(etcd, s3) : List.of(etcd, s3, kafka.service());
 
-    Map<String, String> shared = new TreeMap<>();
+    Map<String, String> shared = new TreeMap<>(credentials.settings());
     shared.put("etcd.endpoints", Ports.LOOPBACK + ":" + etcd.port());
     shared.put("minio.address", Ports.LOOPBACK + ":" + s3.port());
     if (kafka != null) {
@@ -144,14 +145,17 @@ final class ClusterLayout {
     Map<String, String> environment = new HashMap<>(spec.environment());
     // A restarted role must not rebuild the jars that the others are running from.
     environment.put("ELANUS_BUILDING", "1");
-    // Not an argument, which other users of the machine could read.
-    environment.put("ELANUS_MINIO_SECRETACCESSKEY", s3Secret);
+    environment.putAll(credentials.variables());
     return new Service(role + "-" + number, command, environment, port, managementPort);
   }
 
   /// Returns null if the WAL is in the object store.
   @Nullable LocalKafka kafka() {
     return kafka;
+  }
+
+  Credentials credentials() {
+    return credentials;
   }
 
   List<Service> stores() {

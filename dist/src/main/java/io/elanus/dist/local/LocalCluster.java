@@ -89,6 +89,7 @@ public final class LocalCluster implements AutoCloseable {
   /// @throws StartupException if a process exits or is not ready in time; call [#close] then
   public void start() throws StartupException, IOException, InterruptedException {
     lockDirectory();
+    layout.credentials().write();
     for (Service store : layout.stores()) {
       Stores.prepare(spec.data(), store);
     }

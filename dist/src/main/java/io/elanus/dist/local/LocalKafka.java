@@ -27,6 +27,7 @@ final class LocalKafka {
   private static final String CLUSTER_ID = "ZWxhbnVzLWxvY2FsLTAwMQ";
 
   private final Path data;
+  private final Credentials credentials;
   private final Map<String, String> environment;
   private final String version;
   private final Path libs;
@@ -34,9 +35,10 @@ final class LocalKafka {
   private final int controllerPort;
 
   /// Checks that the jars exist or can be downloaded. Writes nothing.
-  LocalKafka(Path data, Ports ports, Map<String, String> environment)
+  LocalKafka(Path data, Ports ports, Map<String, String> environment, Credentials credentials)
       throws StartupException, IOException {
     this.data = data;
+    this.credentials = credentials;
     this.environment = environment;
     this.version = clientVersion();
     this.port = ports.free();
@@ -86,6 +88,13 @@ final class LocalKafka {
     Properties settings = new Properties();
     settings.load(new StringReader(settings()));
     settings.setProperty("log.dirs", logs.toString());
+    String login =
+        "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"%1$s\" password=\"%2$s\" user_%1$s=\"%2$s\";"
+            .formatted(
+                Credentials.KAFKA_USER,
+                credentials.kafkaPassword.replace("\\", "\\\\").replace("\"", "\\\""));
+    settings.setProperty("listener.name.broker.plain.sasl.jaas.config", login);
+    settings.setProperty("listener.name.controller.plain.sasl.jaas.config", login);
     try (OutputStream out = Files.newOutputStream(settingsFile())) {
       settings.store(out, "Rewritten on every start.");
     }
@@ -137,8 +146,13 @@ final class LocalKafka {
     node.id=1
     controller.quorum.voters=1@%1$s:%3$d
     controller.listener.names=CONTROLLER
-    listeners=PLAINTEXT://%1$s:%2$d,CONTROLLER://%1$s:%3$d
-    advertised.listeners=PLAINTEXT://%1$s:%2$d
+    listeners=BROKER://%1$s:%2$d,CONTROLLER://%1$s:%3$d
+    advertised.listeners=BROKER://%1$s:%2$d
+    inter.broker.listener.name=BROKER
+    listener.security.protocol.map=BROKER:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT
+    sasl.enabled.mechanisms=PLAIN
+    sasl.mechanism.inter.broker.protocol=PLAIN
+    sasl.mechanism.controller.protocol=PLAIN
     auto.create.topics.enable=false
     offsets.topic.replication.factor=1
     transaction.state.log.replication.factor=1
@@ -153,7 +167,7 @@ final class LocalKafka {
   }
 
   private Path settingsFile() {
-    return data.resolve("kafka.properties");
+    return credentials.directory.resolve("kafka.properties");
   }
 
   private Service java(String... arguments) {

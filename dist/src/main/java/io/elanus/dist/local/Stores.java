@@ -6,8 +6,6 @@ import io.elanus.server.node.PrivateDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.SecureRandom;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 
@@ -19,11 +17,12 @@ final class Stores {
 
   private Stores() {}
 
-  static Service etcd(Path data, Ports ports, Map<String, String> environment)
+  static Service etcd(
+      Path data, Ports ports, Map<String, String> environment, Credentials credentials)
       throws StartupException {
     int port = ports.free();
-    String clients = "http://" + Ports.LOOPBACK + ":" + port;
-    String peers = "http://" + Ports.LOOPBACK + ":" + ports.free();
+    String clients = "https://" + Ports.LOOPBACK + ":" + port;
+    String peers = "https://" + Ports.LOOPBACK + ":" + ports.free();
     List<String> command =
         List.of(
             Program.ETCD.require(environment),
@@ -37,17 +36,17 @@ final class Stores {
             // Elanus never compacts etcd's history, which would otherwise fill its quota.
             "--auto-compaction-mode=periodic",
             "--auto-compaction-retention=10m",
-            // A web page can send JSON to a port on loopback, but not gRPC.
+            "--client-cert-auth",
+            "--cert-file=" + credentials.etcdCertificate,
+            "--key-file=" + credentials.etcdKey,
+            "--trusted-ca-file=" + credentials.etcdCertificate,
+            "--peer-client-cert-auth",
+            "--peer-cert-file=" + credentials.etcdCertificate,
+            "--peer-key-file=" + credentials.etcdKey,
+            "--peer-trusted-ca-file=" + credentials.etcdCertificate,
             "--enable-grpc-gateway=false",
-            "--cors=" + clients,
             "--logger=zap");
     return new Service("etcd", command, Map.of(), port, -1);
-  }
-
-  static String randomSecret() {
-    byte[] secret = new byte[16];
-    new SecureRandom().nextBytes(secret);
-    return HexFormat.of().formatHex(secret);
   }
 
   /// Describes an S3 server whose only account has the access key of `config` and `secret`. Its
