@@ -28,10 +28,10 @@ record EnvironmentSettings(Map<String, String> values, Set<String> unknown) {
   private static final List<String> UNPREFIXED_SECTIONS =
       List.of("common.", "etcd.", "kafka.", "localStorage.", "minio.", "mq.");
 
-  /// The variables of the launcher, the log, the local cluster and the client commands.
+  /// The variables of the launcher, the local cluster and the client commands.
   private static final Pattern NOT_A_SETTING =
       Pattern.compile(
-          "ELANUS_(JAVA_HOME|LAUNCHER|BUILDING|DOWNLOAD_MIRROR|NO_DOWNLOAD|LOG_LEVEL|KAFKA_LIBS|ETCD|MINIO|VERSITYGW|MVN|SETSID|SETPRIV|URI|TOKEN|TARGET_TOKEN)");
+          "ELANUS_(JAVA_HOME|LAUNCHER|BUILDING|DOWNLOAD_MIRROR|NO_DOWNLOAD|KAFKA_LIBS|ETCD|MINIO|VERSITYGW|MVN|SETSID|SETPRIV|URI|TOKEN|TARGET_TOKEN)");
 
   /// Matches `NAME=value` for the variables that Kubernetes defines for each Service. A Service
   /// named `elanus-proxy` would otherwise set `proxy.port` to `tcp://...`.

@@ -39,7 +39,7 @@ import org.slf4j.Marker;
 ///
 /// A standalone server logs warnings to stderr and everything to `logs/elanus.log` in its data
 /// directory (four files of 16 MB). A cluster process logs everything to stderr. The level is INFO
-/// unless `ELANUS_LOG_LEVEL` is set.
+/// unless [LogConfig] sets another. Commands without settings read its variable.
 ///
 /// A server queues its output to the file and to stderr, so that neither a stalled disk nor a
 /// blocked pipe stops the threads that log.
@@ -156,6 +156,10 @@ final class Logging {
     console.addFilter(filter);
     console.start();
     root.addAppender(console);
+  }
+
+  static void configure(LogConfig config) {
+    root(context()).setLevel(Level.toLevel(config.level(), Level.ERROR));
   }
 
   /// Adds the log file. The caller must hold the data directory's lock.

@@ -4,6 +4,7 @@ import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.ConfigBinder.Setting;
 import io.elanus.base.config.Settings;
 import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.time.SystemClock;
 import io.elanus.base.trace.Tracer;
 import io.elanus.dist.local.ClusterSpec;
 import io.elanus.dist.trace.TraceConfig;
@@ -13,6 +14,9 @@ import io.elanus.server.config.NodeSettings;
 import io.elanus.server.config.StartupException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -33,8 +37,8 @@ record UserSettings(Settings settings, Set<String> ignored) {
   /// Returns the configuration records that `kind` reads besides [NodeSettings].
   static List<Class<? extends Record>> additionalTypes(ServerKind kind) {
     return kind == ServerKind.STANDALONE
-        ? List.of(TraceConfig.class)
-        : List.of(TraceConfig.class, ClusterStorage.class);
+        ? List.of(LogConfig.class, TraceConfig.class)
+        : List.of(LogConfig.class, TraceConfig.class, ClusterStorage.class);
   }
 
   /// Returns all settings of `kind`.
@@ -44,9 +48,11 @@ record UserSettings(Settings settings, Set<String> ignored) {
     return settings;
   }
 
-  /// Like [#merge], for a server in this JVM: also warns if its heap does not fit the budget.
+  /// Like [#merge], for a server in this JVM: also sets the log level, and warns if its heap does
+  /// not fit the budget.
   static UserSettings read(ServerKind kind, ServerOptions options) throws StartupException {
     UserSettings merged = merge(kind, options);
+    Logging.configure(ConfigBinder.bind(LogConfig.class, merged.settings()));
     if (ConfigBinder.bind(MemoryConfig.class, merged.settings()).isHeapOversized()) {
       Main.printMessage(
           "warning: with this maximum heap size the process can exceed its memory budget; lower -Xmx or raise "
@@ -88,7 +94,12 @@ record UserSettings(Settings settings, Set<String> ignored) {
           "warning: these environment variables are not settings of this command, and are ignored: "
               + String.join(", ", environment.unknown()));
     }
-    Settings settings = fromFile.with(environment.values()).with(options.overrides());
+    LocalDate today =
+        LocalDate.ofInstant(Instant.ofEpochMilli(SystemClock.INSTANCE.wallMs()), ZoneOffset.UTC);
+    Settings settings =
+        SettingGuards.withDatedOverrides(fromFile.with(environment.values()), today)
+            .with(options.overrides());
+    SettingGuards.rejectMisspelledSecurity(settings, ignored);
     boolean runsNodes =
         kind == ServerKind.NODE || options.processes().containsKey(ClusterSpec.NODE);
     return new UserSettings(

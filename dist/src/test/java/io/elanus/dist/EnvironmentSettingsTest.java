@@ -39,6 +39,7 @@ class EnvironmentSettingsTest {
 
   @ParameterizedTest
   @CsvSource({
+    "ELANUS_LOG_LEVEL, log.level",
     "ELANUS_CLUSTER_SECRET, elanus.cluster.secret",
     "ELANUS_KAFKA_BROKER_LIST, kafka.brokerList",
     "ELANUS_CREDENTIAL_MAIN_APIKEY, credential.main.apikey",
@@ -77,7 +78,6 @@ class EnvironmentSettingsTest {
     "ELANUS_PORT_19530_TCP, tcp://10.0.0.1:19530",
     "ELANUS_PORT_19530_TCP_ADDR, 10.0.0.1",
     "ELANUS_JAVA_HOME, /opt/jdk",
-    "ELANUS_LOG_LEVEL, DEBUG",
     "ELANUS_DOWNLOAD_MIRROR, /srv/mirror",
     "ELANUS_NO_DOWNLOAD, 1",
     "PROXY_PORT, 3128",

@@ -1,21 +1,16 @@
 package io.elanus.cli.client;
 
+import io.elanus.base.config.TrustedCertificates;
 import io.grpc.util.AdvancedTlsX509KeyManager;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
-import java.security.cert.Certificate;
-import java.security.cert.CertificateFactory;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.TrustManager;
-import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
 /// The address of a server and the credentials for it.
@@ -62,20 +57,9 @@ public record Endpoint(
   }
 
   TrustManager[] trustManagers() throws IOException, GeneralSecurityException {
-    KeyStore store = null;
-    if (authorities != null) {
-      store = KeyStore.getInstance(KeyStore.getDefaultType());
-      store.load(null, null);
-      try (InputStream in = Files.newInputStream(authorities)) {
-        for (Certificate each : CertificateFactory.getInstance("X.509").generateCertificates(in)) {
-          store.setCertificateEntry("ca" + store.size(), each);
-        }
-      }
-    }
-    TrustManagerFactory factory =
-        TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-    factory.init(store);
-    return factory.getTrustManagers();
+    return authorities == null
+        ? TrustedCertificates.defaults()
+        : TrustedCertificates.read(authorities, /* withDefaults= */ false);
   }
 
   KeyManager[] keyManagers() throws IOException, GeneralSecurityException {

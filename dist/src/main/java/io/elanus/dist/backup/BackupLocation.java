@@ -5,6 +5,7 @@ import io.elanus.adapter.s3.S3ObjectStore;
 import io.elanus.cli.UsageException;
 import io.elanus.engine.storage.object.LocalObjectStore;
 import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.role.coord.replication.BackupLayout;
 import io.elanus.server.node.LinkCheck;
 import io.elanus.server.node.PrivateDirectory;
 import java.io.IOException;
@@ -12,6 +13,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -35,6 +37,12 @@ public final class BackupLocation {
     LinkCheck.run(directory, name -> name.startsWith("backup-") || name.equals(".tmp"));
     if (create) {
       PrivateDirectory.create(directory);
+      // A location with other files keeps its mode.
+      if (PrivateDirectory.isPublic(directory)) {
+        for (String child : List.of(BackupLayout.FILES, BackupLayout.MANIFESTS, ".tmp")) {
+          PrivateDirectory.create(directory.resolve(child));
+        }
+      }
     } else if (!Files.isDirectory(directory)) {
       throw new IOException(location + " is not a directory");
     }
@@ -65,6 +73,7 @@ public final class BackupLocation {
             /* secretAccessKey= */ "",
             /* useIam= */ true,
             usesTls,
+            environment.getOrDefault("AWS_CA_BUNDLE", ""),
             parts.group(1),
             parts.group(2),
             region,

@@ -53,7 +53,7 @@ public record ServerConfig(
             doc =
                 "Whether to start although the metadata, the WAL and the object store do not belong"
                     + " together. What the metadata does not describe becomes inaccessible, and"
-                    + " unreferenced objects are kept from then on. Set it for one start only.")
+                    + " unreferenced objects are kept from then on. In a file or a variable, its value is not true but the current date in UTC, such as 2027-01-31, so that it expires.")
         boolean forceStart,
     @Key(
             value = "elanus.clock.stepProbation",

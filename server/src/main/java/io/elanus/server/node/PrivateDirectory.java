@@ -40,14 +40,20 @@ public final class PrivateDirectory {
 
   /// Logs a warning if every user of the machine can access `directory`.
   public static void warnIfPublic(Path directory) {
+    if (isPublic(directory)) {
+      log.atWarn()
+          .addKeyValue("directory", directory)
+          .log("the data directory is accessible to all users; restrict it with chmod 700");
+    }
+  }
+
+  /// Returns whether every user of the machine is known to have access to `directory`.
+  public static boolean isPublic(Path directory) {
     try {
-      if (Files.getPosixFilePermissions(directory).contains(PosixFilePermission.OTHERS_EXECUTE)) {
-        log.atWarn()
-            .addKeyValue("directory", directory)
-            .log("the data directory is accessible to all users; restrict it with chmod 700");
-      }
+      return Files.getPosixFilePermissions(directory).contains(PosixFilePermission.OTHERS_EXECUTE);
     } catch (IOException | UnsupportedOperationException e) {
       log.atDebug().setCause(e).log("cannot read the directory's permissions");
+      return false;
     }
   }
 }

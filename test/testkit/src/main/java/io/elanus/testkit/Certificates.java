@@ -10,6 +10,8 @@ import java.security.KeyStore;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
 
 /// A disposable certificate authority for TLS tests. Generates PEM files with the JDK's `keytool`.
 ///
@@ -43,6 +45,17 @@ public final class Certificates {
   public Pair issue(String name, String algorithm) {
     return generate(
         name, algorithm, "-signer", "authority", "-ext", "san=dns:localhost,ip:127.0.0.1");
+  }
+
+  /// Returns the TLS context of a server with one of the issued certificates.
+  public SSLContext serverContext() throws IOException, GeneralSecurityException {
+    KeyStore keys = KeyStore.getInstance(store.toFile(), PASSWORD.toCharArray());
+    keys.deleteEntry("authority");
+    KeyManagerFactory managers = KeyManagerFactory.getInstance("PKIX");
+    managers.init(keys, PASSWORD.toCharArray());
+    SSLContext context = SSLContext.getInstance("TLS");
+    context.init(managers.getKeyManagers(), null, null);
+    return context;
   }
 
   private Pair generate(String name, String algorithm, String... extraArguments) {

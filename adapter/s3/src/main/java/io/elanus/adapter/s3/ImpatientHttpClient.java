@@ -6,6 +6,8 @@ import java.util.Objects;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import javax.net.ssl.TrustManager;
+import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.http.ExecutableHttpRequest;
 import software.amazon.awssdk.http.HttpExecuteRequest;
 import software.amazon.awssdk.http.SdkHttpClient;
@@ -25,13 +27,15 @@ final class ImpatientHttpClient implements SdkHttpClient {
       Stream.of("get", "head", "list", "put", "delete")
           .collect(Collectors.toUnmodifiableMap(kind -> kind, _ -> new LongAdder()));
 
-  ImpatientHttpClient(Duration timeout) {
-    this.impatient = withTimeout(timeout.dividedBy(5));
-    this.patient = withTimeout(timeout);
+  ImpatientHttpClient(S3Config config) {
+    TrustManager[] trust = config.trustManagers();
+    this.impatient = create(config.requestTimeout().dividedBy(5), trust);
+    this.patient = create(config.requestTimeout(), trust);
   }
 
-  private static SdkHttpClient withTimeout(Duration timeout) {
+  private static SdkHttpClient create(Duration timeout, TrustManager @Nullable [] trust) {
     return UrlConnectionHttpClient.builder()
+        .tlsTrustManagersProvider(trust == null ? null : () -> trust)
         .connectionTimeout(timeout)
         .socketTimeout(timeout)
         .build();

@@ -1,8 +1,15 @@
 package io.elanus.adapter.s3;
 
 import io.elanus.base.config.Key;
+import io.elanus.base.config.TrustedCertificates;
+import io.elanus.base.error.DbException;
+import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.time.Duration;
+import javax.net.ssl.TrustManager;
+import org.jspecify.annotations.Nullable;
 
 /// Connection settings for S3 or an S3-compatible object store.
 public record S3Config(
@@ -40,6 +47,12 @@ public record S3Config(
             doc = "Whether to connect to the object store over HTTPS.")
         boolean useSsl,
     @Key(
+            value = "minio.ssl.tlsCACert",
+            defaultValue = "",
+            doc =
+                "PEM file with the CA certificates that verify the object store if `minio.useSSL` is set. If empty, the JVM's trust store is used.")
+        String sslAuthorities,
+    @Key(
             value = "minio.bucketName",
             defaultValue = "a-bucket",
             doc = "Bucket that holds all objects. It is created if it does not exist.")
@@ -63,6 +76,24 @@ public record S3Config(
             doc = "Connection and socket timeout of object store requests.")
         Duration requestTimeout) {
 
+  /// The value of `minio.ssl.tlsCACert` in the configuration file that Milvus ships.
+  private static final String PLACEHOLDER = "/path/to/public.crt";
+
+  /// Returns null for the JVM's default. Throws PARAMETER_INVALID if the file is missing or
+  /// malformed.
+  TrustManager @Nullable [] trustManagers() {
+    if (!useSsl || sslAuthorities.isEmpty() || sslAuthorities.equals(PLACEHOLDER)) {
+      return null;
+    }
+    try {
+      return TrustedCertificates.read(Path.of(sslAuthorities), /* withDefaults= */ false);
+    } catch (IOException | GeneralSecurityException e) {
+      throw DbException.invalid(
+              "cannot read the CA certificates of the object store in " + sslAuthorities + ": " + e)
+          .causedBy(e);
+    }
+  }
+
   URI endpoint() {
     String host = address.contains(":") ? address : address + ":" + port;
     return URI.create((useSsl ? "https://" : "http://") + host);
@@ -77,6 +108,7 @@ public record S3Config(
         secretAccessKey,
         useIam,
         useSsl,
+        sslAuthorities,
         bucket,
         otherRoot,
         region,

@@ -114,7 +114,7 @@ public final class S3ObjectStore implements ObjectStore {
             ? DefaultCredentialsProvider.builder().build()
             : StaticCredentialsProvider.create(
                 AwsBasicCredentials.create(config.accessKeyId(), config.secretAccessKey()));
-    ImpatientHttpClient http = new ImpatientHttpClient(config.requestTimeout());
+    ImpatientHttpClient http = new ImpatientHttpClient(config);
     S3Client client =
         S3Client.builder()
             .endpointOverride(config.endpoint())

@@ -1,9 +1,8 @@
 package io.elanus.common.inference;
 
+import io.elanus.base.config.TrustedCertificates;
 import io.elanus.base.error.DbException;
-import java.io.BufferedInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.Authenticator;
 import java.net.InetSocketAddress;
 import java.net.PasswordAuthentication;
@@ -16,10 +15,6 @@ import java.net.http.HttpClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
-import java.security.cert.Certificate;
-import java.security.cert.CertificateFactory;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -27,8 +22,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManagerFactory;
-import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /// How this process reaches the model hub. It follows the variables that curl and Hugging Face's
@@ -107,20 +100,9 @@ final class ModelHub extends ProxySelector {
 
   /// Trusts the certificates of a PEM file in addition to those of the JDK.
   private static SSLContext trusting(String file) {
-    try (InputStream in = new BufferedInputStream(Files.newInputStream(Path.of(file)))) {
-      TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
-      trust.init((KeyStore) null);
-      List<Certificate> roots =
-          new ArrayList<>(CertificateFactory.getInstance("X.509").generateCertificates(in));
-      roots.addAll(List.of(((X509TrustManager) trust.getTrustManagers()[0]).getAcceptedIssuers()));
-      KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
-      store.load(null);
-      for (Certificate root : roots) {
-        store.setCertificateEntry(Integer.toString(store.size()), root);
-      }
-      trust.init(store);
+    try {
       SSLContext context = SSLContext.getInstance("TLS");
-      context.init(null, trust.getTrustManagers(), null);
+      context.init(null, TrustedCertificates.read(Path.of(file), /* withDefaults= */ true), null);
       return context;
     } catch (IOException | GeneralSecurityException e) {
       throw DbException.invalid(

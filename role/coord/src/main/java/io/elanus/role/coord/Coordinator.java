@@ -1,5 +1,6 @@
 package io.elanus.role.coord;
 
+import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PChannel;
@@ -200,6 +201,7 @@ public final class Coordinator implements AutoCloseable {
         .thenCompose(
             _ -> tso.start(deps.config().time().resetOn(), deps.stores().version().current()))
         .thenCompose(_ -> rootCoord.load())
+        .thenRun(this::checkChannelCount)
         // DataCoord starts before channel assignment because StreamingNodes fetch checkpoints from
         // it while opening channels.
         .thenCompose(_ -> importCoord.open())
@@ -210,6 +212,26 @@ public final class Coordinator implements AutoCloseable {
         .thenCompose(_ -> importCoord.start())
         .thenCompose(_ -> replicator.start())
         .thenRun(() -> startServing(startNanos));
+  }
+
+  /// Flushes of all collections, backups and replication would miss the shards of other PChannels.
+  private void checkChannelCount() {
+    String prefix = deps.config().channels().prefix() + "_";
+    int needed =
+        rootCoord.catalog().storedCollections().stream()
+            .flatMap(collection -> collection.vchannels().stream())
+            .map(vchannel -> vchannel.pchannel().name())
+            .filter(name -> name.substring(0, name.lastIndexOf('_') + 1).equals(prefix))
+            .mapToInt(name -> Integer.parseInt(name.substring(prefix.length())) + 1)
+            .max()
+            .orElse(0);
+    int count = deps.config().channels().count();
+    if (count < needed) {
+      throw Settings.invalid(
+          "rootCoord.dmlChannelNum",
+          "at least " + needed + ", which the stored collections use",
+          Integer.toString(count));
+    }
   }
 
   private void startServing(long startNanos) {

@@ -39,7 +39,8 @@ public record CoordConfig(
               value = "rootCoord.dmlChannelNum",
               max = "4096",
               defaultValue = "16",
-              doc = "Number of PChannels. It may be increased but must not be decreased.")
+              doc =
+                  "Number of PChannels. The coordinator refuses to start with fewer than its collections use.")
           int count,
       @Key(
               value = "streaming.walBalancer.balancePolicy.allowRebalance",

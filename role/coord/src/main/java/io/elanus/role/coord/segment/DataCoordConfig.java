@@ -167,8 +167,8 @@ public record DataCoordConfig(
               defaultValue = "false",
               doc =
                   "Whether to delete unreferenced objects even if they make up most of the object"
-                      + " store, or were kept after `elanus.storage.forceStart`. Set it only until"
-                      + " they are gone.")
+                      + " store, or were kept after `elanus.storage.forceStart`. Like that setting,"
+                      + " it takes the date of the start in a file or a variable.")
           boolean forceOrphanRemoval) {}
 
   /// Settings of the scrub.
