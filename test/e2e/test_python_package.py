@@ -133,3 +133,11 @@ def test_a_server_ends_with_its_killed_parent_and_not_with_a_thread_or_a_fork(tm
         assert rest.call(uri, "collections/list", {}) == []
         os.kill(parent.pid, signal.SIGKILL)
         wait_for("the server to exit", lambda: not is_running(int(pid)))
+
+
+def test_a_temporary_directory_survives_a_restart_with_other_settings():
+    with elanus.Server() as first:
+        (first.directory / "logs/kept").touch()
+        with elanus.Server(first.directory, {"proxy.maxDimension": 8}) as second:
+            assert (second.directory / "logs/kept").exists()
+    assert not first.directory.exists()

@@ -98,8 +98,11 @@ def test_a_second_backup_copies_what_is_new_or_damaged(tmp_path):
         assert f"{later.name} is corrupt; delete that file" in source.run("backup", "--to", location, "--keep", 1, status=1).stderr
         later.unlink()
         last = source.json("backup", "--to", location, "--keep", 1)
+        assert source.run("restore", "--from", location, "--list").stdout.split()[1:] == [last["name"]], "the last one with rows is kept"
+        add_bulk(source, segments=1, rows=10)
+        last = source.json("backup", "--to", location, "--keep", 1)
         assert source.run("restore", "--from", location, "--list").stdout.split() == [last["name"]]
-        assert not list(location.rglob("compound"))
+        assert len(list(location.rglob("compound"))) == 1
 
 
 def test_a_location_belongs_to_one_server_and_then_to_the_one_restored_from_it(tmp_path):
@@ -193,5 +196,8 @@ def test_a_resync_keeps_the_old_data_until_the_new_is_complete(tmp_path):
 
         primary.start()
         primary.await_ready()
+        primary.run(*resync)
+        assert bulk_rows(target) == 300 and list(kept.rglob("compound")), "the primary never had that collection"
+        shutil.rmtree(kept)
         primary.run(*resync)
         assert bulk_rows(target) == 300 and not list(kept.rglob("compound"))

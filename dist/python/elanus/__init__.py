@@ -67,13 +67,17 @@ class Server:
         options = {key: _format(value) for key, value in {**_DEFAULTS, **(settings or {})}.items()}
         path = None if directory is None else Path(directory).expanduser().resolve()
         with _starting.setdefault(path, threading.Lock()) if path else contextlib.nullcontext():
+            was_temporary = False
             for server in [each for each in list(_running) if each.directory.resolve() == path]:
                 if server._is_usable() and (settings is None or options == server._options):
                     server._references += 1
                     return server
+                # The next server takes over a temporary directory.
+                was_temporary, server._is_temporary = server._is_temporary, False
                 server.close()
             server = super().__new__(cls)
             server._start(directory, options, timeout)
+            server._is_temporary |= was_temporary
             return server
 
     def _is_usable(self):

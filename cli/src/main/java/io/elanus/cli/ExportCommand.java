@@ -12,9 +12,12 @@ import io.elanus.cli.terminal.Progress;
 import io.elanus.cli.terminal.Terminal;
 import io.elanus.common.ingest.RowAssembler;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.security.SecureRandom;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.atomic.AtomicLong;
@@ -35,7 +38,7 @@ final class ExportCommand implements Command {
     Options:
       --output FILE          The file to write (default: COLLECTION.parquet).
       --filter EXPRESSION    Exports only the rows that match.
-      --force                Replaces an existing file.
+      --force                Replaces an existing file, unless there are no rows.
     """;
   }
 
@@ -65,11 +68,13 @@ final class ExportCommand implements Command {
       throw new CommandException(
           "collection " + collection + " is not loaded, so its rows cannot be read");
     }
-    Path partial = file.resolveSibling(file.getFileName() + ".partial");
+    Path partial =
+        file.resolveSibling(
+            "%s.%x.partial".formatted(file.getFileName(), new SecureRandom().nextInt()));
     invocation.onAbort(() -> partial.toFile().delete());
     try {
       long rows = write(invocation, collection, definition, new ExportFile(partial, definition));
-      Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
+      publish(partial, file, rows, invocation.has("force"));
       invocation
           .terminal()
           .result(
@@ -84,6 +89,22 @@ final class ExportCommand implements Command {
     } catch (IOException e) {
       throw CommandException.of(file, e);
     }
+  }
+
+  private static void publish(Path partial, Path file, long rows, boolean isForced)
+      throws IOException {
+    try (FileChannel content = FileChannel.open(partial, StandardOpenOption.WRITE)) {
+      content.force(/* metaData= */ true);
+    }
+    if (Files.exists(file) && (rows == 0 || !isForced)) {
+      throw new CommandException(
+          isForced
+              ? "there are no rows to export, so "
+                  + file
+                  + " was kept; to replace it anyway, delete it first"
+              : "another program has created " + file + " meanwhile; choose another --output");
+    }
+    Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
   }
 
   private static long write(

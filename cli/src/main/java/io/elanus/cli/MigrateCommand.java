@@ -98,11 +98,12 @@ final class MigrateCommand implements Command {
         .result(
             results,
             results.isEmpty()
-                ? "The source has no collections."
+                ? "The source has no collections that this user can see; check --from and --from-token."
                 : Terminal.table(
                     List.of("DATABASE", "COLLECTION", "ROWS", "RESULT"),
                     results.valueStream().map(MigrateCommand::cells).toList()));
-    return results.valueStream().allMatch(result -> result.path("verified").asBoolean());
+    return !results.isEmpty()
+        && results.valueStream().allMatch(result -> result.path("verified").asBoolean());
   }
 
   static List<String> databases(ApiClient source) {

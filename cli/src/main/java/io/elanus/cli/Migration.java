@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// Copies one collection and verifies the copy.
 ///
 /// Rows are copied partition by partition in the order of their keys. The position is saved in a
-/// property of the target, so the copy resumes from any machine. Rows beyond it are deleted first,
+/// property of the target, so the copy resumes from any machine. Rows beyond it are replaced,
 /// because an insert may or may not have been applied when the command was killed.
 ///
 /// Not thread-safe.
@@ -149,9 +149,7 @@ final class Migration {
     RowScanner scanner = new RowScanner(source, definition);
     String resumed = start.partition();
     if (resumed != null) {
-      // Deleting by a range of keys reads the rows.
-      target.load(terminal);
-      target.delete(resumed, scanner.keysAfter(start.after()));
+      target.load(terminal); // For deleteEarlierCopies.
     }
     long rows = start.rows();
     try (Progress progress =
@@ -171,6 +169,9 @@ final class Migration {
             save(unverified(partition, after, rows));
             nextSave = Deadline.after(terminal.clock(), CHECKPOINT_INTERVAL);
           }
+          if (partition.equals(resumed)) {
+            deleteEarlierCopies(partition, page);
+          }
           target.insert(partition, page.columns(), page.rows());
           after = page.lastKey();
           rows += page.rows();
@@ -180,6 +181,14 @@ final class Migration {
           save(unverified(partition, after, rows));
         }
       }
+    }
+  }
+
+  /// Deletes only the keys of the source, because an application may have written others since.
+  private void deleteEarlierCopies(String partition, Page page) {
+    String filter = page.keyFilter(definition.schema().primaryKey().name());
+    if (target.count(filter) > 0) {
+      target.delete(partition, filter);
     }
   }
 

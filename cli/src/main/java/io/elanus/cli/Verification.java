@@ -150,7 +150,7 @@ final class Verification {
     return new CommandException(
         "verification failed: "
             + what
-            + "; if the source was written meanwhile, stop that, drop "
+            + "; if either was written meanwhile, stop that, save what you need, drop "
             + target
             + " on the target and migrate again");
   }

@@ -1,5 +1,6 @@
 package io.elanus.dist;
 
+import io.elanus.base.error.DbException;
 import io.elanus.cli.Command;
 import io.elanus.cli.Invocation;
 import io.elanus.cli.UsageException;
@@ -36,7 +37,7 @@ record BackupCommand(boolean isBackup) implements Command {
     A location belongs to one server, or to the server that was restored from it.
 
     LOCATION is a directory on this machine, or s3://BUCKET/PREFIX. S3 uses AWS_ENDPOINT_URL,
-    AWS_REGION and the AWS default credentials, such as AWS_ACCESS_KEY_ID.
+    AWS_REGION, AWS_CA_BUNDLE and the AWS default credentials, such as AWS_ACCESS_KEY_ID.
 
       --keep N               Afterwards deletes all but the latest N backups in LOCATION.
       --name NAME            The backup to restore (default: the latest).
@@ -123,7 +124,12 @@ record BackupCommand(boolean isBackup) implements Command {
                     Terminal.number(result.copiedBytes())));
     reportOmitted(invocation.terminal(), result.omitted());
     if (invocation.has("keep")) {
-      repository.prune(result.name(), Integer.parseInt(invocation.required("keep")));
+      try {
+        repository.prune(
+            result.name(), Integer.parseInt(invocation.required("keep")), invocation.terminal());
+      } catch (DbException e) {
+        throw e.inContext("cannot delete the older backups, unless another command is doing that");
+      }
     }
     return result.omitted().isEmpty();
   }
@@ -168,13 +174,17 @@ record BackupCommand(boolean isBackup) implements Command {
     } else if (invocation.has("collection")) {
       restoreCollection(invocation, repository, name);
     } else {
+      boolean requiresLogin = ReplicationAdmin.stateOf(invocation.client()).requiresLogin();
       OnlineRestore.run(invocation.client(), repository, name, terminal);
       terminal
           .out()
           .println(
               "Restored the backup "
                   + name
-                  + ". Its users are now in effect. Those that the server already had keep their passwords, unless root had the default one. Indexes are being rebuilt.");
+                  + (requiresLogin
+                      ? ". Its users are now in effect."
+                      : ". The server requires no login, so its users have no effect.")
+                  + " Those that the server already had keep their passwords, unless root had the default one. Indexes are being rebuilt.");
       if (!omitted.isEmpty()) {
         terminal.note(
             "elanus: restore the omitted collections from an earlier backup with --name and --collection, before --keep deletes it");

@@ -149,6 +149,12 @@ public final class ReplicationAdmin {
     ReplicationStatus status = status(client);
     status.state().requireNoRestore();
     String source = status.state().source();
+    if (source == null
+        && status.state().promotedFrom() == null
+        && !status.state().hasSecondaries()) {
+      throw new CommandException(
+          "%s at %s is not a secondary; check --uri".formatted(status.id(), client.uri()));
+    }
     if (source == null) {
       out.accept(status.id() + " is a primary already");
       return true;
@@ -266,7 +272,13 @@ public final class ReplicationAdmin {
 
   private Cluster describe(String uri, Joining joining) {
     try (ApiClient other = client.connectTo(uri, joining.targetToken(), "--target-token")) {
-      ClusterState state = call(other, TIMEOUT, new Describe(), ClusterState.class);
+      ClusterState state = stateOf(other);
+      if (!state.requiresLogin() && stateOf(client).requiresLogin()) {
+        throw new CommandException(
+            "cluster "
+                + state.id()
+                + " requires no login, so it would expose all data of this one; restart it with common.security.authorizationEnabled=true");
+      }
       return new Cluster(state.id(), new Connection(uri, other.token()), state.pchannels());
     }
   }
@@ -311,10 +323,7 @@ public final class ReplicationAdmin {
     }
     List<Cluster> clusters = new ArrayList<>();
     clusters.add(
-        new Cluster(
-            status.id(),
-            new Connection(uri, client.token()),
-            call(client, TIMEOUT, new Describe(), ClusterState.class).pchannels()));
+        new Cluster(status.id(), new Connection(uri, client.token()), stateOf(client).pchannels()));
     current.clusters().stream()
         .filter(each ->
             status.id().equals(current.sourceOf(each.id())) && !each.id().equals(target.id()))
@@ -379,6 +388,11 @@ public final class ReplicationAdmin {
         .filter(link -> link.target().equals(target))
         .findFirst()
         .orElse(null);
+  }
+
+  /// Returns the description that the server of `client` gives to other clusters.
+  public static ClusterState stateOf(ApiClient client) {
+    return call(client, TIMEOUT, new Describe(), ClusterState.class);
   }
 
   private static ReplicationStatus status(ApiClient of) {

@@ -36,7 +36,7 @@ record BackupHistory(List<Entry> entries) {
         return true;
       }
       return firstStart.equals(earlier.firstStart)
-          && (origin == null || earlier.origin == null || origin.id() == earlier.origin.id());
+          && (origin == null || earlier.origin == null || origin.continues(earlier.origin));
     }
   }
 

@@ -1,9 +1,9 @@
 package io.elanus.dist.backup;
 
-import io.elanus.base.bytes.Sha256;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.FormatErrors;
+import io.elanus.base.time.HybridTs;
 import io.elanus.cli.client.CommandException;
 import io.elanus.cli.terminal.Progress;
 import io.elanus.cli.terminal.Terminal;
@@ -16,10 +16,11 @@ import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.ClusterVersion;
 import io.elanus.wire.service.BackupManifest;
-import java.nio.charset.StandardCharsets;
+import java.math.BigInteger;
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -29,7 +30,9 @@ import java.util.Set;
 ///
 /// Not thread-safe. Methods block, and throw [CommandException] or [DbException].
 public final class BackupRepository {
-  private static final int CHECKSUM_CHARS = 64;
+
+  /// The prefix of an empty object for each backup that is running or was interrupted.
+  private static final String MARKERS = "backup-running/";
 
   private final ObjectStore store;
 
@@ -49,7 +52,13 @@ public final class BackupRepository {
     return store.list(BackupLayout.MANIFESTS).stream()
         .map(each -> each.key().substring(BackupLayout.MANIFESTS.length()))
         .filter(name -> name.matches("[0-9T.]+Z-[0-9]+"))
+        // After a reset of the clock, only the timestamps still ascend.
+        .sorted(Comparator.comparing(BackupRepository::timestampOf))
         .toList();
+  }
+
+  private static BigInteger timestampOf(String name) {
+    return new BigInteger(name.substring(name.indexOf('-') + 1));
   }
 
   BackupManifest read(String name) {
@@ -61,14 +70,8 @@ public final class BackupRepository {
   }
 
   private Optional<BackupManifest> readIfIntact(String name) {
-    byte[] stored = store.get(BackupLayout.MANIFESTS + name);
-    byte[] json =
-        Arrays.copyOfRange(stored, Math.min(stored.length, CHECKSUM_CHARS + 1), stored.length);
-    boolean isIntact =
-        json.length > 0
-            && Sha256.hex(json)
-                .equals(new String(stored, 0, CHECKSUM_CHARS, StandardCharsets.US_ASCII));
-    return isIntact ? Optional.of(parse(json)) : Optional.empty();
+    return BackupLayout.jsonOf(store.get(BackupLayout.MANIFESTS + name))
+        .map(BackupRepository::parse);
   }
 
   /// Omits the manifests that cannot be read, so that they do not prevent the restore of another.
@@ -107,11 +110,57 @@ public final class BackupRepository {
       if (!BackupHistory.Entry.of(/* name= */ "", next)
           .continues(BackupHistory.Entry.of(name, latest.get()))) {
         throw new CommandException(
-            "the latest backup in this location, %s, is from another server, so no backup was added or deleted. If this server has lost its data, run 'elanus restore'; otherwise check --uri, choose a new location, or give up that backup by deleting its file in backup-manifests"
+            "the latest backup in this location, %s, is from another server or from another copy of its data directory, so no backup was added or deleted. If this server has lost its data, run 'elanus restore'; otherwise check --uri, or choose a new location"
                 .formatted(name));
       }
       return;
     }
+  }
+
+  private static String markerOf(HybridTs ts) {
+    return MARKERS + HexFormat.of().toHexDigits(ts.value());
+  }
+
+  /// Announces a backup, so that an earlier one does not [#prune] the files that it is about to
+  /// add.
+  void begin(HybridTs ts) {
+    store.put(markerOf(ts), new byte[0]);
+    for (String name : names()) {
+      // It may be pruning, and may have missed the marker.
+      if (timestampOf(name).longValue() > ts.value()) {
+        throw new CommandException("the later backup " + name + " has completed first");
+      }
+    }
+  }
+
+  /// Stores the manifest of a backup that has [begun][#begin], and returns its name. Throws if a
+  /// later backup may have pruned its files.
+  String commit(HybridTs ts, byte[] manifest) {
+    String name = BackupLayout.commit(store, /* root= */ "", ts, manifest);
+    if (!store.exists(markerOf(ts))) {
+      store.delete(BackupLayout.MANIFESTS + name);
+      throw new CommandException("a later backup with --keep has completed first");
+    }
+    try {
+      store.delete(markerOf(ts));
+    } catch (DbException _) {
+      // The credentials may not allow deletes. The next pruning removes it.
+    }
+    return name;
+  }
+
+  /// Removes the markers of the backups before `ts`, which can then no longer [#commit], and
+  /// returns whether a later one may be running.
+  private boolean fenceEarlier(HybridTs ts) {
+    boolean hasLater = false;
+    for (ObjectStat marker : store.list(MARKERS)) {
+      if (marker.key().compareTo(markerOf(ts)) > 0) {
+        hasLater = true;
+      } else {
+        store.delete(marker.key());
+      }
+    }
+    return hasLater;
   }
 
   static BackupManifest parse(byte[] json) {
@@ -142,14 +191,26 @@ public final class BackupRepository {
 
   /// Deletes the backups before the `count` that end with `own`, and the files that only they or
   /// interrupted backups have. It keeps those of other servers, later ones, which belong to
-  /// concurrent runs, and the latest that has a collection which `own` omits.
-  public void prune(String own, int count) {
+  /// concurrent runs, and the latest that has a collection which `own` omits, or rows if `own` has
+  /// none.
+  public void prune(String own, int count, Terminal terminal) {
+    BackupManifest manifest = read(own);
+    // In this order, each file of a concurrent backup is unlisted, or its marker or its manifest is
+    // seen.
+    List<ObjectStat> files = store.list(BackupLayout.FILES);
+    boolean keepsFiles = fenceEarlier(manifest.ts());
     List<String> line = history().endingWith(own);
-    Set<String> missing = new HashSet<>(omittedBy(own));
+    Set<String> missing = new HashSet<>(manifest.omitted());
+    boolean lacksRows = true;
     List<String> obsolete = new ArrayList<>();
     for (int i = 0; i < line.size(); i++) {
       boolean fillsGap = !missing.isEmpty() && missing.removeAll(collectionsOf(line.get(i)));
-      if (i >= count && !fillsGap) {
+      boolean hasLastRows = lacksRows && !read(line.get(i)).segments().isEmpty();
+      lacksRows &= !hasLastRows;
+      if (i >= count && hasLastRows) {
+        terminal.note(
+            "elanus: keeping " + line.get(i) + ", because the later backups have no rows");
+      } else if (i >= count && !fillsGap) {
         obsolete.add(line.get(i));
       }
     }
@@ -162,9 +223,12 @@ public final class BackupRepository {
     }
     // Oldest first, so that an interruption leaves no gap in the history.
     obsolete.reversed().forEach(name -> store.delete(BackupLayout.MANIFESTS + name));
-    for (ObjectStat object : store.list(BackupLayout.FILES)) {
+    if (!obsolete.isEmpty()) {
+      terminal.note("deleted " + Terminal.count(obsolete.size(), "older backup"));
+    }
+    for (ObjectStat object : files) {
       String digest = digestOf(object.key());
-      if (digest.length() == CHECKSUM_CHARS && !needed.contains(digest)) {
+      if (!keepsFiles && digest.length() == BackupLayout.DIGEST_CHARS && !needed.contains(digest)) {
         store.delete(object.key());
       }
     }

@@ -101,9 +101,7 @@ public final class OnlineBackup implements FileCopy.Transport {
     repository.checkContinues(manifest);
     long sizeBytes = resumable(() -> copyFiles(manifest));
     repository.checkContinues(manifest); // Another server may have taken the location meanwhile.
-    String name =
-        resumable(
-            () -> BackupLayout.commit(repository.store(), /* root= */ "", manifest.ts(), json));
+    String name = resumable(() -> repository.commit(manifest.ts(), json));
     return new Result(name, manifest.ts(), sizeBytes, copiedBytes, manifest.omitted());
   }
 
@@ -128,6 +126,7 @@ public final class OnlineBackup implements FileCopy.Transport {
 
   /// Returns the size of the files.
   private long copyFiles(BackupManifest manifest) {
+    repository.begin(manifest.ts());
     List<FileCopy> files =
         BackupLayout.filesOf(manifest).stream()
             .distinct()

@@ -20,7 +20,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +47,10 @@ public final class DataDirectory implements AutoCloseable {
   private static final List<String> OWN_FILES =
       List.of("LOCK", "FORMAT.tmp", "logs", LOST_AND_FOUND);
 
+  /// The locks of this process, guarded by the class. A second attempt must not even open the file,
+  /// because on POSIX systems, closing any descriptor of it releases the lock.
+  private static final Map<Path, FileLock> locks = new HashMap<>();
+
   private final Path root;
   private final FileChannel channel;
   private final FileLock lock;
@@ -61,7 +67,7 @@ public final class DataDirectory implements AutoCloseable {
   ///
   /// @throws StartupException if it is locked, unwritable, of an unsupported format, contains
   ///   unrelated files or fails the [LinkCheck]
-  public static DataDirectory open(Path root) throws StartupException {
+  public static synchronized DataDirectory open(Path root) throws StartupException {
     try {
       PrivateDirectory.create(root);
     } catch (FileAlreadyExistsException e) {
@@ -70,19 +76,24 @@ public final class DataDirectory implements AutoCloseable {
     } catch (IOException e) {
       throw unwritable(root, e);
     }
+    Path lockFile;
     FileChannel channel;
     try {
       rejectForeignDirectory(root); // Before the lock file is left in it.
       rejectLinks(root);
       rejectOldFormats(root);
-      channel =
-          FileChannel.open(
-              root.resolve("LOCK"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+      lockFile = root.toRealPath().resolve("LOCK");
+      locks.values().removeIf(held -> !held.isValid());
+      if (locks.containsKey(lockFile) && Files.exists(lockFile)) {
+        throw inUse(root);
+      }
+      channel = FileChannel.open(lockFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     } catch (IOException e) {
       throw unwritable(root, e);
     }
     try {
       FileLock lock = lock(root, channel);
+      locks.put(lockFile, lock);
       return new DataDirectory(root, channel, lock, checkFormat(root));
     } catch (StartupException e) {
       closeQuietly(channel, e);
@@ -116,13 +127,17 @@ public final class DataDirectory implements AutoCloseable {
       throw unwritable(root, e);
     }
     if (lock == null) {
-      throw new StartupException(
-          "data directory "
-              + root
-              + " is in use by another server; stop that server or choose another directory with --data. Without --data, verify and repair act on the running server",
-          null);
+      throw inUse(root);
     }
     return lock;
+  }
+
+  private static StartupException inUse(Path root) {
+    return new StartupException(
+        "data directory "
+            + root
+            + " is in use by another server; stop that server or choose another directory with --data. Without --data, verify and repair act on the running server",
+        null);
   }
 
   /// Makes the builds that do not support `version` refuse the directory. Throws IO_FAILED on

@@ -6,6 +6,7 @@ import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The state of a whole deployment at one timestamp. The catalog consists of the broadcasts that
@@ -49,5 +50,29 @@ public record BackupManifest(
   /// @param id chosen at random for the deployment's first backup, and again by each restore
   /// @param predecessorTs the timestamp of the backup after which a restored deployment may
   ///   continue its location, or null
-  public record Origin(long id, @Nullable HybridTs predecessorTs) {}
+  /// @param terms a random number for each of the latest coordinators that began a backup, oldest
+  ///   first. Two copies of a data directory share the id, but continue this list differently.
+  public record Origin(long id, @Nullable HybridTs predecessorTs, List<Long> terms) {
+    private static final int MAX_TERMS = 1000;
+
+    public Origin {
+      terms = terms == null ? List.of() : List.copyOf(terms); // Absent in older manifests.
+    }
+
+    public Origin(long id, @Nullable HybridTs predecessorTs) {
+      this(id, predecessorTs, List.of());
+    }
+
+    /// Returns the origin for the backups of another coordinator.
+    public Origin inTerm(long term) {
+      Stream<Long> kept = terms.stream().skip(terms.size() < MAX_TERMS ? 0 : 1);
+      return new Origin(id, predecessorTs, Stream.concat(kept, Stream.of(term)).toList());
+    }
+
+    /// Returns whether this deployment's metadata descends from that of `earlier`.
+    public boolean continues(Origin earlier) {
+      return id == earlier.id
+          && (earlier.terms.isEmpty() || terms.contains(earlier.terms.getLast()));
+    }
+  }
 }

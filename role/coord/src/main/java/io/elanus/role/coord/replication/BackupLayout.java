@@ -19,6 +19,7 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 
 /// The keys of a backup repository. See docs/internals/format/backup-repository.md.
 public final class BackupLayout {
@@ -27,6 +28,9 @@ public final class BackupLayout {
 
   /// The prefix of the files, which the backups share.
   public static final String FILES = "backup-files/";
+
+  /// The length of a SHA-256 digest in hexadecimal.
+  public static final int DIGEST_CHARS = 64;
 
   private static final DateTimeFormatter NAME =
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss.SSS'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
@@ -58,6 +62,17 @@ public final class BackupLayout {
       throw DbException.withExactMessage(ErrorCode.IO_FAILED, key + " was not stored intact");
     }
     return name;
+  }
+
+  /// Returns the JSON of a stored manifest, unless that is corrupt.
+  public static Optional<byte[]> jsonOf(byte[] stored) {
+    byte[] json =
+        Arrays.copyOfRange(stored, Math.min(stored.length, DIGEST_CHARS + 1), stored.length);
+    boolean isIntact =
+        json.length > 0
+            && Sha256.hex(json)
+                .equals(new String(stored, 0, DIGEST_CHARS, StandardCharsets.US_ASCII));
+    return isIntact ? Optional.of(json) : Optional.empty();
   }
 
   /// Decodes messages of a manifest.

@@ -106,8 +106,7 @@ final class BackupSource {
               .get(ORIGIN_KEY)
               .thenCompose(found ->
                   found.isPresent()
-                      ? CompletableFuture.completedFuture(
-                          WireJson.read(found.get().value(), Origin.class))
+                      ? storeInNewTerm(WireJson.read(found.get().value(), Origin.class))
                       : storeNewOrigin(/* predecessorTs= */ null));
     }
     return origin;
@@ -120,7 +119,12 @@ final class BackupSource {
   }
 
   private CompletableFuture<Origin> storeNewOrigin(@Nullable HybridTs predecessorTs) {
-    Origin chosen = new Origin(deps.context().deps().runtime().rng().nextLong(), predecessorTs);
+    return storeInNewTerm(
+        new Origin(deps.context().deps().runtime().rng().nextLong(), predecessorTs));
+  }
+
+  private CompletableFuture<Origin> storeInNewTerm(Origin before) {
+    Origin chosen = before.inTerm(deps.context().deps().runtime().rng().nextLong());
     return deps.context().store().put(ORIGIN_KEY, WireJson.write(chosen)).thenApply(_ -> chosen);
   }
 

@@ -5,6 +5,7 @@ import io.elanus.base.id.PChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.object.ObjectKeys;
+import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.engine.storage.object.ObjectVerifier;
 import io.elanus.role.coord.broadcast.BroadcastResult;
 import io.elanus.role.coord.segment.ImportHolds.Jobs;
@@ -48,8 +49,31 @@ record ResyncBackup(ReplicationDeps deps) {
                 : Futures.done());
   }
 
+  /// Deletes the backup after the copy, unless that lacks one of its collections. The target may
+  /// then have been the wrong cluster, or the primary may have lost its data.
   CompletableFuture<?> delete() {
-    return deps.loop().blocking(() -> deps.objects().deleteAll(ROOT));
+    return deps.loop()
+        .blocking(() -> {
+          boolean isKept =
+              deps.objects().list(ROOT + BackupLayout.MANIFESTS).stream()
+                  .anyMatch(this::hasLostCollection);
+          if (isKept) {
+            log.atWarn()
+                .addKeyValue("location", ROOT)
+                .log(
+                    "keeping the backup of collections that a resync has removed; delete it if they are not needed");
+          } else {
+            deps.objects().deleteAll(ROOT);
+          }
+          return isKept;
+        });
+  }
+
+  private boolean hasLostCollection(ObjectStat manifest) {
+    return BackupLayout.jsonOf(deps.objects().get(manifest.key())).stream()
+        .flatMap(json -> WireJson.read(json, BackupManifest.class).segments().stream())
+        .anyMatch(
+            segment -> deps.catalog().storedCollection(segment.location().collectionId()) == null);
   }
 
   private CompletableFuture<Void> capture(HybridTs ts) {

@@ -1,0 +1,205 @@
+"""Commands that delete or replace something: on the wrong server, on an empty source, with too few grants, twice at once, and killed."""
+import contextlib
+import shutil
+import signal
+import subprocess
+
+import pytest
+
+from harness import CallFailed, rest
+from harness.backups import add_bulk
+from harness.process import wait_for
+from harness.server import standalone
+
+WEST = "msgChannel.chanNamePrefix.cluster=west"
+ROOT_TOKEN = "root:Milvus"
+
+
+@pytest.fixture(scope="module")
+def server(tmp_path_factory):
+    with standalone(tmp_path_factory.mktemp("server"), token=ROOT_TOKEN) as started:
+        yield started
+
+
+@pytest.fixture(scope="module")
+def empty(tmp_path_factory):
+    with standalone(tmp_path_factory.mktemp("empty"), WEST) as started:
+        yield started
+
+
+def importing(directory, collection, *names):
+    file = directory / f"{names[0]}.csv"
+    file.write_text("id,name\n" + "".join(f"{key},{name}\n" for key, name in enumerate(names)))
+    return "import", file, "--collection", collection, "--model", "none", "--replace"
+
+
+def add_user(server, name, *grants):
+    server.rest("users/create", userName=name, password="Secret12")
+    server.rest("roles/create", roleName=name)
+    server.rest("users/grant_role", userName=name, roleName=name)
+    for privilege, collection in grants:
+        server.rest("roles/grant_privilege_v2", roleName=name, privilege=privilege, dbName="default", collectionName=collection)
+    return f"{name}:Secret12"
+
+
+def call_as(token, server, route, **body):
+    return rest.call(server.uri, route, body, {"Authorization": f"Bearer {token}"}, server.call_timeout)
+
+
+def names_in(server, collection, token=ROOT_TOKEN):
+    rows = call_as(token, server, "entities/query", collectionName=collection, outputFields=["name"], consistencyLevel="Strong")
+    return [row["name"] for row in rows]
+
+
+def restart(server):
+    server.kill()
+    server.start()
+    server.await_ready()
+
+
+@contextlib.contextmanager
+def suspended(server, arguments, condition):
+    """Runs a command until `condition` holds, and yields its stopped process."""
+    with subprocess.Popen(server.client_command(*arguments), env=server.environment | {"ELANUS_TOKEN": server.token},
+                          stderr=subprocess.PIPE, text=True) as command:
+        try:
+            wait_for("the command's progress", condition, interval=0.001)
+            command.send_signal(signal.SIGSTOP)
+            yield command
+        finally:
+            command.kill()
+
+
+def resume(command):
+    command.send_signal(signal.SIGCONT)
+    return command.communicate()[1]
+
+
+def test_a_replacement_keeps_aliases_and_grants_also_on_a_secondary(server, tmp_path):
+    server.run(*importing(tmp_path, "birds", "kite"))
+    server.rest("aliases/create", collectionName="birds", aliasName="current")
+    reader = add_user(server, "reader", ("Query", "birds"))
+    editor = add_user(server, "editor", ("DatabaseAdmin", "*"), ("CollectionAdmin", "*"))
+    with standalone(tmp_path / "west", WEST, token=ROOT_TOKEN) as secondary:
+        server.run("replication", "add", "--target", secondary.uri)
+        assert names_in(server, "current", reader) == ["kite"]
+        server.run(*importing(tmp_path, "birds", "owl"), ELANUS_TOKEN=editor)
+        assert names_in(server, "current", reader) == names_in(server, "birds", reader) == ["owl"]
+        server.run("replication", "verify")
+        server.run("replication", "remove", "--target", "west")
+        restart(secondary)
+        assert names_in(secondary, "current", reader) == ["owl"]
+    server.run("undrop", "birds", "--as", "former")
+    server.run("load", "former")
+    assert names_in(server, "former") == ["kite"]
+
+
+def test_a_replacement_needs_rows_and_privileges_and_spares_snapshots(server, tmp_path):
+    server.run(*importing(tmp_path, "mine", "kite"))
+    server.run(*importing(tmp_path, "secret", "salary"))
+    for user, grant in ("thief", ("CollectionAdmin", "mine")), ("forger", ("CollectionAdmin", "secret")):
+        with pytest.raises(CallFailed, match="403"):
+            call_as(add_user(server, user, ("DatabaseAdmin", "*"), grant), server, "collections/replace",
+                    collectionName="mine", successorName="secret")
+
+    nothing, good = tmp_path / "nothing.parquet", tmp_path / "good.parquet"
+    server.run("export", "mine", "--filter", "id < 0", "--output", nothing)
+    assert "add --yes" in server.run("import", nothing, "--collection", "mine", "--replace", status=1).stderr
+    good.write_text("rows")
+    server.run("export", "mine", "--filter", "id < 0", "--output", good, "--force", status=1)
+    assert good.read_text() == "rows"
+
+    server.rest("jobs/snapshot/create", collectionName="mine", snapshotName="kept")
+    assert "has snapshots" in server.run(*importing(tmp_path, "mine", "owl"), status=1).stderr
+    assert names_in(server, "mine") == ["kite"]
+
+
+def test_of_two_imports_the_later_one_completes(server, tmp_path):
+    def staged():
+        return [name for name in server.rest("collections/list") if name.startswith("twice__")]
+
+    server.run(*importing(tmp_path, "twice", "old"))
+    with suspended(server, importing(tmp_path, "twice", *["first"] * 100_000), staged) as first:
+        assert names_in(server, "twice") == ["old"]
+        server.run(*importing(tmp_path, "twice", "second"))
+        assert "nothing was imported" in resume(first) and first.returncode == 1
+    assert names_in(server, "twice") == ["second"] and not staged()
+
+
+def test_a_replacement_does_not_publish_a_renamed_column(server, tmp_path):
+    file = tmp_path / "staff.csv"
+    file.write_text("id,name,ssn\n1,Ann,123\n")
+    server.run("import", file, "--collection", "staff", "--model", "none", "--omit", "ssn")
+    file.write_text("id,name,tax_id\n1,Ann,123\n")
+    assert "--reselect" in server.run("import", file, "--collection", "staff", "--model", "none", "--replace", status=1).stderr
+
+
+def test_commands_fail_on_the_wrong_server(server, empty):
+    assert "is not a secondary" in empty.run("replication", "promote", "--yes", status=1).stderr
+    assert "no collections" in server.run("migrate", "--from", empty.uri, status=1).stdout
+    for command in ["add"], ["resync", "--yes"]:
+        assert "requires no login" in server.run("replication", *command, "--target", empty.uri, status=1).stderr
+
+
+def test_a_resumed_migration_keeps_the_rows_of_an_application(server, tmp_path):
+    with standalone(tmp_path / "source") as source:
+        source.rest("collections/create", collectionName="moved", dimension=2)
+        source.rest("entities/insert", collectionName="moved", data=[{"id": 1, "vector": [1, 0], "name": "copied"}] * 2)
+        source.run("load", "moved")
+        server.run("migrate", "--from", source.uri, status=1)
+        server.rest("entities/insert", collectionName="moved", data=[{"id": 2, "vector": [1, 0], "name": "new"}])
+        server.run("migrate", "--from", source.uri, "--merge-duplicates", status=1)
+    assert names_in(server, "moved") == ["copied", "new"]
+
+
+def test_neither_an_overtaken_backup_nor_an_old_directory_damages_a_location(tmp_path):
+    location = tmp_path / "nightly"
+    nightly = "backup", "--to", location, "--keep", 1
+    (location / "lost+found").mkdir(parents=True)
+    location.chmod(0o755)
+    with standalone(tmp_path / "server") as server:
+        add_bulk(server, segments=30, rows=10)
+        with suspended(server, nightly, lambda: list(location.glob("backup-running/*"))) as first:
+            server.run(*nightly)
+            assert "later backup" in resume(first)
+        server.run("restore", "--from", location, "--verify")
+        assert all((location / name).stat().st_mode & 0o77 == 0 for name in ("backup-files", "backup-manifests"))
+        server.kill()
+        shutil.copytree(server.data, tmp_path / "copy/data")
+        restart(server)
+        server.run(*nightly)
+    with standalone(tmp_path / "copy") as copy:
+        assert "another copy" in copy.run(*nightly, status=1).stderr
+
+
+def test_a_server_needs_the_channels_of_its_collections(tmp_path):
+    with standalone(tmp_path, "log.level=warn") as server:
+        server.rest("collections/create", collectionName="wide", dimension=2, params={"shardsNum": 16})
+    assert " INFO " not in "".join(log.read_text() for log in server.data.glob("logs/*.log"))
+    refused = subprocess.run([*server.command, "--set", "rootCoord.dmlChannelNum=2"], capture_output=True, text=True, timeout=120)
+    assert refused.returncode == 1 and "at least 16" in refused.stderr
+
+
+def test_reads_return_the_last_row_of_an_insert_whatever_its_partition(server):
+    def check():
+        assert [row["tenant"] for row in server.rows("repeats", ["tenant"])] == [key + 2 for key in range(20)]
+        hits = server.rest("entities/search", collectionName="repeats", data=[[1, 0]], limit=20, outputFields=["tenant"])
+        assert sorted((hit["id"], hit["tenant"]) for hit in hits) == [(key, key + 2) for key in range(20)]
+        assert server.rows("repeats", ["count(*)"]) == [{"count(*)": 60}]
+
+    fields = [{"fieldName": "id", "dataType": "Int64", "isPrimary": True},
+              {"fieldName": "tenant", "dataType": "Int64", "isPartitionKey": True},
+              {"fieldName": "vector", "dataType": "FloatVector", "elementTypeParams": {"dim": 2}}]
+    server.rest("collections/create", collectionName="repeats", schema={"fields": fields}, params={"shardsNum": 2},
+                indexParams=[{"fieldName": "vector", "metricType": "L2"}])
+    rows = [{"id": key, "tenant": key + version, "vector": [1, 0]} for version in range(3) for key in range(20)]
+    for _ in range(2):
+        server.rest("entities/insert", "one-request", collectionName="repeats", data=rows)
+    check()
+    restart(server)
+    check()
+    server.rest("collections/flush", collectionName="repeats")
+    server.await_idle()
+    check()
+    with pytest.raises(CallFailed, match="duplicate primary keys"):
+        server.rest("entities/upsert", collectionName="repeats", data=rows)
