@@ -16,7 +16,7 @@ public final class IcuTokenizer extends PiecewiseTokenizer {
 
   @Override
   protected void tokenizePiece(String text, Consumer<Token> out) {
-    BreakIterator breaks = (BreakIterator) Rules.WORDS.clone();
+    BreakIterator breaks = Rules.WORDS.clone();
     breaks.setText(text);
     int position = 0;
     int start = breaks.first();
