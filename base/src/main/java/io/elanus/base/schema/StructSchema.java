@@ -25,7 +25,7 @@ public record StructSchema(
 
   /// Returns whether `field` stores a member of this struct.
   public boolean hasMember(FieldSchema field) {
-    return field.name().startsWith(name + "[");
+    return field.name().startsWith(name) && field.name().startsWith("[", name.length());
   }
 
   /// Returns the name of the member that `field` stores.

@@ -4,6 +4,8 @@ import static java.util.Objects.requireNonNull;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
+import io.elanus.base.loop.LoopThread;
 import io.elanus.base.memory.MemoryPool;
 import io.elanus.base.memory.Reservation;
 import io.elanus.base.trace.Span;
@@ -40,6 +42,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -422,18 +425,14 @@ final class HttpExchange implements RequestScope.Carrier {
     }
     scope.monitorTransfer(() -> sentBytes);
     channel.write(response);
-    write(Unpooled.wrappedBuffer(reply.body()), reply.remainingChunks());
+    write(() -> Unpooled.wrappedBuffer(reply.body()), reply.remainingChunks());
   }
 
-  /// Writes one slice of `remainder`, or of the next chunk if it is exhausted, and continues when
-  /// the socket has accepted it.
-  private void write(ByteBuf remainder, Iterator<byte[]> remainingChunks) {
+  /// Writes one slice of a chunk, and continues when the socket has accepted it.
+  private void write(Supplier<ByteBuf> unsent, Iterator<byte[]> remainingChunks) {
     ByteBuf chunk;
     try {
-      chunk =
-          remainder.isReadable() || !remainingChunks.hasNext()
-              ? remainder
-              : Unpooled.wrappedBuffer(remainingChunks.next());
+      chunk = unsent.get();
     } catch (RuntimeException e) {
       // The status is already sent. Omitting the last chunk tells the client that data is missing.
       log.atError().setCause(e).log("HTTP response failed");
@@ -457,12 +456,33 @@ final class HttpExchange implements RequestScope.Carrier {
             scope.monitorTransfer(() -> discardedBytes);
           } else if (last) {
             finish();
+          } else if (chunk.isReadable()) {
+            writeInTurn(() -> chunk, remainingChunks).run();
           } else {
-            // Unlike execute(), schedule() lets the loop poll its other connections first.
-            Runnable next = scope.asServerDelay(() -> write(chunk, remainingChunks));
-            channel.executor().schedule(() -> client.runInTurn(next), 0, TimeUnit.NANOSECONDS);
+            writeNextChunk(remainingChunks);
           }
         });
+  }
+
+  /// A chunk ends only after the row that fills it, and one row of a large response can have
+  /// millions of values. Such a response is therefore serialized off the event loop.
+  private void writeNextChunk(Iterator<byte[]> chunks) {
+    Supplier<ByteBuf> serialize = () -> Unpooled.wrappedBuffer(chunks.next());
+    if (scope.heap().bytes() <= LoopThread.MAX_REQUEST_BYTES) {
+      writeInTurn(serialize, chunks).run();
+    } else {
+      CompletableFuture<ByteBuf> chunk = Futures.submit(scope::offload, serialize);
+      Runnable resume = writeInTurn(chunk::join, chunks);
+      chunk.whenComplete((_, _) -> resume.run());
+    }
+  }
+
+  /// Returns the action that schedules a [#write], which any thread may run. The time until then is
+  /// not held against the client.
+  private Runnable writeInTurn(Supplier<ByteBuf> unsent, Iterator<byte[]> remainingChunks) {
+    Runnable next = scope.asServerDelay(() -> write(unsent, remainingChunks));
+    // Unlike execute(), schedule() lets the loop poll its other connections first.
+    return () -> channel.executor().schedule(() -> client.runInTurn(next), 0, TimeUnit.NANOSECONDS);
   }
 
   private void finish() {

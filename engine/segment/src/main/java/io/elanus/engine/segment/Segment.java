@@ -114,6 +114,11 @@ public interface Segment {
   /// Applies deletes that several segments receive, whose keys are hashed only once.
   void applyDeletes(HashedKeys keys, long[] ticks);
 
+  /// Returns whether deleting `keys` may change more than `limit` rows, because inserts can repeat
+  /// a key. It takes time for at most that many. Only the thread that applies deletes may call
+  /// this.
+  boolean mayDeleteMoreThan(int limit, HashedKeys keys);
+
   /// Provides random access to the values of one field.
   interface FieldReader {
     /// Appends the value of `row` to `to`.

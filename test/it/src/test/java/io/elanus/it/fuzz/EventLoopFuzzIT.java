@@ -118,6 +118,7 @@ class EventLoopFuzzIT {
       IndexedCollections.create(client.rest());
       SlowAnalyzers.create(client.rest(), /* chars= */ 5000);
       SlowAnalyzers.insertCollidingKeys(client.rest());
+      SlowAnalyzers.sendCostlyShapes(client.rest());
       sendRequests(client);
       server.assertAlive();
       List<String> lines = Files.readAllLines(report);

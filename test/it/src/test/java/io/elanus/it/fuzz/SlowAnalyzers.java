@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
 /// Small requests that take long: those that build or run a slow analyzer, and keys that collide
@@ -83,6 +84,42 @@ final class SlowAnalyzers {
         LongStream.range(0, 100_000)
             .mapToObj(i -> "{'id':" + i * COLLIDING_STRIDE + ",'vector':[1,1]}")
             .collect(Collectors.joining(",", "{'collectionName':'colliding','data':[", "]}")));
+  }
+
+  /// Sends the requests without analyzers whose cost once grew with the square of their size, or
+  /// with the size of one row.
+  static void sendCostlyShapes(RestFuzzer rest) throws IOException, InterruptedException {
+    rest.postOk(
+        "/collections/create",
+        "{'collectionName':'shapes','schema':{'fields':[{'fieldName':'id','dataType':'Int64','isPrimary':true},"
+            + "{'fieldName':'v','dataType':'SparseFloatVector'}]}}");
+    rest.postOk(
+        "/collections/alter_properties",
+        "{'collectionName':'shapes','properties':{'collection.resource_groups':'a"
+            + " ".repeat(30_000)
+            + "b'}}");
+    rest.postOk(
+        "/collections/drop_properties",
+        "{'collectionName':'shapes','propertyKeys':['collection.resource_groups']}");
+    rest.postOk(
+        "/indexes/create",
+        "{'collectionName':'shapes','indexParams':[{'fieldName':'v','metricType':'IP'}]}");
+    rest.postOk("/collections/load", "{'collectionName':'shapes'}");
+    for (int id = 0; id < 2; id++) {
+      rest.postOk(
+          "/entities/insert",
+          IntStream.range(0, id == 0 ? 20_000 : 2_000_000)
+              .mapToObj(term -> "'" + term + "':1")
+              .collect(
+                  Collectors.joining(
+                      ",", "{'collectionName':'shapes','data':[{'id':" + id + ",'v':{", "}}]}")));
+    }
+    rest.postOk(
+        "/entities/query",
+        "{'collectionName':'shapes','consistencyLevel':'Strong','filter':'id >= 0','outputFields':["
+            + "'*',".repeat(15_000)
+            + "'v']}");
+    rest.postOk("/collections/drop", "{'collectionName':'shapes'}");
   }
 
   private static String word(int chars) {

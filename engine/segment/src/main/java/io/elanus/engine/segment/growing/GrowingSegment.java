@@ -225,6 +225,25 @@ public final class GrowingSegment implements Segment {
     }
   }
 
+  @Override
+  public boolean mayDeleteMoreThan(int limit, HashedKeys hashed) {
+    if (rows() - deletes.count() <= limit) {
+      return false;
+    }
+    int count = 0;
+    try (var _ = content.store().pin()) {
+      for (int i = 0; i < hashed.keys().size(); i++) {
+        GrowingKeyIndex.Lookup lookup = keys.lookup(hashed.keys(), i);
+        for (int row = lookup.next(); row >= 0 && deletes.deleteTs(row) == 0; row = lookup.next()) {
+          if (++count > limit) {
+            return true;
+          }
+        }
+      }
+    }
+    return false;
+  }
+
   private void markDeleted(PrimaryKeys deleted, long[] ticks) {
     for (int i = 0; i < ticks.length; i++) {
       long tick = ticks[i];

@@ -1,6 +1,7 @@
 package io.elanus.engine.segment.sealed;
 
 import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.time.HybridTs;
 import io.elanus.engine.segment.PrimaryKeySorter;
 import io.elanus.engine.segment.ReadPoint;
 import io.elanus.engine.segment.format.SortedKeyIndex;
@@ -51,6 +52,19 @@ record KeyVersions(SortedKeyIndex index, IntToLongFunction rowTs, DeletedRows de
       }
     }
     mark(unchecked, check);
+  }
+
+  /// Returns the number of versions of `keys` that are not deleted.
+  long countLive(PrimaryKeys keys) {
+    long count = 0;
+    int[] positions = index.positionsOf(keys);
+    for (int i = 0; i < positions.length; i++) {
+      if (positions[i] >= 0) {
+        int end = endOfVersions(positions[i], keys, i, _ -> true);
+        count += end - endOfDeleted(positions[i], end, HybridTs.MAX.value());
+      }
+    }
+    return count;
   }
 
   private void mark(List<Deletion> unchecked, Runnable check) {

@@ -447,6 +447,20 @@ public final class SealedSegment implements Segment {
     }
   }
 
+  @Override
+  public boolean mayDeleteMoreThan(int limit, HashedKeys keys) {
+    if (rows() <= limit) {
+      return false;
+    }
+    try {
+      KeyVersions versions = versions();
+      return versions.countLive(keys.keys().take(keyFilter.candidates(versions.index(), keys)))
+          > limit;
+    } catch (DbException | InternalError | IndexOutOfBoundsException _) {
+      return true; // The delete itself deals with the damage.
+    }
+  }
+
   /// Returns, for each row, the last row with its primary key and timestamp, which reads take as
   /// the newest of them.
   public int[] lastRepeats() {

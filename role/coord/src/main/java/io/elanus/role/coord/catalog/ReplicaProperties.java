@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The replica count and resource groups that the properties of a collection, or else of its
@@ -23,19 +24,33 @@ public record ReplicaProperties(int replicas, List<String> groups) {
 
   /// Reads the properties of a collection and of its database, which may have been dropped.
   public static ReplicaProperties of(CollectionMeta collection, @Nullable DatabaseMeta database) {
-    Map<String, String> own = collection.options().properties();
-    Map<String, String> inherited = database == null ? Map.of() : database.properties();
-    String replicas =
-        own.getOrDefault(
-            PropertyKeys.COLLECTION_REPLICAS,
-            inherited.getOrDefault(PropertyKeys.DATABASE_REPLICAS, ""));
-    String groups =
-        own.getOrDefault(
-            PropertyKeys.COLLECTION_RESOURCE_GROUPS,
-            inherited.getOrDefault(PropertyKeys.DATABASE_RESOURCE_GROUPS, ""));
+    return ofDatabase(database).overriddenBy(collection);
+  }
+
+  private static ReplicaProperties ofDatabase(@Nullable DatabaseMeta database) {
+    Map<String, String> properties = database == null ? Map.of() : database.properties();
     return new ReplicaProperties(
-        parseCount(replicas),
-        groups.isBlank() ? List.of() : List.of(groups.strip().split("\\s*,\\s*")));
+        parseCount(properties.getOrDefault(PropertyKeys.DATABASE_REPLICAS, "")),
+        parseGroups(properties.getOrDefault(PropertyKeys.DATABASE_RESOURCE_GROUPS, "")));
+  }
+
+  private ReplicaProperties overriddenBy(CollectionMeta collection) {
+    Map<String, String> own = collection.options().properties();
+    String ownCount = own.get(PropertyKeys.COLLECTION_REPLICAS);
+    String ownGroups = own.get(PropertyKeys.COLLECTION_RESOURCE_GROUPS);
+    return new ReplicaProperties(
+        ownCount == null ? replicas : parseCount(ownCount),
+        ownGroups == null ? groups : parseGroups(ownGroups));
+  }
+
+  /// A client chooses the value, so this takes linear time, which a regular expression for the
+  /// white space would not. The rest of an overlong list stays in one name, which is invalid either
+  /// way.
+  private static List<String> parseGroups(String value) {
+    return Stream.of(value.split(",", LoadMeta.MAX_REPLICAS + 1))
+        .map(String::strip)
+        .filter(name -> !name.isEmpty())
+        .toList();
   }
 
   private static int parseCount(String value) {
@@ -59,11 +74,14 @@ public record ReplicaProperties(int replicas, List<String> groups) {
   public static List<Change> changes(Catalog catalog, DatabaseMeta after) {
     DatabaseMeta before = catalog.database(after.name());
     List<Change> changes = new ArrayList<>();
-    if (before != null) {
+    ReplicaProperties inherited = ofDatabase(after);
+    ReplicaProperties former = ofDatabase(before);
+    if (before != null && !inherited.equals(former)) {
       for (CollectionMeta collection : catalog.collectionsOf(before)) {
         changes.addAll(
-            of(collection, after)
-                .changeFrom(of(collection, before), catalog.load(collection.id())));
+            inherited
+                .overriddenBy(collection)
+                .changeFrom(former.overriddenBy(collection), catalog.load(collection.id())));
       }
     }
     return changes;

@@ -37,9 +37,11 @@ public record OutputPlan(
     Set<String> fetched = new TreeSet<>();
     Set<String> dynamicKeys = new TreeSet<>();
     boolean wholeDynamic = false;
-    for (String untrimmed : requested) {
-      String name = untrimmed.strip();
+    // Without repeats, only the names of dynamic keys can be many, and those take no pass per
+    // struct.
+    for (String name : requested.stream().map(String::strip).distinct().toList()) {
       FieldSchema named = schema.field(name);
+      StructSchema struct = schema.struct(name);
       if (name.equals("*")) {
         for (FieldSchema field : schema.fields()) {
           if (!isHidden(field)) {
@@ -54,10 +56,10 @@ public record OutputPlan(
         names.add(outputName(named, schema));
         fetched.add(name);
         wholeDynamic |= name.equals(CollectionSchema.DYNAMIC_FIELD);
-      } else if (schema.fields().stream().anyMatch(field -> isMember(field, name, schema))) {
+      } else if (struct != null) {
         names.add(name);
         schema.fields().stream()
-            .filter(field -> isMember(field, name, schema))
+            .filter(struct::hasMember)
             .forEach(field -> fetched.add(field.name()));
       } else if (schema.dynamicField() != null) {
         names.add(name);
@@ -86,12 +88,6 @@ public record OutputPlan(
   private static String outputName(FieldSchema field, CollectionSchema schema) {
     StructSchema struct = schema.structOf(field);
     return struct == null ? field.name() : struct.name();
-  }
-
-  /// Returns whether `field` is a sub-field of the struct array `name`.
-  private static boolean isMember(FieldSchema field, String name, CollectionSchema schema) {
-    StructSchema struct = schema.structOf(field);
-    return struct != null && struct.name().equals(name);
   }
 
   /// The term frequencies produced by a BM25 function cannot be retrieved. Other function outputs

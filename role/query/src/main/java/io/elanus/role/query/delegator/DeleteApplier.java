@@ -27,6 +27,9 @@ final class DeleteApplier {
   /// The largest number of key lookups, keys times segments, that a batch may take on the loop.
   private static final long MAX_LOOKUPS_ON_LOOP = 4096;
 
+  /// The largest number of rows of one segment that it may delete there. Inserts can repeat a key.
+  private static final int MAX_ROWS_ON_LOOP = 4096;
+
   private static final Duration RETRY_DELAY = Duration.ofMillis(100);
 
   /// Whether the files of sealed segments are cached, so that a delete may have to download them.
@@ -50,11 +53,18 @@ final class DeleteApplier {
   boolean tryApplyNow(List<Entry> deletes, List<ShardSegment> segments) {
     long keys = deletes.stream().mapToLong(delete -> delete.keys().size()).sum();
     if (keys * segments.size() > MAX_LOOKUPS_ON_LOOP
-        || (isCached && !segments.stream().allMatch(ShardSegment::isGrowing))) {
+        || (isCached && !segments.stream().allMatch(ShardSegment::isGrowing))
+        || deletes.stream().anyMatch(delete -> hasManyVersions(delete, segments))) {
       return false;
     }
     apply(deletes, segments);
     return true;
+  }
+
+  private static boolean hasManyVersions(Entry delete, List<ShardSegment> segments) {
+    HashedKeys keys = new HashedKeys(delete.keys());
+    return segments.stream()
+        .anyMatch(each -> each.segment().mayDeleteMoreThan(MAX_ROWS_ON_LOOP, keys));
   }
 
   /// Applies deletes to local segments on a worker. A growing segment has one writer at a time, so

@@ -20,6 +20,7 @@ import io.elanus.wire.service.Done;
 import io.elanus.wire.service.QueryNodeService.ReleaseSegments;
 import io.elanus.wire.service.ReadResponse;
 import java.util.ArrayDeque;
+import java.util.Collections;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -27,6 +28,8 @@ import java.util.concurrent.Executor;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests a shard while its bulk deletes wait for a worker. Segment 1 has the keys 1 to 3 and is
 /// loaded, but not yet in the view. Results are written as `key:tag`.
@@ -124,6 +127,25 @@ class BulkDeleteTest {
     runWorkers();
     assertThat(update).isCompleted();
     assertThat(rowsAt(shard.tail.lastTick())).containsExactly("3:2");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void deleteOfOneKeyWithManyRowsRunsOnAWorker(boolean isSealed) {
+    shard.insert(2, Collections.nCopies(5_000, new Row(7, 1, 0)).toArray(Row[]::new));
+    if (isSealed) {
+      SegmentMeta segment = shard.flush(2);
+      threads.await(shard.load(TestShard.NODE, segment));
+      shard.viewSegments.add(new ViewSegment(segment.id(), TestShard.NODE));
+    }
+    threads.await(shard.updateView());
+
+    CompletableFuture<ReadResponse> read = shard.query(shard.delete(7));
+    threads.pump();
+
+    assertThat(read).isNotDone();
+    runWorkers();
+    assertThat(TestShard.rowsOf(read.join())).containsExactly("1:1", "2:1", "3:1");
   }
 
   @Test
