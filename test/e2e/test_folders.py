@@ -175,3 +175,57 @@ def test_a_broken_link_keeps_its_rows_and_a_commented_key_is_skipped(server, tmp
     (tmp_path / "b.txt").symlink_to("absent")
     assert "b.txt is a link" in server.run("import", tmp_path, "--collection", "linked", "--sync", status=1).stderr
     assert paths(server, "linked") == {"a.txt", "b.txt"}
+
+
+def test_a_file_that_is_cut_off_keeps_all_its_rows(server, tmp_path):
+    command = "import", tmp_path / "notes", "--collection", "cut", "--model", "none", "--sync", "--yes"
+    write(tmp_path / "notes", {"a.pdf": pdf("Kite", "Owl", "Wren", "Jay"), "b.rtf": r"{\rtf1 Swift\par Tern}",
+                               "c.txt.gz": gzip.compress(b"Gull"), "d.txt": "Rook"})
+    write_docx(tmp_path / "notes/e.docx", "Lark")
+    server.run(*command)
+    before = sorted(row["text"] for row in server.rows("cut"))
+    for name, share in {"a.pdf": 0.5, "b.rtf": 0.7, "c.txt.gz": 0, "e.docx": 0.95}.items():
+        file = tmp_path / "notes" / name
+        os.truncate(file, int(file.stat().st_size * share))
+
+    notes = server.run(*command, status=1).stderr
+    assert all(f"{name} cannot be parsed" in notes for name in ("a.pdf", "b.rtf", "c.txt.gz", "e.docx"))
+    assert sorted(row["text"] for row in server.rows("cut")) == before
+
+    command = "import", tmp_path / "pay.csv", "--collection", "cut_table", "--model", "none", "--sync"
+    write(tmp_path, {"pay.csv": "id,name,pay\n1,Ann,10\n2,Bob,20\n3,Eve,30\n"})
+    server.run(*command)
+    write(tmp_path, {"pay.csv": "id,name,pay\n1,Ann,10\n2,Bob,20\n3,E"})
+    assert "cut off" in server.run(*command, status=1).stderr
+
+
+def test_an_append_and_the_kind_of_input_are_remembered_too(server, tmp_path):
+    command = "import", tmp_path / "notes", "--collection", "appended"
+    write(tmp_path / "notes", {"a.txt": "Kite"})
+    server.run(*command, "--model", "none")
+    write(tmp_path / "notes", {"b.txt": "Owl", "private/pay.txt": "Salary"})
+    server.run(*command, "--append", "--exclude", "private/")
+    server.run(*command, "--append")
+    server.run(*command, "--sync")
+    assert paths(server, "appended") == {"a.txt", "b.txt"}
+
+    write(tmp_path, {"all.csv": "id,name,mail\n1,Ann,a@example.com\n", "more.csv": "id,name,mail\n2,Bob,b@example.com\n"})
+    sync(server, tmp_path / "all.csv", "mails")
+    server.run("import", tmp_path / "more.csv", "--collection", "mails", "--append", "--omit", "mail")
+    assert sync(server, tmp_path / "all.csv", "mails")["written"] == 0, "an append does not narrow another input"
+
+    command = "import", tmp_path / "mixed", "--collection", "mixed", "--model", "none"
+    write(tmp_path / "mixed", {"a.csv": "id,name\n1,Kite\n", "b.txt": "The salary is confidential.", "c.txt": "So is this."})
+    server.run(*command, "--as", "tables")
+    server.rest("collections/alter_properties", collectionName="mixed",
+                properties={"collection.ttl.seconds": 3600, "collection.insertRate.max.mb": 0, "owner": "ann"})
+    assert "will not have the properties [owner]" in server.run(*command, "--replace").stderr
+    assert [row["name"] for row in server.rows("mixed")] == ["Kite"]
+    assert {"key": "collection.ttl.seconds", "value": "3600"} in server.rest("collections/describe", collectionName="mixed")["properties"]
+
+
+def test_the_lines_of_an_unquoted_key_are_no_rows(server, tmp_path):
+    key = "\n".join(["-----BEGIN PRIVATE KEY-----", "A" * 64, "B" * 20 + "==", "-----END PRIVATE KEY-----"])
+    write(tmp_path, {"hosts.csv": f"name,note\nkite,ready\nowl,{key}\nwren,ready\n"})
+    server.run("import", tmp_path / "hosts.csv", "--collection", "hosts", "--model", "none", "--header", "yes")
+    assert {row["name"] for row in server.rows("hosts")} == {"kite", "wren"}

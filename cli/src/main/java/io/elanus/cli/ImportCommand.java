@@ -2,6 +2,7 @@ package io.elanus.cli;
 
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.cli.client.CollectionDefinition;
 import io.elanus.cli.client.CommandException;
 import io.elanus.cli.client.RemoteCollection;
@@ -13,6 +14,7 @@ import io.elanus.cli.terminal.Terminal;
 import java.nio.charset.Charset;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -83,7 +85,7 @@ final class ImportCommand implements Command {
       --skip-invalid         Omits the rows with an invalid value or a repeated key instead of failing.
       --dry-run              Prints the schema and checks every row, but changes nothing.
       --replace              Replaces an existing collection of that name once the new one is complete. Its
-                             aliases and grants are kept.
+                             aliases, grants, time to live and quotas are kept.
       --append               Writes to an existing collection, after checking every row. Rows replace those
                              with the same primary key.
     """;
@@ -137,7 +139,10 @@ final class ImportCommand implements Command {
     SelectionOptions selection = new SelectionOptions(invocation, target, path);
     try (Input input =
         Input.of(
-            path, readOptions(invocation), selection.selection(), invocation.terminal()::note)) {
+            path,
+            readOptions(invocation, target),
+            selection.selection(),
+            invocation.terminal()::note)) {
       return run(invocation, target, input, selection);
     }
   }
@@ -194,6 +199,9 @@ final class ImportCommand implements Command {
     } else if (isDryRun) {
       summary = "Checked " + Terminal.count(rows, "row") + "; nothing was imported.";
     } else {
+      if (appends) {
+        selection.updateForAppend();
+      }
       rows =
           appends
               ? writer.append(target)
@@ -208,11 +216,15 @@ final class ImportCommand implements Command {
         writer.skippedRows() == 0
             ? summary
             : summary + " Skipped " + Terminal.count(writer.skippedRows(), "invalid row") + ".");
-    kept.forEach((fault, count) ->
+    noteKeptRows(kept, terminal);
+    return kept.isEmpty();
+  }
+
+  private static void noteKeptRows(Map<String, Long> rowsByFault, Terminal terminal) {
+    rowsByFault.forEach((fault, count) ->
         terminal.note(
             "elanus: %s; kept its %s, which --exclude would remove"
                 .formatted(Terminal.cell(fault, 500), Terminal.count(count, "earlier row"))));
-    return kept.isEmpty();
   }
 
   /// Returns the definition that the rows are converted to.
@@ -339,7 +351,7 @@ final class ImportCommand implements Command {
     }
   }
 
-  private static ReadOptions readOptions(Invocation invocation) {
+  private static ReadOptions readOptions(Invocation invocation, RemoteCollection target) {
     String delimiter = invocation.option("delimiter");
     if (delimiter != null && !delimiter.matches("tab|[\\x01-\\uffff&&[^\"\\r\\n]]")) {
       throw new UsageException("--delimiter needs one character, or tab");
@@ -358,7 +370,9 @@ final class ImportCommand implements Command {
         yesOrNo(invocation, "quotes"),
         yesOrNo(invocation, "header"),
         encoding,
-        skipped == null ? null : Integer.valueOf(skipped));
+        skipped == null ? null : Integer.valueOf(skipped),
+        /* rejectsTruncation= */ (invocation.has("sync") || invocation.has("replace"))
+            && target.exists());
   }
 
   private static @Nullable Boolean yesOrNo(Invocation invocation, String option) {
@@ -412,6 +426,11 @@ final class ImportCommand implements Command {
     if (writer != null && replaces) {
       checkHasMostRows(invocation, target, rows, writer.skippedRows());
       Synchronizer.checkReplaceable(target, writer.input(), terminal);
+      // Only now, because its quotas would have applied to the import.
+      Map<String, String> inherited = inheritedProperties(target.describe(), definition, terminal);
+      if (!inherited.isEmpty()) {
+        staging.setProperties(inherited);
+      }
     }
     // The server may apply the request although its response is lost.
     invocation.onAbort(
@@ -427,6 +446,29 @@ final class ImportCommand implements Command {
     }
     invocation.onAbort(null);
     return rows;
+  }
+
+  /// Returns the properties of a replaced collection that do not depend on its schema, such as the
+  /// time to live, the replicas and the quotas. Names the others, which are lost.
+  private static Map<String, String> inheritedProperties(
+      CollectionDefinition old, CollectionDefinition successor, Terminal terminal) {
+    Map<String, String> inherited = new TreeMap<>();
+    List<String> lost = new ArrayList<>();
+    old.properties()
+        .forEach((key, value) -> {
+          if (key.startsWith("collection.") || key.equals("timezone")) {
+            inherited.put(key, value);
+          } else if (!key.startsWith("elanus.import.")
+              && !key.equals(CollectionDefinition.CHECKPOINT_PROPERTY)
+              && !key.equals(PropertyKeys.MAX_FIELD_ID)
+              && !successor.properties().containsKey(key)) {
+            lost.add(key);
+          }
+        });
+    if (!lost.isEmpty()) {
+      terminal.note("warning: the new collection will not have the properties " + lost);
+    }
+    return inherited;
   }
 
   private static void checkHasMostRows(

@@ -55,7 +55,7 @@ final class ModelsCommand implements Command {
     boolean succeeded = true;
     if (action.equals("install")) {
       List<ModelId> needed =
-          (name.isEmpty() ? Stream.of(invocation.database()) : databases(invocation))
+          databases(invocation)
               .flatMap(database -> users(client, database).keySet().stream())
               .distinct()
               .filter(model -> name.isEmpty() || model.name().equals(name))
@@ -83,8 +83,10 @@ final class ModelsCommand implements Command {
     List<List<String>> lines = new ArrayList<>();
     users.forEach((model, collections) -> {
       boolean isInstalled =
-          installed.contains(model.versionedName())
-              || (installed.contains(model.name()) && server.isReady(model));
+          model.isPinned()
+              ? (installed.contains(model.versionedName()) || installed.contains(model.name()))
+                  && server.isReady(model)
+              : installed.contains(model.name());
       String state = isInstalled ? "installed" : "missing";
       collections.forEach(
           json.addObject().put("name", model.name()).put("state", state).putArray("collections")

@@ -29,11 +29,17 @@ final class SelectionOptions {
   /// Holds the absolute directory to which the stored patterns are relative.
   private static final String ROOT_PROPERTY = "elanus.import.root";
 
+  /// Holds the `exclude` and `omit` of appends in the same form, and the directory of the patterns
+  /// as `root`. They are kept apart, because they must not narrow the synchronization of another
+  /// input.
+  private static final String APPEND_PROPERTY = "elanus.import.appended";
+
   private static final List<String> RESTRICTIONS = List.of("include", "exclude", "omit");
 
-  /// These describe one input, so only a synchronization inherits them, and any import of JSON
-  /// `rows`.
-  private static final List<String> OTHERS = List.of("no-ignore", "allow-secrets", "rows", "null");
+  /// These describe one input, so only a synchronization inherits them. Any import of JSON inherits
+  /// `rows`, and any import of a directory `as`, which skips the files of the other kind.
+  private static final List<String> OTHERS =
+      List.of("no-ignore", "allow-secrets", "rows", "null", "as");
 
   private static final List<String> FLAGS = List.of("no-ignore", "allow-secrets");
 
@@ -63,28 +69,43 @@ final class SelectionOptions {
   }
 
   private String storedJson() {
-    return existing == null ? "{}" : existing.properties().getOrDefault(PROPERTY, "{}");
+    return stored(PROPERTY);
+  }
+
+  private String stored(String property) {
+    return existing == null ? "{}" : existing.properties().getOrDefault(property, "{}");
+  }
+
+  private Map<String, List<String>> storedOptions(String property) {
+    Map<String, List<String>> stored = new TreeMap<>();
+    try {
+      for (Map.Entry<String, JsonNode> option :
+          JsonMapper.shared().readTree(stored(property)).properties()) {
+        stored.put(
+            option.getKey(), option.getValue().valueStream().map(JsonNode::stringValue).toList());
+      }
+    } catch (JacksonException e) {
+      throw new CommandException(
+          "the collection's property " + property + " is malformed; --reselect replaces it", e);
+    }
+    return stored;
   }
 
   private void inherit() {
     Map<String, List<String>> given = Map.copyOf(options);
     boolean mayBeJson =
         Files.isDirectory(path) || path.toString().matches("(?is).*\\.json(\\.\\w+)?");
-    try {
-      for (Map.Entry<String, JsonNode> stored :
-          JsonMapper.shared().readTree(storedJson()).properties()) {
-        String name = stored.getKey();
-        List<String> values = stored.getValue().valueStream().map(JsonNode::stringValue).toList();
-        if (RESTRICTIONS.contains(name)) {
-          options.put(name, narrow(name, values, values(name)));
-        } else if (invocation.has("sync") || (name.equals("rows") && mayBeJson)) {
-          options.putIfAbsent(name, values);
-        }
-      }
-    } catch (JacksonException e) {
-      throw new CommandException(
-          "the collection's property " + PROPERTY + " is malformed; --reselect replaces it", e);
-    }
+    storedOptions(PROPERTY)
+        .forEach((name, values) -> {
+          if (RESTRICTIONS.contains(name)) {
+            options.put(name, narrow(name, values, values(name)));
+          } else if (name.equals("as")
+              ? Files.isDirectory(path)
+              : invocation.has("sync") || (name.equals("rows") && mayBeJson)) {
+            options.putIfAbsent(name, values);
+          }
+        });
+    inheritFromAppends();
     rejectInheritedAccess();
     rejectOtherLevel();
     if (!options.equals(given)) {
@@ -92,9 +113,26 @@ final class SelectionOptions {
           .terminal()
           .note(
               "the collection's options apply: "
-                  + storedJson()
+                  + json()
                   + "; --reselect uses only those of this command");
     }
+  }
+
+  private void inheritFromAppends() {
+    Map<String, List<String>> stored = storedOptions(APPEND_PROPERTY);
+    boolean appends = invocation.has("append");
+    boolean isSameDirectory =
+        Files.isDirectory(path) && List.of(realPath()).equals(stored.get("root"));
+    if (stored.containsKey("exclude") && (appends || isSameDirectory)) {
+      add("exclude", stored.get("exclude"));
+    }
+    if (stored.containsKey("omit") && appends) {
+      add("omit", stored.get("omit"));
+    }
+  }
+
+  private void add(String option, List<String> more) {
+    options.put(option, narrow(option, values(option), more));
   }
 
   /// Whoever can alter the collection controls its property, so only the command line may select
@@ -133,11 +171,17 @@ final class SelectionOptions {
   }
 
   /// Returns the real path of the input with a final separator, or an empty string if no patterns
-  /// apply.
+  /// apply. A single file leaves the stored one in force, like the patterns.
   private String root() {
-    if (!Files.isDirectory(path) || (values("include").isEmpty() && values("exclude").isEmpty())) {
+    if (values("include").isEmpty() && values("exclude").isEmpty()) {
       return "";
+    } else if (!Files.isDirectory(path)) {
+      return storedRoot();
     }
+    return realPath();
+  }
+
+  private String realPath() {
     try {
       return path.toRealPath() + path.getFileSystem().getSeparator();
     } catch (IOException e) {
@@ -197,7 +241,7 @@ final class SelectionOptions {
   }
 
   private @Nullable Boolean asDocuments(boolean isDirectory) {
-    String chosen = invocation.option("as", "");
+    String chosen = invocation.option("as", String.join("", values("as")));
     if (!chosen.matches("documents|tables|")) {
       throw new UsageException("--as needs documents or tables");
     }
@@ -223,8 +267,41 @@ final class SelectionOptions {
     return JsonMapper.shared().writeValueAsString(options);
   }
 
+  /// Stores what an append leaves out, for later appends and for later imports of its directory.
+  void updateForAppend() {
+    boolean reselects = invocation.has("reselect");
+    Map<String, List<String>> before = storedOptions(APPEND_PROPERTY);
+    Map<String, List<String>> after = new TreeMap<>(reselects ? Map.of() : before);
+    for (String name : List.of("exclude", "omit")) {
+      List<String> given =
+          invocation.options(name).stream().filter(each -> !each.startsWith("!")).toList();
+      if (!given.isEmpty()) {
+        after.put(name, narrow(name, after.getOrDefault(name, List.of()), given));
+      }
+    }
+    if (invocation.has("exclude")) {
+      after.put("root", List.of(realPath()));
+    }
+    try {
+      if (!after.equals(before)) {
+        target.setProperties(
+            Map.of(APPEND_PROPERTY, JsonMapper.shared().writeValueAsString(after)));
+      }
+    } catch (CommandException e) {
+      // An append needs only the privilege to write.
+      invocation
+          .terminal()
+          .note(
+              "warning: cannot store the selection, so repeat it in later imports: "
+                  + e.getMessage());
+    }
+  }
+
   /// Stores the options in the target, if it existed before the command and has other ones.
   void update() {
+    if (invocation.has("reselect") && !stored(APPEND_PROPERTY).equals("{}")) {
+      target.setProperties(Map.of(APPEND_PROPERTY, "{}"));
+    }
     boolean isChanged = !json().equals(storedJson());
     if (existing != null && (isChanged || !root().equals(storedRoot()))) {
       try {

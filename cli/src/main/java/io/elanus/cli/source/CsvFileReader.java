@@ -1,5 +1,6 @@
 package io.elanus.cli.source;
 
+import io.elanus.cli.client.CommandException;
 import io.elanus.cli.terminal.Terminal;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -166,6 +167,7 @@ final class CsvFileReader implements FileReader {
     }
     List<String> values = line.values;
     if (values.size() < columns.size() && !hasShortRows) {
+      rejectIfCutOff(line);
       hasShortRows = true;
       notes.accept(
           "line %d has only %d of %d values; missing values are null"
@@ -184,6 +186,26 @@ final class CsvFileReader implements FileReader {
     }
     return new Row(
         row, file, line.number, line.size(), defectOf(values, columns.size()), /* isText= */ true);
+  }
+
+  /// Called for the first row that has too few values.
+  private void rejectIfCutOff(Line line) {
+    if (!options.rejectsTruncation() || !probed.isEmpty()) {
+      return;
+    }
+    Line following = nextLine();
+    try {
+      if (following != null) {
+        probed.add(following);
+      } else if (Truncation.endsWithinLine(file)) {
+        throw Row.invalid(
+            file,
+            line.number,
+            "the file seems to be cut off in this row; if it is complete, end it with a line break");
+      }
+    } catch (IOException e) {
+      throw CommandException.of(file, e);
+    }
   }
 
   private @Nullable String defectOf(List<String> values, int columns) {

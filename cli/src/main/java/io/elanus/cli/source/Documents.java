@@ -25,6 +25,10 @@ final class Documents implements AutoCloseable {
   private static final Pattern HTML = Pattern.compile("(?i)\\.x?html?$");
   private static final Pattern OFFICE =
       Pattern.compile("(?i)\\.(pdf|rtf|epub|msg|(doc|xls|ppt)[xm]?|od[tsp])$");
+
+  /// Formats in which even a document without text has bytes.
+  private static final Pattern NEVER_EMPTY = Pattern.compile("(?i)\\.(doc|xls|msg|ipynb|gz|zst)$");
+
   private static final Pattern DECLARED_ENCODING =
       Pattern.compile("(?i)(?:<meta[^<>]*charset|<\\?xml[^<>]*encoding)\\s*=[\\s\"']*([\\w-]+)");
   private static final Set<String> IMAGES = Set.of("svg", "eps", "ps", "ai", "xpm");
@@ -41,6 +45,9 @@ final class Documents implements AutoCloseable {
   ///
   /// @param isNamed whether the user has named the file itself, and not its directory
   @Nullable String obstacle(Path file, boolean isNamed) throws IOException {
+    if (Files.size(file) == 0 && NEVER_EMPTY.matcher(file.toString()).find()) {
+      throw new IOException("it is empty");
+    }
     if (isOffice(file)) {
       return extractor.isInstalled() ? null : SkippedFiles.NEEDS_EXTRA;
     }
@@ -125,6 +132,9 @@ final class Documents implements AutoCloseable {
           isOffice || isNotebook
               ? StandardCharsets.UTF_8
               : encoding == null ? encodingOfHtml(file, notes) : encoding;
+      if (isOffice && Truncation.isCutOff(file)) {
+        throw new IOException("its end is missing");
+      }
       byte[] text = isNotebook ? cellsOf(file) : extractor.textOf(file, ofHtml);
       String content = new String(text, StandardCharsets.UTF_8);
       if (content.chars().filter(each -> each == '\f').count() > MAX_PAGES) {

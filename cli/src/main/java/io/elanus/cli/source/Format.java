@@ -28,8 +28,12 @@ enum Format {
   /// Returns the extension that precedes that of the compression, if there is one.
   static String extension(Path file) {
     String name = name(file);
-    name = name.endsWith(".gz") || name.endsWith(".zst") ? name.substring(0, dot(name)) : name;
+    name = isCompressed(file) ? name.substring(0, dot(name)) : name;
     return dot(name) < 0 ? "" : name.substring(dot(name) + 1);
+  }
+
+  static boolean isCompressed(Path file) {
+    return name(file).endsWith(".gz") || name(file).endsWith(".zst");
   }
 
   private static int dot(String name) {

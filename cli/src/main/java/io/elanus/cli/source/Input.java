@@ -112,6 +112,9 @@ public final class Input implements AutoCloseable {
                   : "; --as tables reads only the CSV, JSON and Parquet files, by columns"));
     } else {
       entries.addAll(tables);
+      tables.stream()
+          .filter(table -> table.sizeBytes == 0)
+          .forEach(table -> note(table.file + " is empty"));
       texts.forEach(text -> skipped.add("not a table; see --as documents", text.file));
     }
     if (entries.isEmpty()) {
@@ -193,7 +196,8 @@ public final class Input implements AutoCloseable {
       throw new CommandException("--rows applies only to JSON files");
     } else if (!(selection.nulls().isEmpty() && selection.expected().isEmpty())
         && (passageColumn() != null || exportedCollection() != null)) {
-      throw new CommandException("--null and --omit apply neither to documents nor to an export");
+      throw new CommandException(
+          "--null and --omit apply neither to documents nor to an export; if the collection has stored them, --reselect discards them");
     }
   }
 
@@ -321,6 +325,7 @@ public final class Input implements AutoCloseable {
 
     private int index;
     private long finishedBytes;
+    private Secrets.KeyLine keyLine = Secrets.KeyLine.NONE;
     private @Nullable FileReader reader;
 
     private Cursor() {}
@@ -340,6 +345,7 @@ public final class Input implements AutoCloseable {
         }
         close();
         finishedBytes += entry.sizeBytes;
+        keyLine = Secrets.KeyLine.NONE;
       }
       List<String> unknown =
           selection.expected().stream().filter(name -> !omitted.contains(name)).toList();
@@ -356,7 +362,11 @@ public final class Input implements AutoCloseable {
     private @Nullable Row nextSelected(Entry entry, FileReader rows) throws IOException {
       for (Row row = rows.next(); row != null; row = rows.next()) {
         Row selected = select(row);
-        if (!skipsRowsWithKeys || !Secrets.containsKey(selected.values())) {
+        if (skipsRowsWithKeys && entry.format == Format.CSV) {
+          keyLine = keyLine.next(selected.values());
+        }
+        if (keyLine == Secrets.KeyLine.NONE
+            && (!skipsRowsWithKeys || !Secrets.containsKey(selected.values()))) {
           return selected;
         }
         if (tablesWithKeys.add(entry.file)) {

@@ -10,12 +10,15 @@ import org.jspecify.annotations.Nullable;
 ///   tab-separated values that look as if a stray quote had joined several rows
 /// @param hasHeader whether the first row names the columns
 /// @param skippedLines the number of lines before the first row
+/// @param rejectsTruncation whether a last row that seems to be cut off is invalid, because it
+///   would replace a complete one
 public record ReadOptions(
     @Nullable Character delimiter,
     @Nullable Boolean quoted,
     @Nullable Boolean hasHeader,
     @Nullable Charset encoding,
-    @Nullable Integer skippedLines) {
+    @Nullable Integer skippedLines,
+    boolean rejectsTruncation) {
   boolean needsCsv() {
     return delimiter != null || quoted != null || hasHeader != null || skippedLines != null;
   }

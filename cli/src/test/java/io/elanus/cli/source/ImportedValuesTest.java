@@ -37,7 +37,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Checks that an import with an inferred schema either keeps a value or rejects its row.
 class ImportedValuesTest {
-  private static final ReadOptions DETECTED = new ReadOptions(null, null, null, null, null);
+  private static final ReadOptions DETECTED =
+      new ReadOptions(null, null, null, null, null, /* rejectsTruncation= */ false);
 
   private static final String STRAY_QUOTES =
       "vec\tx\n[1,2]\t\"Hello\n[1,2]\tmiddle\n[1,2]\tsize 5\"\n";
@@ -262,7 +263,8 @@ class ImportedValuesTest {
                 quoted,
                 /* hasHeader= */ null,
                 /* encoding= */ null,
-                /* skippedLines= */ null),
+                /* skippedLines= */ null,
+                /* rejectsTruncation= */ false),
             Map.of());
 
     assertThat(imported.column("x").rows()).isEqualTo(quoted ? 1 : 3);
@@ -279,7 +281,8 @@ class ImportedValuesTest {
                 /* quoted= */ null,
                 /* hasHeader= */ null,
                 /* encoding= */ null,
-                /* skippedLines= */ null),
+                /* skippedLines= */ null,
+                /* rejectsTruncation= */ false),
             Map.of());
 
     assertThat(imported.column("x").stringAt(0)).isEqualTo("a,b;c");
