@@ -108,6 +108,9 @@ def test_a_replacement_needs_rows_and_privileges_and_spares_snapshots(server, tm
     good.write_text("rows")
     server.run("export", "mine", "--filter", "id < 0", "--output", good, "--force", status=1)
     assert good.read_text() == "rows"
+    good.chmod(0o600)
+    server.run("export", "mine", "--output", good, "--force")
+    assert good.stat().st_mode & 0o777 == 0o600
 
     server.rest("jobs/snapshot/create", collectionName="mine", snapshotName="kept")
     assert "has snapshots" in server.run(*importing(tmp_path, "mine", "owl"), status=1).stderr
@@ -141,15 +144,67 @@ def test_commands_fail_on_the_wrong_server(server, empty):
         assert "requires no login" in server.run("replication", *command, "--target", empty.uri, status=1).stderr
 
 
-def test_a_resumed_migration_keeps_the_rows_of_an_application(server, tmp_path):
+@pytest.mark.parametrize("name, params", [("moved", {}), ("expiring", {"ttlSeconds": 3600})])
+def test_a_resumed_migration_keeps_the_rows_of_an_application(server, tmp_path, name, params):
     with standalone(tmp_path / "source") as source:
-        source.rest("collections/create", collectionName="moved", dimension=2)
-        source.rest("entities/insert", collectionName="moved", data=[{"id": 1, "vector": [1, 0], "name": "copied"}] * 2)
-        source.run("load", "moved")
+        source.rest("collections/create", collectionName=name, dimension=2, params=params)
+        source.rest("entities/insert", collectionName=name, data=[{"id": 1, "vector": [1, 0], "name": "copied"}] * 2)
+        source.run("load", name)
         server.run("migrate", "--from", source.uri, status=1)
-        server.rest("entities/insert", collectionName="moved", data=[{"id": 2, "vector": [1, 0], "name": "new"}])
+        server.rest("entities/insert", collectionName=name, data=[{"id": 2, "vector": [1, 0], "name": "new"}])
         server.run("migrate", "--from", source.uri, "--merge-duplicates", status=1)
-    assert names_in(server, "moved") == ["copied", "new"]
+        assert names_in(server, name) == ["copied", "new"]
+        if params:
+            server.run("migrate", "--from", source.uri, "--merge-duplicates", "--delete-extra-rows")
+            assert names_in(server, name) == ["copied"]
+
+
+def test_of_two_migrations_the_later_one_completes(server, tmp_path):
+    with standalone(tmp_path / "source") as source:
+        source.rest("collections/create", collectionName="both", dimension=2)
+        source.rest("entities/insert", collectionName="both", data=[{"id": key, "vector": [1, 0]} for key in range(30_000)])
+        source.run("load", "both")
+        migrate = "migrate", "--from", source.uri
+        with suspended(server, migrate, lambda: "both" in server.rest("collections/list")) as first:
+            server.run(*migrate)
+            assert "has taken over" in resume(first)
+    assert server.rows("both", ["count(*)"]) == [{"count(*)": 30_000}]
+
+
+def test_a_link_stalls_while_its_secondary_requires_no_login(server, tmp_path):
+    def link():
+        return subprocess.run(server.client_command("replication", "status", "--token", ROOT_TOKEN), capture_output=True, text=True).stdout
+
+    with standalone(tmp_path / "west", WEST, token=ROOT_TOKEN) as secondary:
+        server.run("replication", "add", "--target", secondary.uri)
+        secondary.command += ["--set", "common.security.authorizationEnabled=false"]
+        restart(secondary)
+        wait_for("the link to stall", lambda: "requires no login" in link())
+        assert "requires no login" in server.run("replication", "resync", "--target", "west", "--yes", status=1).stderr
+        server.run("replication", "remove", "--target", "west")
+
+
+def test_a_restored_primary_does_not_discard_its_newer_secondary_unasked(tmp_path):
+    with standalone(tmp_path / "west", WEST) as secondary:
+        with standalone(tmp_path / "lost") as lost:
+            lost.run(*importing(tmp_path, "birds", "kite"))
+            lost.run("backup", "--to", tmp_path / "nightly")
+            lost.run("replication", "add", "--target", secondary.uri)
+        with standalone(tmp_path / "restored") as restored:
+            restored.run("restore", "--from", tmp_path / "nightly")
+            assert "--force" in restored.run("replication", "resync", "--target", secondary.uri, "--yes", status=1).stderr
+
+            restored.rest("collections/drop", collectionName="birds")
+            restored.run(*importing(tmp_path, "other", "owl"))
+            assert "this restored server lacks" in restored.run("backup", "--to", tmp_path / "nightly", "--keep", 1).stderr
+
+
+def test_a_secondary_must_not_retain_dropped_collections(tmp_path):
+    with standalone(tmp_path / "east") as primary, standalone(tmp_path / "west", WEST) as other:
+        other.run(*importing(tmp_path, "dropped", "kite"))
+        other.rest("collections/drop", collectionName="dropped")
+        assert "retains dropped" in primary.run("replication", "add", "--target", other.uri, status=1).stderr
+        other.run("undrop", "dropped")
 
 
 def test_neither_an_overtaken_backup_nor_an_old_directory_damages_a_location(tmp_path):
@@ -164,10 +219,10 @@ def test_neither_an_overtaken_backup_nor_an_old_directory_damages_a_location(tmp
             assert "later backup" in resume(first)
         server.run("restore", "--from", location, "--verify")
         assert all((location / name).stat().st_mode & 0o77 == 0 for name in ("backup-files", "backup-manifests"))
-        server.kill()
-        shutil.copytree(server.data, tmp_path / "copy/data")
-        restart(server)
+        server.await_idle()
+        shutil.copytree(server.data, tmp_path / "copy/data")  # Like a snapshot of the volume, without a restart of the original.
         server.run(*nightly)
+        assert "within the data directory" in server.run("backup", "--to", server.data / "objects/nightly", status=2).stderr
     with standalone(tmp_path / "copy") as copy:
         assert "another copy" in copy.run(*nightly, status=1).stderr
 
@@ -180,11 +235,19 @@ def test_a_server_needs_the_channels_of_its_collections(tmp_path):
     assert refused.returncode == 1 and "at least 16" in refused.stderr
 
 
+def test_an_empty_root_password_is_rejected(empty):
+    refused = subprocess.run([empty.command[0], "check", "standalone", "--set", "common.security.defaultRootPassword="],
+                             capture_output=True, text=True, timeout=120)
+    assert refused.returncode != 0 and "must not be empty" in refused.stderr
+
+
 def test_reads_return_the_last_row_of_an_insert_whatever_its_partition(server):
     def check():
         assert [row["tenant"] for row in server.rows("repeats", ["tenant"])] == [key + 2 for key in range(20)]
         hits = server.rest("entities/search", collectionName="repeats", data=[[1, 0]], limit=20, outputFields=["tenant"])
         assert sorted((hit["id"], hit["tenant"]) for hit in hits) == [(key, key + 2) for key in range(20)]
+        hits = server.rest("entities/search", collectionName="repeats", data=[[1, 0]], limit=1, outputFields=["tenant"])
+        assert [(hit["id"], hit["tenant"]) for hit in hits] == [(0, 2)]
         assert server.rows("repeats", ["count(*)"]) == [{"count(*)": 60}]
 
     fields = [{"fieldName": "id", "dataType": "Int64", "isPrimary": True},

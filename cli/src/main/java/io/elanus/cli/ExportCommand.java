@@ -104,6 +104,10 @@ final class ExportCommand implements Command {
                   + " was kept; to replace it anyway, delete it first"
               : "another program has created " + file + " meanwhile; choose another --output");
     }
+    if (Files.exists(file)
+        && file.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+      Files.setPosixFilePermissions(partial, Files.getPosixFilePermissions(file));
+    }
     Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
   }
 

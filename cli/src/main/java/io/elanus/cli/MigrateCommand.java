@@ -35,6 +35,7 @@ final class MigrateCommand implements Command {
       --collection NAME      Copies only this collection. Can be repeated.
       --merge-duplicates     Accepts a source with several rows per primary key, and keeps the row that a
                              query returns.
+      --delete-extra-rows    Deletes the rows that only the target has, in a collection with a time to live.
     """;
   }
 
@@ -49,7 +50,8 @@ final class MigrateCommand implements Command {
         "from-cert=",
         "from-key=",
         "collection=",
-        "merge-duplicates");
+        "merge-duplicates",
+        "delete-extra-rows");
   }
 
   @Override
@@ -82,7 +84,9 @@ final class MigrateCommand implements Command {
                   new RemoteCollection(source, database, name),
                   new RemoteCollection(target, database, name),
                   invocation.terminal());
-          Migration.Result outcome = migration.run(invocation.has("merge-duplicates"));
+          Migration.Result outcome =
+              migration.run(
+                  invocation.has("merge-duplicates"), invocation.has("delete-extra-rows"));
           result
               .put("rows", outcome.rows())
               .put("verified", true)

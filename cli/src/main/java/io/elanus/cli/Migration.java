@@ -11,6 +11,7 @@ import io.elanus.cli.terminal.Progress;
 import io.elanus.cli.terminal.Terminal;
 import io.elanus.wire.codec.WireJson;
 import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -36,13 +37,15 @@ final class Migration {
   /// @param rows the number of rows up to that key
   /// @param sourceRows the source's row count when the copy was verified, or null before
   /// @param verified whether the migration is complete, after which the target is never changed
+  /// @param run chosen at random by the command that continues the migration; 0 in earlier builds
   record Checkpoint(
       long sourceId,
       @Nullable String partition,
       @Nullable String after,
       long rows,
       @Nullable Long sourceRows,
-      boolean verified) {}
+      boolean verified,
+      long run) {}
 
   /// The number of verified rows, and whether an earlier run has verified them.
   record Result(long rows, boolean isSkipped) {}
@@ -52,6 +55,7 @@ final class Migration {
   private final Terminal terminal;
   private final CollectionDefinition definition;
   private final long sourceId;
+  private final long run = new SecureRandom().nextLong();
 
   Migration(RemoteCollection source, RemoteCollection target, Terminal terminal) {
     this.source = source;
@@ -62,11 +66,18 @@ final class Migration {
   }
 
   /// Copies the collection unless that is done, or throws [CommandException].
-  Result run(boolean mergesDuplicates) {
+  ///
+  /// @param deletesExtraRows whether a collection with a time to live may lose rows that were not
+  ///   copied from the source
+  Result run(boolean mergesDuplicates, boolean deletesExtraRows) {
     Checkpoint start = target.exists() ? readCheckpoint() : null;
     if (start != null && start.verified()) {
       checkUnchanged(Objects.requireNonNullElse(start.sourceRows(), start.rows()));
       return new Result(start.rows(), /* isSkipped= */ true);
+    }
+    if (start != null) {
+      store(
+          unverified(start.partition(), start.after(), start.rows())); // Stops an earlier command.
     }
     if (!source.isLoaded()) {
       throw new CommandException(
@@ -88,9 +99,13 @@ final class Migration {
     }
     target.createParts(definition, terminal::note);
     long total = source.count("");
-    copy(start, total);
+    long copied = copy(start, total);
     target.load(terminal);
     restoreOrder();
+    checkNotTakenOver();
+    if (definition.hasTimeToLive() && !deletesExtraRows) {
+      checkNoExtraRows(copied);
+    }
     long rows = new Verification(source, target, definition, terminal).run(total);
     new RowScanner(source, definition).open(); // A job may have begun meanwhile.
     long counted = source.count("");
@@ -113,8 +128,26 @@ final class Migration {
             /* after= */ null,
             rows,
             counted,
-            /* verified= */ true));
+            /* verified= */ true,
+            run));
     return new Result(rows, /* isSkipped= */ false);
+  }
+
+  /// The verification takes every row that the source lacks for an expired one, and deletes it.
+  private void checkNoExtraRows(long copied) {
+    long extra = target.count("") - copied;
+    if (extra > 0) {
+      throw new CommandException(
+          "the target has %s that an application has added, or that expired on the source during an interruption; --delete-extra-rows deletes them"
+              .formatted(Terminal.count(extra, "row")));
+    }
+  }
+
+  /// Fails if a later command has resumed the migration, whose result further writes would damage.
+  private void checkNotTakenOver() {
+    if (readCheckpoint().run() != run) {
+      throw new CommandException("another command has taken over its migration");
+    }
   }
 
   /// Fails if the source's row count shows that it was written after the migration.
@@ -145,7 +178,8 @@ final class Migration {
     return checkpoint;
   }
 
-  private void copy(Checkpoint start, long total) {
+  /// Returns the number of rows that all runs have copied.
+  private long copy(Checkpoint start, long total) {
     RowScanner scanner = new RowScanner(source, definition);
     String resumed = start.partition();
     if (resumed != null) {
@@ -169,6 +203,7 @@ final class Migration {
             save(unverified(partition, after, rows));
             nextSave = Deadline.after(terminal.clock(), CHECKPOINT_INTERVAL);
           }
+          checkNotTakenOver();
           if (partition.equals(resumed)) {
             deleteEarlierCopies(partition, page);
           }
@@ -182,6 +217,7 @@ final class Migration {
         }
       }
     }
+    return rows;
   }
 
   /// Deletes only the keys of the source, because an application may have written others since.
@@ -198,6 +234,7 @@ final class Migration {
     String key = definition.schema().primaryKey().name();
     RowScanner.Sink<RuntimeException> rewrite =
         (partition, page) -> {
+          checkNotTakenOver();
           target.delete(partition, page.keyFilter(key));
           target.insert(partition, page.columns(), page.rows());
         };
@@ -208,10 +245,15 @@ final class Migration {
 
   private Checkpoint unverified(@Nullable String partition, @Nullable String after, long rows) {
     return new Checkpoint(
-        sourceId, partition, after, rows, /* sourceRows= */ null, /* verified= */ false);
+        sourceId, partition, after, rows, /* sourceRows= */ null, /* verified= */ false, run);
   }
 
   private void save(Checkpoint checkpoint) {
+    checkNotTakenOver();
+    store(checkpoint);
+  }
+
+  private void store(Checkpoint checkpoint) {
     target.setProperties(Map.of(CollectionDefinition.CHECKPOINT_PROPERTY, encode(checkpoint)));
   }
 

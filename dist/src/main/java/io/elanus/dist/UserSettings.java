@@ -53,6 +53,11 @@ record UserSettings(Settings settings, Set<String> ignored) {
   static UserSettings read(ServerKind kind, ServerOptions options) throws StartupException {
     UserSettings merged = merge(kind, options);
     Logging.configure(ConfigBinder.bind(LogConfig.class, merged.settings()));
+    if (merged.settings().get("common.security.defaultRootPassword") != null
+        && merged.settings().get("common.security.authorizationEnabled") == null) {
+      Main.printMessage(
+          "warning: root has a password, but no client needs one unless you set common.security.authorizationEnabled=true");
+    }
     if (ConfigBinder.bind(MemoryConfig.class, merged.settings()).isHeapOversized()) {
       Main.printMessage(
           "warning: with this maximum heap size the process can exceed its memory budget; lower -Xmx or raise "

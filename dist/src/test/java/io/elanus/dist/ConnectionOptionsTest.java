@@ -184,9 +184,13 @@ class ConnectionOptionsTest {
   @Test
   void everyCommandSucceedsWithTheEnvironmentAlone() {
     Map<String, String> environment = Map.of("ELANUS_URI", uri, "ELANUS_TOKEN", ROOT);
-    // The source of this migration is its target, so it runs while there is nothing to copy.
+    // The source of this migration is its target, so it runs while there is nothing to copy. It
+    // logs in to both, and then reports that, because a wrong source is the usual cause.
     List<String> migrate = commands.get(7);
-    assertThat(run(environment, migrate).code()).isZero();
+    Outcome empty = run(environment, migrate);
+    assertThat(empty.code()).isEqualTo(1);
+    assertThat(empty.out()).contains("The source has no collections");
+    assertThat(empty.err()).isEmpty();
 
     for (List<String> command : commands) {
       if (!command.equals(migrate)) {

@@ -273,12 +273,6 @@ public final class ReplicationAdmin {
   private Cluster describe(String uri, Joining joining) {
     try (ApiClient other = client.connectTo(uri, joining.targetToken(), "--target-token")) {
       ClusterState state = stateOf(other);
-      if (!state.requiresLogin() && stateOf(client).requiresLogin()) {
-        throw new CommandException(
-            "cluster "
-                + state.id()
-                + " requires no login, so it would expose all data of this one; restart it with common.security.authorizationEnabled=true");
-      }
       return new Cluster(state.id(), new Connection(uri, other.token()), state.pchannels());
     }
   }

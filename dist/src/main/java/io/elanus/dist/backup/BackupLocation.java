@@ -36,6 +36,7 @@ public final class BackupLocation {
     Path directory = Path.of(location);
     LinkCheck.run(directory, name -> name.startsWith("backup-") || name.equals(".tmp"));
     if (create) {
+      rejectInDataDirectory(directory);
       PrivateDirectory.create(directory);
       // A location with other files keeps its mode.
       if (PrivateDirectory.isPublic(directory)) {
@@ -47,6 +48,16 @@ public final class BackupLocation {
       throw new IOException(location + " is not a directory");
     }
     return create ? new LocalObjectStore(directory) : LocalObjectStore.openReadOnly(directory);
+  }
+
+  /// The server could delete the files as orphans, and they would be lost together with it.
+  private static void rejectInDataDirectory(Path location) {
+    for (Path each = location.toAbsolutePath().normalize(); each != null; each = each.getParent()) {
+      if (Files.isRegularFile(each.resolve("FORMAT")) && Files.isDirectory(each.resolve("meta"))) {
+        throw new UsageException(
+            location + " is within the data directory " + each + "; choose a location outside it");
+      }
+    }
   }
 
   private static ObjectStore openBucket(String location, Map<String, String> environment)

@@ -192,7 +192,8 @@ public final class BackupRepository {
   /// Deletes the backups before the `count` that end with `own`, and the files that only they or
   /// interrupted backups have. It keeps those of other servers, later ones, which belong to
   /// concurrent runs, and the latest that has a collection which `own` omits, or rows if `own` has
-  /// none.
+  /// none. It also keeps the last backup of the server from which this one was restored, if `own`
+  /// lacks one of its collections: the restore may have been a drill.
   public void prune(String own, int count, Terminal terminal) {
     BackupManifest manifest = read(own);
     // In this order, each file of a concurrent backup is unlisted, or its marker or its manifest is
@@ -210,6 +211,10 @@ public final class BackupRepository {
       if (i >= count && hasLastRows) {
         terminal.note(
             "elanus: keeping " + line.get(i) + ", because the later backups have no rows");
+      } else if (i >= count && isIncompletelyContinued(line.get(i), own, manifest)) {
+        terminal.note(
+            "elanus: keeping %s, because it has collections that this restored server lacks; if they are not needed, delete that file in %s"
+                .formatted(line.get(i), BackupLayout.MANIFESTS));
       } else if (i >= count && !fillsGap) {
         obsolete.add(line.get(i));
       }
@@ -232,6 +237,13 @@ public final class BackupRepository {
         store.delete(object.key());
       }
     }
+  }
+
+  private boolean isIncompletelyContinued(String backup, String own, BackupManifest manifest) {
+    BackupManifest.Origin origin = manifest.origin();
+    return origin != null
+        && new HybridTs(timestampOf(backup).longValue()).equals(origin.predecessorTs())
+        && !collectionsOf(own).containsAll(collectionsOf(backup));
   }
 
   private Set<String> collectionsOf(String backup) {

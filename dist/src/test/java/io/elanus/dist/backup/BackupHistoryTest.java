@@ -42,6 +42,18 @@ class BackupHistoryTest {
   }
 
   @Test
+  void copyDoesNotContinueTheBackupsThatTheOriginalHasTakenSince() {
+    Origin copied = FIRST.next(/* term= */ 7);
+    Origin later = copied.next(7);
+
+    assertThat(copied.next(8).continues(copied)).isTrue();
+    assertThat(copied.next(8).continues(later)).isFalse();
+    assertThat(later.next(9).continues(later)).isTrue();
+    assertThat(later.next(7).continues(copied.next(8))).isFalse();
+    assertThat(copied.continues(later)).as("overlapping backups").isTrue();
+  }
+
+  @Test
   void separatesInterleavedServers() {
     Origin other = new Origin(2, null);
     BackupHistory history =

@@ -179,6 +179,7 @@ public final class StoreGuard implements MetadataGuard {
     boolean keeps = overrides || (result.record().keepsOrphans() && (forced || !releasesOrphans()));
     CompletableFuture<Void> reconciled = CompletableFuture.completedFuture(null);
     if (overrides) {
+      rejectForeignObjects(result);
       log.atWarn().log("starting although {}", result.mismatch());
       StoreIdentity logs = result.witnessed().get(Witness.WAL);
       boolean isForeignWal =
@@ -192,6 +193,20 @@ public final class StoreGuard implements MetadataGuard {
       check.requireMatch(result);
     }
     return reconciled.thenCompose(_ -> advance(result, keeps)).thenApply(_ -> keeps);
+  }
+
+  /// The metadata describes none of those objects, so a forced start could only stop their owner.
+  /// Unconfirmed metadata is exempt, because an interrupted forced start leaves it behind.
+  private static void rejectForeignObjects(StoreCheck.Result result) {
+    StoreIdentity objects = result.witnessed().get(Witness.OBJECTS);
+    if (result.record().isConfirmed()
+        && objects != null
+        && !objects.equals(StoreIdentity.CORRUPT)
+        && objects.id() != result.record().id()) {
+      throw DbException.withExactMessage(
+          ErrorCode.DATA_INTEGRITY,
+          "the object store and the metadata belong to different deployments, and a forced start does not take over the objects of another; correct the settings or the directory, or force the start with an empty object store");
+    }
   }
 
   private CompletableFuture<Void> advance(StoreCheck.Result result, boolean keeps) {

@@ -186,6 +186,17 @@ class StoreIdentityIT {
     run(data, SETTINGS, rest -> assertThat(count(rest, "first")).isEqualTo(2 * ROWS));
   }
 
+  @Test
+  void forcedStartDoesNotTakeOverTheObjectsOfAnotherDeployment() throws IOException {
+    Path data = replace("objects", "foreign");
+    Map<Path, ByteBuffer> before = contents(data, "objects");
+
+    assertThatThrownBy(() -> run(data, forced(), _ -> {}))
+        .hasMessageContaining("does not take over");
+
+    assertThat(contents(data, "objects")).isEqualTo(before);
+  }
+
   /// `rows` is what remains of the collection `first`, whose second batch is only in the WAL.
   @ParameterizedTest
   @CsvSource({"meta, none, 0", "meta, earlier, 20", "wal, none, 10", "wal, foreign, 10"})

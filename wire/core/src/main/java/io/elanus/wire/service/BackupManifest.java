@@ -1,12 +1,13 @@
 package io.elanus.wire.service;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.time.HybridTs;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.SegmentMeta;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The state of a whole deployment at one timestamp. The catalog consists of the broadcasts that
@@ -50,9 +51,10 @@ public record BackupManifest(
   /// @param id chosen at random for the deployment's first backup, and again by each restore
   /// @param predecessorTs the timestamp of the backup after which a restored deployment may
   ///   continue its location, or null
-  /// @param terms a random number for each of the latest coordinators that began a backup, oldest
-  ///   first. Two copies of a data directory share the id, but continue this list differently.
-  public record Origin(long id, @Nullable HybridTs predecessorTs, List<Long> terms) {
+  /// @param terms the latest coordinators that began a backup, oldest first. Two copies of a data
+  ///   directory share the id, but continue this list differently.
+  public record Origin(
+      long id, @Nullable HybridTs predecessorTs, @JsonProperty("coordinators") List<Term> terms) {
     private static final int MAX_TERMS = 1000;
 
     public Origin {
@@ -63,16 +65,34 @@ public record BackupManifest(
       this(id, predecessorTs, List.of());
     }
 
-    /// Returns the origin for the backups of another coordinator.
-    public Origin inTerm(long term) {
-      Stream<Long> kept = terms.stream().skip(terms.size() < MAX_TERMS ? 0 : 1);
-      return new Origin(id, predecessorTs, Stream.concat(kept, Stream.of(term)).toList());
+    /// Returns the origin of the next backup, which the coordinator with the id `term` begins.
+    public Origin next(long term) {
+      List<Term> continued = new ArrayList<>(terms);
+      long earlier = isIn(term) ? continued.removeLast().backups() : 0;
+      continued.add(new Term(term, earlier + 1));
+      return new Origin(
+          id,
+          predecessorTs,
+          continued.subList(continued.size() > MAX_TERMS ? 1 : 0, continued.size()));
     }
 
-    /// Returns whether this deployment's metadata descends from that of `earlier`.
+    private boolean isIn(long term) {
+      return !terms.isEmpty() && terms.getLast().id() == term;
+    }
+
+    /// Returns whether this deployment's metadata descends from that of `earlier`. The backups of
+    /// one coordinator do so in any order, because they can overlap.
     public boolean continues(Origin earlier) {
-      return id == earlier.id
-          && (earlier.terms.isEmpty() || terms.contains(earlier.terms.getLast()));
+      if (id != earlier.id || earlier.terms.isEmpty()) {
+        return id == earlier.id;
+      }
+      Term last = earlier.terms.getLast();
+      return isIn(last.id())
+          || terms.stream()
+              .anyMatch(term -> term.id() == last.id() && term.backups() >= last.backups());
     }
   }
+
+  /// The number of `backups` that the coordinator with the random `id` has begun.
+  public record Term(long id, long backups) {}
 }

@@ -79,7 +79,8 @@ public sealed interface ReplicationResponse {
   /// @param databases the number of databases other than the default one
   /// @param collections the number of collections
   /// @param names the qualified names of the first few collections
-  record Contents(int databases, int collections, List<String> names) {
+  /// @param retained the number of dropped collections that can still be restored
+  record Contents(int databases, int collections, List<String> names, int retained) {
     public boolean isEmpty() {
       return databases == 0 && collections == 0;
     }

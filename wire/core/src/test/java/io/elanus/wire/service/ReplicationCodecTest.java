@@ -144,7 +144,8 @@ class ReplicationCodecTest {
   @Test
   void responsesSurviveARoundTrip() {
     Contents contents =
-        new Contents(/* databases= */ 1, /* collections= */ 2, List.of("default.a"));
+        new Contents(
+            /* databases= */ 1, /* collections= */ 2, List.of("default.a"), /* retained= */ 3);
     ChannelLog log =
         new ChannelLog(
             PCHANNEL,

@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 public final class TempFiles implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(TempFiles.class);
   private static final String LOCK_SUFFIX = ".lock";
-  private static final Pattern OWN_NAME = Pattern.compile("\\d+(\\.\\d+|\\.lock)?");
+  private static final Pattern OWN_NAME = Pattern.compile("\\d+(\\.\\d+|\\.lock)");
 
   private static final ReentrantLock ownersLock = new ReentrantLock();
 

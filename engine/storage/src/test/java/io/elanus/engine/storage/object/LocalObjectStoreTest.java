@@ -41,7 +41,7 @@ class LocalObjectStoreTest extends PersistentObjectStoreContract {
     store.put("a", bytes("1"));
     Path temp = directory.resolve("objects/.tmp");
     // Leftovers of two dead processes: owner 17 has no lock file, and owner 18's is not locked.
-    Files.write(temp.resolve("17"), bytes("half of an object"));
+    Files.write(temp.resolve("17.1"), bytes("half of an object"));
     Files.write(temp.resolve("18.1"), bytes("half of an object"));
     Files.write(temp.resolve("18.lock"), bytes(""));
 

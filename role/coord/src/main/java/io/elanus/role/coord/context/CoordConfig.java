@@ -189,7 +189,19 @@ public record CoordConfig(
               defaultValue = UserMeta.DEFAULT_ROOT_PASSWORD,
               doc =
                   "Initial password of the root user. Also replaces the default password in existing data, but no other.")
-          String rootPassword) {}
+          String rootPassword,
+      @Key(
+              value = "common.security.authorizationEnabled",
+              defaultValue = "false",
+              doc = "Whether clients must authenticate and are subject to RBAC.")
+          boolean requiresLogin) {
+    /// Throws PARAMETER_INVALID for a blank password, which an unset shell variable produces.
+    public Users {
+      if (rootPassword.isBlank()) {
+        throw DbException.invalid("common.security.defaultRootPassword must not be empty");
+      }
+    }
+  }
 
   /// Role settings and default grants.
   public record Roles(

@@ -38,7 +38,9 @@ import io.elanus.wire.service.DdlRequest.UnpinSnapshotData;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -74,6 +76,9 @@ final class SnapshotDdl {
 
   /// The number of running exports by snapshot id.
   private final Map<Long, Integer> exporting = new ConcurrentSkipListMap<>();
+
+  /// The latest export to each directory that is being written, by the URI of its manifest.
+  private final Map<String, CompletableFuture<?>> lastExports = new ConcurrentHashMap<>();
 
   SnapshotDdl(
       Catalog catalog,
@@ -293,14 +298,20 @@ final class SnapshotDdl {
     SnapshotMeta snapshot = require(catalog, collection, request.name());
     SnapshotDirectory directory = SnapshotDirectory.of(objects, request.directory());
     exporting.merge(snapshot.id(), 1, Integer::sum);
-    return Futures.submit(
-            blocking,
-            () -> {
+    // One at a time, so that the second finds out if the first has another collection.
+    CompletableFuture<Void> turn = new CompletableFuture<>();
+    return Objects.requireNonNullElseGet(lastExports.put(directory.uri(), turn), Futures::done)
+        .thenApplyAsync(
+            _ -> {
               directory.write(verifier, snapshot.withPins(List.of()));
               return new SnapshotExported(directory.uri());
-            })
-        .whenComplete((_, _) ->
-            exporting.computeIfPresent(snapshot.id(), (_, count) -> count > 1 ? count - 1 : null));
+            },
+            blocking)
+        .whenComplete((_, _) -> {
+          exporting.computeIfPresent(snapshot.id(), (_, count) -> count > 1 ? count - 1 : null);
+          lastExports.remove(directory.uri(), turn);
+          turn.complete(null);
+        });
   }
 
   private CollectionMeta require(CollectionId id) {

@@ -8,6 +8,7 @@ import io.elanus.base.loop.Futures;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.role.coord.broadcast.AckedBroadcast;
+import io.elanus.role.coord.context.FencedStore;
 import io.elanus.role.coord.segment.ObjectPaths;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.Message;
@@ -33,6 +34,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -59,8 +61,11 @@ final class BackupSource {
   /// The Unix time at which the last backup was completed, or 0. Any thread may read it.
   volatile long completedMs;
 
-  /// The stored origin, or null before the first backup or restore of this coordinator.
-  private @Nullable CompletableFuture<Origin> origin;
+  /// Completes when the latest change of the stored origin has succeeded or failed.
+  private CompletableFuture<?> originStored = Futures.done();
+
+  /// Chosen at random for the first backup of this coordinator.
+  private @Nullable Long term;
 
   private static final class Backup {
     final SyncPoints.Expectation point;
@@ -91,41 +96,40 @@ final class BackupSource {
       throw DbException.invalid(
           "cannot back up a cluster whose restore or initial copy is incomplete");
     }
-    CompletableFuture<Origin> own = origin();
+    CompletableFuture<Origin> own = nextOrigin();
     return deps.call(context, _ -> own.thenCompose(_ -> deps.timestamp(1)))
         .thenCompose(now -> begin(context, now, own.resultNow()));
   }
 
   /// The origin is chosen as late as possible, so that servers which start from copies of one
   /// prepared data directory get different ones.
-  private CompletableFuture<Origin> origin() {
-    if (origin == null || origin.isCompletedExceptionally()) {
-      origin =
-          deps.context()
-              .store()
-              .get(ORIGIN_KEY)
-              .thenCompose(found ->
-                  found.isPresent()
-                      ? storeInNewTerm(WireJson.read(found.get().value(), Origin.class))
-                      : storeNewOrigin(/* predecessorTs= */ null));
-    }
-    return origin;
+  private CompletableFuture<Origin> nextOrigin() {
+    long own = Objects.requireNonNullElseGet(term, this::randomId);
+    term = own;
+    return updateOrigin(stored ->
+        stored.orElseGet(() -> new Origin(randomId(), /* predecessorTs= */ null)).next(own));
   }
 
   /// Gives the cluster a new origin, because a restore has replaced its data.
   CompletableFuture<?> replaceOrigin(@Nullable HybridTs predecessorTs) {
-    origin = storeNewOrigin(predecessorTs);
-    return origin.copy();
+    return updateOrigin(_ -> new Origin(randomId(), predecessorTs));
   }
 
-  private CompletableFuture<Origin> storeNewOrigin(@Nullable HybridTs predecessorTs) {
-    return storeInNewTerm(
-        new Origin(deps.context().deps().runtime().rng().nextLong(), predecessorTs));
+  private long randomId() {
+    return deps.context().deps().runtime().rng().nextLong();
   }
 
-  private CompletableFuture<Origin> storeInNewTerm(Origin before) {
-    Origin chosen = before.inTerm(deps.context().deps().runtime().rng().nextLong());
-    return deps.context().store().put(ORIGIN_KEY, WireJson.write(chosen)).thenApply(_ -> chosen);
+  /// Changes run one at a time, so that the count of backups never goes back.
+  private CompletableFuture<Origin> updateOrigin(Function<Optional<Origin>, Origin> change) {
+    FencedStore store = deps.context().store();
+    CompletableFuture<Origin> updated =
+        originStored
+            .thenCompose(_ -> deps.loop().onLoop(store.get(ORIGIN_KEY)))
+            .thenApply(
+                found -> change.apply(found.map(it -> WireJson.read(it.value(), Origin.class))))
+            .thenCompose(next -> store.put(ORIGIN_KEY, WireJson.write(next)).thenApply(_ -> next));
+    originStored = updated.handle((_, _) -> null);
+    return updated;
   }
 
   private CompletableFuture<AllocatedIds> begin(CallContext caller, HybridTs start, Origin own) {

@@ -331,8 +331,11 @@ final class Link implements LogSession.Owner {
             target.cluster(), remote, target.draining() ? ClusterVersion.INITIAL : deps.version());
     String obstacle =
         TargetChecks.copyObstacle(deps.state().config(), id(), remote.state(), remote.contents());
+    String exposure = TargetChecks.exposure(remote, deps.requiresLogin());
     if (mismatch != null) {
       reconnect(LinkState.STALLED, mismatch);
+    } else if (exposure != null && !needsFence(remote)) {
+      reconnect(LinkState.STALLED, exposure);
     } else if (remote.channels().size() != deps.pchannels().size()) {
       reconnect(LinkState.STALLED, "the clusters have different numbers of pchannels");
     } else if (epoch != 0 && (target.draining() || follows(remote))) {

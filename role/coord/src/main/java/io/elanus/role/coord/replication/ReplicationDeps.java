@@ -208,10 +208,15 @@ public record ReplicationDeps(
   }
 
   /// Summarizes the local data.
+  boolean requiresLogin() {
+    return context.deps().config().users().requiresLogin();
+  }
+
   Contents contents() {
     return new Contents(
         catalog.databases().size() - 1,
         catalog.collectionCount(),
-        catalog.collections().stream().limit(10).map(CollectionMeta::qualifiedName).toList());
+        catalog.collections().stream().limit(10).map(CollectionMeta::qualifiedName).toList(),
+        catalog.retentions().size());
   }
 }

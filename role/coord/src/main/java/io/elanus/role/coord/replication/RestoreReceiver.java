@@ -40,10 +40,6 @@ record RestoreReceiver(ReplicationDeps deps, CopyReceiver copies, BackupSource b
     if (request.idCount() < 0 || request.idCount() > MAX_IDS) {
       throw DbException.outOfRange("id count", request.idCount(), 0, MAX_IDS);
     }
-    if (!deps.catalog().retentions().isEmpty() && deps.contents().isEmpty()) {
-      throw DbException.invalid(
-          "the server is not empty: it retains dropped collections; 'elanus undrop' lists and restores them, and --purge erases them");
-    }
     return copies.enqueue(() ->
         (new Restore(request.ts(), Phase.RECEIVING).equals(deps.state().restore())
                 ? Futures.done()

@@ -73,7 +73,10 @@ final class TargetChecks {
       return "cluster %s is the primary of other clusters".formatted(id);
     }
     if (contents.isEmpty()) {
-      return null;
+      return contents.retained() == 0 || source.equals(state.source())
+          ? null
+          : "cluster %s is not empty: it retains dropped collections; 'elanus undrop' lists and restores them, and --purge erases them"
+              .formatted(id);
     }
     if (source.equals(ReplicationState.RESTORE_SOURCE)) {
       return "the server is not empty: it has %s; restore into a new server, or restore one collection with --collection"
@@ -99,8 +102,26 @@ final class TargetChecks {
             || (primary.equals(found.id()) && !primary.equals(state.promotedFrom())))) {
       return "cluster %s belongs to a topology whose primary is %s".formatted(found.id(), primary);
     }
-    return contents.isEmpty() && !found.contents().isEmpty()
-        ? "cluster %s has data, but %s is empty".formatted(found.id(), self)
+    if (found.contents().isEmpty()) {
+      return null;
+    }
+    if (contents.isEmpty()) {
+      return "cluster %s has data, but %s is empty".formatted(found.id(), self);
+    }
+    if (self.equals(found.state().source())
+        && state.config().cluster(found.id()) == null
+        && found.state().copyId() == 0) {
+      return "cluster %s follows %s, which does not know it, as after a restore"
+          .formatted(found.id(), self);
+    }
+    return null;
+  }
+
+  /// Checks that `found` protects the data of a cluster that `requiresLogin`.
+  static @Nullable String exposure(ClusterState found, boolean requiresLogin) {
+    return requiresLogin && !found.requiresLogin()
+        ? "cluster %s requires no login, so it would expose all data of this one; restart it with common.security.authorizationEnabled=true"
+            .formatted(found.id())
         : null;
   }
 

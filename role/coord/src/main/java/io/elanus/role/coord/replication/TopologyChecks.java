@@ -137,6 +137,7 @@ public final class TopologyChecks {
                         .blocking(() -> {
                           TargetChecks.require(
                               TargetChecks.mismatch(target, remote, deps.version()));
+                          TargetChecks.require(TargetChecks.exposure(remote, deps.requiresLogin()));
                           TargetChecks.require(
                               TargetChecks.lockout(
                                   remote, topology, deps.catalog().rbac().current()));

@@ -88,7 +88,7 @@ class UserDdlTest {
             defaults.channels(),
             defaults.limits(),
             defaults.broadcasts(),
-            new CoordConfig.Users(/* maxUsers= */ 2, "Milvus"),
+            new CoordConfig.Users(/* maxUsers= */ 2, "Milvus", /* requiresLogin= */ false),
             defaults.roles(),
             defaults.groups(),
             defaults.drops(),

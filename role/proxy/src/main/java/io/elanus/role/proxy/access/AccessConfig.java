@@ -2,6 +2,7 @@ package io.elanus.role.proxy.access;
 
 import io.elanus.base.config.Key;
 import io.elanus.base.error.DbException;
+import io.elanus.wire.meta.UserMeta;
 import java.util.Arrays;
 
 /// The settings for authentication and RBAC. Keys follow Milvus's configuration.
@@ -19,6 +20,12 @@ public record AccessConfig(
                     + " While it is set, root's default password is rejected. The Python"
                     + " package and `elanus-process` set it.")
         String privatePassword,
+    @Key(
+            value = "common.security.defaultRootPassword",
+            defaultValue = UserMeta.DEFAULT_ROOT_PASSWORD,
+            doc =
+                "Initial password of the root user. Also replaces the default password in existing data, but no other.")
+        String rootPassword,
     @Key(
             value = "common.security.superUsers",
             defaultValue = "",
@@ -67,7 +74,12 @@ public record AccessConfig(
     }
   }
 
-  /// Omits the private password.
+  /// Returns whether root's public password is rejected, even if the coordinator still has it.
+  boolean rejectsPublicPassword() {
+    return !privatePassword.isEmpty() || !rootPassword.equals(UserMeta.DEFAULT_ROOT_PASSWORD);
+  }
+
+  /// Omits the passwords.
   @Override
   public String toString() {
     return "AccessConfig[authorizationEnabled=" + authorizationEnabled + "]";

@@ -37,12 +37,13 @@ final class RbacSnapshot {
   CompletableFuture<Boolean> authenticate(
       Credentials credentials, Peer peer, AccessConfig config, PasswordVerifier passwords) {
     UserMeta user = user(credentials.user());
-    if (!config.privatePassword().isEmpty() && credentials.user().equals(UserMeta.ROOT)) {
+    if (config.rejectsPublicPassword() && credentials.user().equals(UserMeta.ROOT)) {
       String password = credentials.password();
       // Before the throttle, with which other users of the machine could lock out the owner.
-      if (MessageDigest.isEqual(
-          password.getBytes(StandardCharsets.UTF_8),
-          config.privatePassword().getBytes(StandardCharsets.UTF_8))) {
+      if (!config.privatePassword().isEmpty()
+          && MessageDigest.isEqual(
+              password.getBytes(StandardCharsets.UTF_8),
+              config.privatePassword().getBytes(StandardCharsets.UTF_8))) {
         return CompletableFuture.completedFuture(true);
       }
       // Bcrypt repeats a password with NUL as the separator, so repetitions have the same hash.
