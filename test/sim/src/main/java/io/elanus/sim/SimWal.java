@@ -144,6 +144,16 @@ final class SimWal implements WalBackend {
     }
 
     @Override
+    public long downloadsFrom(MessageId from) {
+      return handle.downloadsFrom(from);
+    }
+
+    @Override
+    public MessageId positionWithin(int downloads) {
+      return handle.positionWithin(downloads);
+    }
+
+    @Override
     public CompletableFuture<List<MessageId>> append(List<ByteBuffer> records) {
       List<ByteBuffer> copies = new ArrayList<>(records.size());
       for (ByteBuffer record : records) {

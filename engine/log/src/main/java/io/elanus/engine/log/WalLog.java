@@ -72,6 +72,18 @@ public interface WalLog extends AutoCloseable {
   ///   IO_FAILED on an I/O error
   WalReader read(MessageId from);
 
+  /// Returns the number of objects that a reader downloads from `from` to the end of the log, or 0
+  /// if the backend does not store the log as objects. Does not block.
+  default long downloadsFrom(MessageId from) {
+    return 0;
+  }
+
+  /// Returns the earliest position from which a reader needs at most that many `downloads`, or
+  /// [MessageId#NONE] if that holds for the whole log. Does not block.
+  default MessageId positionWithin(int downloads) {
+    return MessageId.NONE;
+  }
+
   /// Allows the backend to discard a prefix of the log. The backend may retain more, for example to
   /// delete only whole files. Repeating a call or passing an earlier position has no effect.
   ///

@@ -38,6 +38,9 @@ public final class FaultyWal implements WalBackend {
 
   private volatile int maxRecordBytes = Integer.MAX_VALUE;
 
+  /// Overrides [WalLog#positionWithin] unless it is [MessageId#NONE].
+  public volatile MessageId horizon = MessageId.NONE;
+
   public FaultyWal(WalBackend wal) {
     this.wal = wal;
   }
@@ -209,6 +212,11 @@ public final class FaultyWal implements WalBackend {
     @Override
     public CompletableFuture<MessageId> persistHighWater() {
       return log.persistHighWater();
+    }
+
+    @Override
+    public MessageId positionWithin(int downloads) {
+      return horizon.isNone() ? log.positionWithin(downloads) : horizon;
     }
 
     @Override

@@ -2,16 +2,20 @@ package io.elanus.engine.log.object;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.Invariant;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
 import io.elanus.engine.log.WalErrors;
+import io.elanus.engine.log.WalRecord;
 import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.engine.storage.object.ObjectStore;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.NavigableSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -23,12 +27,14 @@ import java.util.regex.Pattern;
 record LogDirectory(ObjectStore objects, PChannel pchannel) {
   static final int PAGE = 1000;
 
-  private static final Pattern KEY = Pattern.compile("(records|manifests)/(\\d{15})-(\\d{15})$");
+  private static final Pattern KEY =
+      Pattern.compile("(records|manifests|packs)/(\\d{15})-(\\d{15})(?:-(\\d{15}))?$");
 
   /// A listed object, which is valid only if the manifest has its epoch at its sequence number.
   ///
-  /// @param sequence for a manifest, the start of the log
-  record Entry(String key, boolean isManifest, long sequence, long epoch, long bytes) {}
+  /// @param sequence for a manifest, the start of the log; for a pack, its last object
+  /// @param first the first object of a pack, and otherwise `sequence`
+  record Entry(String key, boolean isManifest, long first, long sequence, long epoch, long bytes) {}
 
   private String root() {
     return ObjectKeys.WAL + "/" + pchannel.name() + "/";
@@ -50,7 +56,9 @@ record LogDirectory(ObjectStore objects, PChannel pchannel) {
         boolean isManifest = key.group(1).equals("manifests");
         long sequence = Long.parseLong(key.group(isManifest ? 3 : 2));
         long epoch = Long.parseLong(key.group(isManifest ? 2 : 3));
-        entries.add(new Entry(object.key(), isManifest, sequence, epoch, object.sizeBytes()));
+        long first = key.group(4) == null ? sequence : Long.parseLong(key.group(4));
+        entries.add(
+            new Entry(object.key(), isManifest, first, sequence, epoch, object.sizeBytes()));
       }
     }
     return entries;
@@ -71,6 +79,60 @@ record LogDirectory(ObjectStore objects, PChannel pchannel) {
     } catch (DbException e) {
       throw e.code() == ErrorCode.IO_KEY_NOT_FOUND ? damaged(key, "is missing").causedBy(e) : e;
     }
+  }
+
+  String keyOf(Pack pack) {
+    return packKey(pack.first(), pack.last(), pack.epoch());
+  }
+
+  private String packKey(long first, long last, long epoch) {
+    return root() + "packs/" + digits(last) + "-" + digits(epoch) + "-" + digits(first);
+  }
+
+  /// Returns the packs that belong to the log of a new writer's `manifest`.
+  List<Pack> listPacks(Manifest manifest) {
+    return list("packs/").stream()
+        .filter(entry -> entry.sequence >= manifest.start())
+        .filter(entry -> entry.epoch == manifest.epochOf(entry.sequence))
+        .map(entry -> new Pack(entry.first, entry.sequence, entry.epoch, entry.bytes))
+        .toList();
+  }
+
+  /// Stores a pack of `records`, which must be all those of consecutive objects.
+  Pack writePack(long epoch, List<WalRecord> records) {
+    TreeMap<Long, List<ByteBuffer>> bySequence = new TreeMap<>();
+    for (WalRecord record : records) {
+      bySequence
+          .computeIfAbsent(LogObject.sequenceOf(record.id()), _ -> new ArrayList<>())
+          .add(record.view());
+    }
+    long first = bySequence.firstKey();
+    long last = bySequence.lastKey();
+    Invariant.check(last - first + 1 == bySequence.size(), "a gap from %s to %s", first, last);
+    String key = packKey(first, last, epoch);
+    List<ByteBuffer> members =
+        bySequence.values().stream()
+            .map(member -> ByteBuffer.wrap(LogObject.encode(key, /* acknowledged= */ -1, member)))
+            .toList();
+    byte[] content = LogObject.encode(key, /* acknowledged= */ -1, members);
+    objects.put(key, content);
+    return new Pack(first, last, epoch, content.length);
+  }
+
+  /// Returns the records of all objects in `pack`. Throws DATA_INTEGRITY if it is missing or
+  /// corrupt.
+  List<WalRecord> read(Pack pack) {
+    String key = keyOf(pack);
+    List<WalRecord> records = new ArrayList<>();
+    long sequence = pack.first();
+    for (WalRecord member : read(key, sequence).records()) {
+      records.addAll(LogObject.decode(key, sequence++, member.payload()).records());
+    }
+    return records;
+  }
+
+  void delete(Pack pack) {
+    objects.delete(keyOf(pack));
   }
 
   /// Returns the manifest with the highest epoch, and of those the one with the highest start.
@@ -129,6 +191,9 @@ record LogDirectory(ObjectStore objects, PChannel pchannel) {
   List<String> findObsolete(Manifest manifest, long from) {
     boolean isShort = LogObject.sequenceOf(manifest.last()) - from < 10 * PAGE;
     List<Entry> entries = list(isShort ? "" : "manifests/");
+    if (!isShort) {
+      entries.addAll(list("packs/"));
+    }
     for (long page = from / PAGE; !isShort && page <= manifest.start() / PAGE; page++) {
       entries.addAll(listPage(page));
     }

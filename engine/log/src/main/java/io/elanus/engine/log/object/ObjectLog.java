@@ -2,6 +2,7 @@ package io.elanus.engine.log.object;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.Invariant;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.loop.Futures;
@@ -9,6 +10,7 @@ import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.RetryPolicy;
 import io.elanus.base.loop.Scheduler;
 import io.elanus.base.loop.Tasks;
+import io.elanus.base.loop.WorkPool;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.log.WalErrors;
@@ -19,6 +21,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -31,9 +34,24 @@ import org.slf4j.LoggerFactory;
 /// [UploadBudget] or their size allows its upload. They are acknowledged once that object and all
 /// earlier ones are stored, and the [Fence] has held afterwards (rule W-19).
 ///
-/// A key always gets the same bytes, so a slow or failed upload is simply repeated. That goes on
-/// for as long as the handle is open and not fenced: a log that failed could not be reopened while
-/// a store is down, and the reads of its shards would end with it.
+/// A key always gets the same bytes, so a failed upload is simply repeated. That goes on for as
+/// long as the handle is open and not fenced: a log that failed could not be reopened while a store
+/// is down, and the reads of its shards would end with it. A small upload that takes far longer
+/// than usual is *hedged*: one more attempt runs beside it.
+///
+/// For example, three appends arrive at a log whose last object is 6:
+///
+/// | Event | Object 7 | Object 8 | Acknowledged |
+/// | --- | --- | --- | --- |
+/// | A arrives, and the budget has room | `UPLOADING` with A | | |
+/// | B and C arrive, and it has none | | `COLLECTING` B and C | |
+/// | The budget has room again | | `UPLOADING` | |
+/// | The upload of 8 completes | | `STORED` | Nothing, because 7 is not stored |
+/// | The upload of 7 completes | `STORED` | | Nothing; the fence is read |
+/// | The fence holds | | | A, B and C |
+///
+/// If another writer had raised the fence, all three would fail with an unknown outcome, because
+/// that writer may have listed either object.
 ///
 /// Thread-safe. The state is confined to the backend's event loop.
 final class ObjectLog implements WalLog {
@@ -49,14 +67,46 @@ final class ObjectLog implements WalLog {
   private static final int FULL_BYTES = 8 << 20;
 
   private static final long MAX_BYTES_IN_FLIGHT = 256L << 20;
-  private static final int MAX_CONCURRENT_ATTEMPTS = 3;
+
+  /// The size from which a slow upload is not hedged. Its cause is more likely a full link than a
+  /// slow server, and the store's client abandons a connection that stalls.
+  private static final int MAX_HEDGED_BYTES = 512 << 10;
+
+  /// The multiple of the usual duration after which an upload is hedged.
+  private static final int HEDGE_FACTOR = 3;
+
   private static final int PARALLEL_DELETES = 8;
   private static final Duration CHECK_RETRY_DELAY = Duration.ofMillis(200);
   private static final ExponentialBackoff REPEAT =
       new ExponentialBackoff(Duration.ofSeconds(1), Duration.ofSeconds(4));
 
-  /// The executors and the upload budget of a backend.
-  record Deps(Loop loop, Scheduler scheduler, Executor blocking, UploadBudget budget) {}
+  /// What the logs of a backend share.
+  record Deps(
+      Loop loop,
+      Scheduler scheduler,
+      Executor blocking,
+      WorkPool packing,
+      UploadBudget budget,
+      DownloadCache cache) {}
+
+  private enum State {
+    /// Appends are accepted.
+    OPEN,
+    /// Appends are rejected. Those in flight complete, unless a store fails.
+    DRAINING,
+    /// No append is in flight, and nothing more is uploaded or deleted.
+    CLOSED
+  }
+
+  /// The states of an object, in their order. It is forgotten once it is acknowledged.
+  private enum UploadState {
+    /// It takes records, or waits for the budget or for earlier uploads.
+    COLLECTING,
+    /// Its content is fixed. An attempt is running, or waits to be repeated.
+    UPLOADING,
+    /// It is in the store, and waits for the earlier objects and for the fence.
+    STORED
+  }
 
   private static final class Upload {
     final long sequence;
@@ -64,7 +114,7 @@ final class ObjectLog implements WalLog {
     long bytes;
     int attempts;
     int running;
-    boolean isStored;
+    UploadState state = UploadState.COLLECTING;
 
     /// Encoded for the first attempt, and shared by all.
     byte[] content = new byte[0];
@@ -76,7 +126,18 @@ final class ObjectLog implements WalLog {
     }
 
     boolean takesRecords() {
-      return attempts == 0 && bytes < FULL_BYTES && records.size() < LogObject.MAX_RECORDS;
+      return state == UploadState.COLLECTING
+          && bytes < FULL_BYTES
+          && records.size() < LogObject.MAX_RECORDS;
+    }
+
+    boolean isStored() {
+      return state == UploadState.STORED;
+    }
+
+    void transition(UploadState from, UploadState to) {
+      Invariant.check(state == from, "object %s is %s instead of %s", sequence, state, from);
+      state = to;
     }
   }
 
@@ -87,12 +148,18 @@ final class ObjectLog implements WalLog {
   private final Deps deps;
   private final LogDirectory directory;
   private final Fence fence;
+  private final PackIndex packs;
+  private final LogPacker packer;
   private final ArrayDeque<Upload> uploads = new ArrayDeque<>();
   private final ArrayDeque<Append> appends = new ArrayDeque<>();
   private final CompletableFuture<Void> drained = new CompletableFuture<>();
   private volatile Manifest manifest;
   private volatile MessageId last;
+  private volatile State state = State.OPEN;
+
+  /// Null while the log is open.
   private @Nullable DbException closeReason;
+
   private CompletableFuture<Void> truncating = Futures.done();
   private long bytesInFlight;
   private boolean awaitsBudget;
@@ -102,10 +169,12 @@ final class ObjectLog implements WalLog {
   private volatile long swept;
 
   /// Creates the handle for a stored manifest, after which `fence` has been checked.
-  ObjectLog(Deps deps, LogDirectory directory, Fence fence, Manifest manifest) {
+  ObjectLog(Deps deps, LogDirectory directory, Fence fence, Manifest manifest, PackIndex packs) {
     this.deps = deps;
     this.directory = directory;
     this.fence = fence;
+    this.packs = packs;
+    this.packer = new LogPacker(this, deps, directory);
     this.manifest = manifest;
     this.last = manifest.last();
     this.swept = manifest.start();
@@ -128,8 +197,16 @@ final class ObjectLog implements WalLog {
 
   private <T> CompletableFuture<T> whileOpen(Supplier<CompletableFuture<T>> request) {
     return deps.loop.submit(
-        () -> closeReason == null ? request.get() : CompletableFuture.failedFuture(closeReason),
+        () -> state == State.OPEN ? request.get() : CompletableFuture.failedFuture(closeReason()),
         () -> WalErrors.closed(pchannel()));
+  }
+
+  private DbException closeReason() {
+    return Objects.requireNonNull(closeReason);
+  }
+
+  boolean isClosed() {
+    return state == State.CLOSED;
   }
 
   @Override
@@ -168,13 +245,14 @@ final class ObjectLog implements WalLog {
     }
     boolean needsBudget = false;
     for (Upload upload : uploads.stream().limit(MAX_UPLOADS).toList()) {
-      if (upload.attempts > 0) {
+      if (upload.state != UploadState.COLLECTING) {
         continue;
       }
       // Only the last object can be small.
       if (hasBudget || upload.bytes >= LARGE_BYTES || !upload.takesRecords()) {
         upload.content =
             LogObject.encode(keyOf(upload), LogObject.sequenceOf(last), upload.records);
+        upload.transition(UploadState.COLLECTING, UploadState.UPLOADING);
         attempt(upload);
       } else {
         needsBudget = true;
@@ -187,9 +265,15 @@ final class ObjectLog implements WalLog {
         advance(/* hasBudget= */ true);
       });
     }
-    if (closeReason != null && appends.isEmpty()) {
-      drained.complete(null);
+    if (state == State.DRAINING && appends.isEmpty()) {
+      finishClosing();
     }
+  }
+
+  private void finishClosing() {
+    Invariant.check(uploads.isEmpty() && appends.isEmpty(), "%s has appends in flight", pchannel());
+    state = State.CLOSED;
+    drained.complete(null);
   }
 
   private String keyOf(Upload upload) {
@@ -197,32 +281,51 @@ final class ObjectLog implements WalLog {
   }
 
   private void attempt(Upload upload) {
-    if (upload.isStored || drained.isDone()) {
-      return;
-    }
-    Duration patience = REPEAT.delay(upload.attempts++).plusMillis(100 * (upload.bytes >> 20));
-    upload.repeat =
-        deps.scheduler.schedule(patience, () -> deps.budget.whenAllowed(() -> attempt(upload)));
-    if (upload.running == MAX_CONCURRENT_ATTEMPTS) {
-      check();
+    if (upload.isStored() || isClosed()) {
       return;
     }
     upload.running++;
+    long startNanos = deps.budget.nanoTime();
+    reviewLater(upload, startNanos);
     CompletableFuture.runAsync(
             () -> directory.objects().put(keyOf(upload), upload.content), deps.blocking)
-        .whenCompleteAsync((_, failure) -> onAttempt(upload, failure), deps.loop.unlessClosed());
+        .whenCompleteAsync(
+            (_, failure) -> onAttempt(upload, startNanos, failure), deps.loop.unlessClosed());
   }
 
-  private void onAttempt(Upload upload, @Nullable Throwable failure) {
+  private void reviewLater(Upload upload, long startNanos) {
+    upload.repeat =
+        deps.scheduler.schedule(REPEAT.delay(upload.attempts++), () -> review(upload, startNanos));
+  }
+
+  /// Repeats an upload that has failed, or hedges one whose attempt has run since `startNanos`.
+  private void review(Upload upload, long startNanos) {
+    if (upload.isStored() || isClosed()) {
+      return;
+    }
+    // If all uploads are slow, further attempts only make them slower.
+    boolean isOutlier =
+        deps.budget.nanoTime() - startNanos >= HEDGE_FACTOR * deps.budget.usualDuration().toNanos();
+    if (upload.running == 0
+        || (upload.running == 1 && upload.bytes < MAX_HEDGED_BYTES && isOutlier)) {
+      deps.budget.whenAllowed(() -> attempt(upload));
+    } else {
+      reviewLater(upload, startNanos);
+      check(); // A fenced writer must not wait for its uploads.
+    }
+  }
+
+  private void onAttempt(Upload upload, long startNanos, @Nullable Throwable failure) {
     upload.running--;
-    if (upload.isStored || drained.isDone()) {
+    if (upload.isStored() || isClosed()) {
       return;
     }
     if (failure == null) {
-      upload.isStored = true;
+      upload.transition(UploadState.UPLOADING, UploadState.STORED);
       upload.repeat.cancel();
-    } else if (closeReason != null) {
-      fail(closeReason);
+      deps.budget.recordUpload(startNanos);
+    } else if (state == State.DRAINING) {
+      fail(closeReason());
     } else if (RetryPolicy.isWorthLogging(upload.attempts)) {
       LOG.atWarn()
           .addKeyValue("pchannel", pchannel())
@@ -235,11 +338,11 @@ final class ObjectLog implements WalLog {
 
   /// Checks the fence, which confirms the leading objects that are stored by now.
   private void check() {
-    if (isChecking || drained.isDone()) {
+    if (isChecking || isClosed()) {
       return;
     }
     isChecking = true;
-    long stored = uploads.stream().takeWhile(upload -> upload.isStored).count();
+    long stored = uploads.stream().takeWhile(Upload::isStored).count();
     fence
         .check()
         .whenCompleteAsync((_, failure) -> onChecked(stored, failure), deps.loop.unlessClosed());
@@ -247,37 +350,53 @@ final class ObjectLog implements WalLog {
 
   private void onChecked(long stored, @Nullable Throwable failure) {
     isChecking = false;
-    if (drained.isDone()) {
+    if (isClosed()) {
       return;
     }
     if (failure == null) {
       for (long i = 0; i < stored; i++) {
-        Upload upload = uploads.remove();
-        bytesInFlight -= upload.bytes;
-        last = LogObject.idOf(upload.sequence, upload.records.size() - 1);
+        acknowledge(uploads.remove());
       }
-      if (!uploads.isEmpty() && uploads.element().isStored) {
+      if (!uploads.isEmpty() && uploads.element().isStored()) {
         check();
       }
       advance(/* hasBudget= */ false);
     } else if (Futures.errorOf(failure).code() == ErrorCode.CHANNEL_NOT_AVAILABLE) {
       fail(Futures.errorOf(failure));
-    } else if (closeReason != null) {
-      fail(closeReason);
+    } else if (state == State.DRAINING) {
+      fail(closeReason());
     } else {
       deps.scheduler.schedule(CHECK_RETRY_DELAY, this::check);
     }
   }
 
+  private void acknowledge(Upload upload) {
+    Invariant.check(
+        upload.isStored() && upload.sequence == LogObject.sequenceOf(last) + 1,
+        "acknowledging the %s object %s after the record %s",
+        upload.state,
+        upload.sequence,
+        last);
+    bytesInFlight -= upload.bytes;
+    Invariant.check(
+        uploads.isEmpty() ? bytesInFlight == 0 : bytesInFlight >= 0,
+        "%s bytes are in flight in %s objects",
+        bytesInFlight,
+        uploads.size());
+    last = LogObject.idOf(upload.sequence, upload.records.size() - 1);
+    packer.onAcknowledged(upload.sequence, upload.bytes);
+  }
+
   /// Closes the log and fails the appends in flight, whose outcome the next writer decides.
   void fail(DbException reason) {
     closeReason = reason;
+    state = State.DRAINING;
     uploads.forEach(upload -> upload.repeat.cancel());
     uploads.clear();
     while (!appends.isEmpty()) {
       appends.remove().ack.completeExceptionally(reason);
     }
-    drained.complete(null);
+    finishClosing();
   }
 
   @Override
@@ -286,7 +405,27 @@ final class ObjectLog implements WalLog {
     if (!from.isNone() && first.isAfter(from)) {
       throw WalErrors.truncated(pchannel(), from.value(), first.value());
     }
-    return new ObjectLogReader(this, directory, deps.blocking, from.isNone() ? first : from);
+    return new ObjectLogReader(
+        this, directory, deps.cache, from.isNone() ? first : from, /* limit= */ Long.MAX_VALUE);
+  }
+
+  @Override
+  public long downloadsFrom(MessageId from) {
+    MessageId end = last;
+    return from.isAfter(end)
+        ? 0
+        : packs.downloads(
+            Math.max(manifest.start(), LogObject.sequenceOf(from)), LogObject.sequenceOf(end));
+  }
+
+  @Override
+  public MessageId positionWithin(int downloads) {
+    long first = packs.firstWithin(downloads, LogObject.sequenceOf(last));
+    return first <= manifest.start() ? MessageId.NONE : LogObject.idOf(first, 0);
+  }
+
+  PackIndex packs() {
+    return packs;
   }
 
   /// Retains the object of the last record. The future also waits for the deletions.
@@ -309,6 +448,7 @@ final class ObjectLog implements WalLog {
         .thenCompose(_ -> fence.check())
         .thenCompose(_ -> {
           manifest = moved;
+          packs.removeBefore(start);
           return sweep();
         });
   }
@@ -325,7 +465,7 @@ final class ObjectLog implements WalLog {
   }
 
   private void delete(List<String> keys, int lane) {
-    for (int i = lane; i < keys.size() && !drained.isDone(); i += PARALLEL_DELETES) {
+    for (int i = lane; i < keys.size() && !isClosed(); i += PARALLEL_DELETES) {
       directory.objects().delete(keys.get(i));
     }
   }
@@ -358,7 +498,10 @@ final class ObjectLog implements WalLog {
   /// Closes the log, and returns a future that completes when no append is in flight. Must be
   /// called on the event loop.
   CompletableFuture<Void> drain() {
-    closeReason = closeReason == null ? WalErrors.closed(pchannel()) : closeReason;
+    if (state == State.OPEN) {
+      closeReason = WalErrors.closed(pchannel());
+      state = State.DRAINING;
+    }
     advance(/* hasBudget= */ false);
     return drained;
   }

@@ -12,23 +12,28 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executor;
 import java.util.concurrent.FutureTask;
+import org.jspecify.annotations.Nullable;
 
-/// Reads the objects of an [ObjectLog]. A reader that is behind downloads ahead in parallel, within
-/// a limit on bytes, for which it lists the sizes of the objects.
+/// Reads the objects of an [ObjectLog], or their [Pack]s where there are some. A reader that is
+/// behind downloads ahead in parallel, within a limit on bytes, for which it lists the sizes of the
+/// objects.
 ///
 /// Not thread-safe.
 final class ObjectLogReader implements WalReader {
   private static final int MAX_DOWNLOADS = 32;
   private static final long MAX_BYTES_AHEAD = 8 << 20;
 
-  private record Download(FutureTask<LogObject> task, long bytes) {}
+  /// The download of the object `last`, or of a `pack` that ends with it.
+  private record Download(
+      FutureTask<List<WalRecord>> task, long last, long bytes, @Nullable Pack pack) {}
 
   private final ObjectLog log;
   private final LogDirectory directory;
-  private final Executor blocking;
+  private final DownloadCache cache;
+  private final long limit;
   private final ArrayDeque<WalRecord> records = new ArrayDeque<>();
 
   /// The downloads of consecutive objects, starting with that of `next`.
@@ -40,10 +45,13 @@ final class ObjectLogReader implements WalReader {
   /// The first position that is not in `records` and has not been returned.
   private MessageId next;
 
-  ObjectLogReader(ObjectLog log, LogDirectory directory, Executor blocking, MessageId from) {
+  /// Creates a reader that ends with the object `limit` at the latest.
+  ObjectLogReader(
+      ObjectLog log, LogDirectory directory, DownloadCache cache, MessageId from, long limit) {
     this.log = log;
     this.directory = directory;
-    this.blocking = blocking;
+    this.cache = cache;
+    this.limit = limit;
     this.next = from;
   }
 
@@ -51,7 +59,8 @@ final class ObjectLogReader implements WalReader {
   public List<WalRecord> readBatch(int maxBytes) {
     List<WalRecord> batch = new ArrayList<>();
     long bytes = 0;
-    while (!records.isEmpty() || !next.isAfter(log.lastId())) {
+    while (!records.isEmpty()
+        || (!next.isAfter(log.lastId()) && LogObject.sequenceOf(next) <= limit)) {
       WalRecord record = records.peek();
       if (record == null && !batch.isEmpty() && !isNextDownloaded()) {
         break; // Also keeps a failure from discarding the batch.
@@ -76,36 +85,65 @@ final class ObjectLogReader implements WalReader {
     if (!isNextDownloaded()) {
       downloadFrom(sequence);
     }
-    FutureTask<LogObject> task = downloads.element().task;
-    task.run(); // Does nothing if another thread has begun it.
+    Download download = downloads.element();
+    download.task.run(); // Does nothing if another thread has begun it.
     try {
-      task.get().records().stream().filter(it -> !next.isAfter(it.id())).forEach(records::add);
+      download.task.get().stream().filter(it -> !next.isAfter(it.id())).forEach(records::add);
     } catch (ExecutionException | InterruptedException e) {
       close();
-      throw explain(e, sequence);
+      DbException error = explain(e, sequence);
+      if (download.pack == null || error.code() != ErrorCode.DATA_INTEGRITY) {
+        throw error;
+      }
+      // Usually a larger pack has just replaced it. Otherwise the original objects are read.
+      log.packs().remove(download.pack);
+      return;
     }
     downloads.remove();
-    next = LogObject.idOf(sequence + 1, 0);
+    next = LogObject.idOf(download.last + 1, 0);
   }
 
   private void downloadFrom(long first) {
     Manifest manifest = log.manifest();
     requireRetained(manifest, first);
-    long last = Math.min(LogObject.sequenceOf(log.lastId()), first + MAX_DOWNLOADS - 1);
+    long last = Math.min(LogObject.sequenceOf(log.lastId()), limit);
     long bytes = downloads.stream().mapToLong(Download::bytes).sum();
-    for (long each = first + downloads.size(); each <= last && bytes < MAX_BYTES_AHEAD; each++) {
-      long sequence = each;
-      long epoch = manifest.epochOf(sequence);
-      String key = directory.keyOf(sequence, epoch);
-      if (last > first + 1 && !sizes.containsKey(key)) {
-        sizes.clear();
-        directory.listPage(each / LogDirectory.PAGE).forEach(it -> sizes.put(it.key(), it.bytes()));
-      }
-      FutureTask<LogObject> task = new FutureTask<>(() -> directory.read(sequence, epoch));
-      downloads.add(new Download(task, sizes.getOrDefault(key, MAX_BYTES_AHEAD)));
-      bytes += downloads.getLast().bytes;
-      blocking.execute(task);
+    long sequence = downloads.isEmpty() ? first : downloads.getLast().last + 1;
+    while (sequence <= last && downloads.size() < MAX_DOWNLOADS && bytes < MAX_BYTES_AHEAD) {
+      Pack pack = log.packs().covering(sequence);
+      Download download =
+          pack == null
+              ? downloadObject(sequence, manifest.epochOf(sequence), last > first + 1)
+              : downloadPack(pack);
+      downloads.add(download);
+      bytes += download.bytes;
+      sequence = download.last + 1;
     }
+  }
+
+  private Download downloadPack(Pack pack) {
+    return new Download(
+        cache.get(directory.keyOf(pack), () -> directory.read(pack)),
+        pack.last(),
+        pack.bytes(),
+        pack);
+  }
+
+  /// Starts a download. An object of unknown size counts as so large that no other follows it.
+  private Download downloadObject(long sequence, long epoch, boolean mayList) {
+    String key = directory.keyOf(sequence, epoch);
+    OptionalLong cached = cache.sizeOf(key);
+    if (mayList && cached.isEmpty() && !sizes.containsKey(key)) {
+      sizes.clear();
+      directory
+          .listPage(sequence / LogDirectory.PAGE)
+          .forEach(it -> sizes.put(it.key(), it.bytes()));
+    }
+    return new Download(
+        cache.get(key, () -> directory.read(sequence, epoch).records()),
+        sequence,
+        cached.orElse(sizes.getOrDefault(key, MAX_BYTES_AHEAD)),
+        /* pack= */ null);
   }
 
   private void requireRetained(Manifest manifest, long sequence) {
@@ -130,7 +168,6 @@ final class ObjectLogReader implements WalReader {
 
   @Override
   public void close() {
-    downloads.forEach(download -> download.task.cancel(/* mayInterruptIfRunning= */ false));
-    downloads.clear();
+    downloads.clear(); // They continue, because other readers may share them.
   }
 }

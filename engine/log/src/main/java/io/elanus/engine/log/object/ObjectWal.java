@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 
 /// A [WalBackend] that stores records in an object store, and keeps only a [Fence] per log in the
 /// metadata store. It needs no conditional write and no clock, but listings must show every object
@@ -27,6 +28,8 @@ import java.util.concurrent.CompletableFuture;
 /// Thread-safe. The state is confined to one event loop, on which appends complete.
 public final class ObjectWal implements WalBackend {
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
+  private static final long CACHE_BYTES = 16 << 20;
+  private static final int MAX_QUEUED_PACKS = 256;
 
   private final ObjectStore objects;
   private final MetaStore meta;
@@ -41,7 +44,15 @@ public final class ObjectWal implements WalBackend {
     Scheduler scheduler = Scheduler.onLoop(threads, loop);
     UploadBudget budget =
         new UploadBudget(config.maxObjectsPerSecond(), threads.clock(), scheduler);
-    this.deps = new ObjectLog.Deps(loop, scheduler, threads.blocking("wal/io"), budget);
+    Executor blocking = threads.blocking("wal/io");
+    this.deps =
+        new ObjectLog.Deps(
+            loop,
+            scheduler,
+            blocking,
+            threads.pool("wal/pack", /* threads= */ 1, MAX_QUEUED_PACKS),
+            budget,
+            new DownloadCache(scheduler, blocking, CACHE_BYTES));
   }
 
   /// First lets the appends of an earlier handle of this backend complete, because fencing it would
@@ -88,7 +99,9 @@ public final class ObjectWal implements WalBackend {
     }
     Manifest manifest = former.continuedBy(fence.epoch(), directory.findLast(former, highWater));
     directory.write(manifest);
-    return fence.check().thenApply(_ -> new ObjectLog(deps, directory, fence, manifest));
+    PackIndex packs = new PackIndex();
+    directory.listPacks(manifest).forEach(packs::add);
+    return fence.check().thenApply(_ -> new ObjectLog(deps, directory, fence, manifest, packs));
   }
 
   private CompletableFuture<WalLog> register(ObjectLog log) {
@@ -139,6 +152,8 @@ public final class ObjectWal implements WalBackend {
   @Override
   public void close() {
     drain().join();
+    deps.packing().cancel();
+    deps.packing().close();
     deps.loop().close();
   }
 }

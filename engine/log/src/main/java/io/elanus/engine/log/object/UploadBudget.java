@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 
 /// Limits the rate of small uploads, which an object store bills by the request. All logs of a
-/// process share it, in the order of their requests.
+/// process share it, in the order of their requests. It also knows how long their uploads take.
 ///
 /// Confined to the backend's event loop.
 final class UploadBudget {
@@ -16,12 +16,27 @@ final class UploadBudget {
   private final Scheduler scheduler;
   private final TokenBucket tokens;
   private final ArrayDeque<Runnable> waiting = new ArrayDeque<>();
+  private long usualNanos;
 
   UploadBudget(int rate, Clock clock, Scheduler scheduler) {
     this.rate = rate;
     this.clock = clock;
     this.scheduler = scheduler;
     this.tokens = new TokenBucket(rate, clock.nanoTime());
+  }
+
+  long nanoTime() {
+    return clock.nanoTime();
+  }
+
+  /// Records a successful upload that began at `startNanos`.
+  void recordUpload(long startNanos) {
+    usualNanos += (clock.nanoTime() - startNanos - usualNanos) / 4;
+  }
+
+  /// Returns the moving average of the time that an upload takes.
+  Duration usualDuration() {
+    return Duration.ofNanos(usualNanos);
   }
 
   /// Runs `upload` at once if the budget allows, and otherwise in its turn.

@@ -6,6 +6,7 @@ import io.elanus.engine.storage.object.ObjectStore;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /// Lets a test decide whether and when an upload reaches a store.
 final class InterceptedStore {
@@ -14,6 +15,12 @@ final class InterceptedStore {
   /// Returns a view of `store` that passes the key of each upload, and the action that performs it,
   /// to `onPut`.
   static ObjectStore of(ObjectStore store, BiConsumer<String, Runnable> onPut) {
+    return of(store, onPut, _ -> {});
+  }
+
+  /// Also passes the key of each download to `onGet`.
+  static ObjectStore of(
+      ObjectStore store, BiConsumer<String, Runnable> onPut, Consumer<String> onGet) {
     return (ObjectStore)
         Proxy.newProxyInstance(
             ObjectStore.class.getClassLoader(),
@@ -23,6 +30,9 @@ final class InterceptedStore {
                 String key = (String) arguments[0];
                 onPut.accept(key, () -> store.put(key, (byte[]) arguments[1]));
                 return true;
+              }
+              if (method.getName().equals("get")) {
+                onGet.accept((String) arguments[0]);
               }
               try {
                 return method.invoke(store, arguments);

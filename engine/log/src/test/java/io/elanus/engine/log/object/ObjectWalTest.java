@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 
@@ -39,6 +40,7 @@ class ObjectWalTest {
   private final MetaStore meta = new MemoryMetaStore(threads.clock(), threads.timers());
   private final LogDirectory directory = new LogDirectory(objects, CHANNEL);
   private final List<String> uploads = new ArrayList<>();
+  private final List<String> downloads = new ArrayList<>();
   private BiConsumer<String, Runnable> onPut = (_, put) -> put.run();
   private boolean isMetaDown;
 
@@ -49,7 +51,8 @@ class ObjectWalTest {
             (key, put) -> {
               uploads.add(key);
               onPut.accept(key, put);
-            });
+            },
+            downloads::add);
     MetaStore connection =
         (MetaStore)
             Proxy.newProxyInstance(
@@ -263,7 +266,142 @@ class ObjectWalTest {
 
     assertThat(reopened.lastId()).isEqualTo(log.lastId());
     assertThat(read(reopened)).hasSize(10_500).startsWith("r1500").endsWith("r11999");
-    assertThat(objects.list("wal/")).hasSize(10_501);
+    assertThat(objects.list("wal/"))
+        .filteredOn(object -> !object.key().contains("/packs/"))
+        .hasSize(10_501);
+    assertThat(directory.listPacks(directory.readManifest()))
+        .hasSameSizeAs(packs())
+        .allMatch(pack -> pack.last() >= 1_500);
+  }
+
+  private List<ObjectStat> packs() {
+    return objects.list("wal/" + CHANNEL.name() + "/packs/");
+  }
+
+  /// Writes one object for each number, waits for their packs, and returns the records.
+  private List<String> writeNumbers(WalLog log, int from, int to) {
+    List<String> texts = IntStream.range(from, to).mapToObj(Integer::toString).toList();
+    write(log, texts.toArray(String[]::new));
+    threads.advance(Duration.ofSeconds(1));
+    return texts;
+  }
+
+  @Test
+  void replaysOfATakeoverShareAFewDownloads() {
+    List<String> written = writeNumbers(open(1), 0, 2_121);
+    WalLog log = open(2);
+    downloads.clear();
+
+    for (int reader = 0; reader < 10; reader++) {
+      assertThat(read(log)).isEqualTo(written);
+    }
+
+    assertThat(packs()).hasSize(4);
+    assertThat(downloads).hasSize(4 + 9);
+    assertThat(log.downloadsFrom(MessageId.NONE)).isEqualTo(4 + 9);
+    assertThat(log.downloadsFrom(LogObject.idOf(2_050, 0))).isEqualTo(2 + 9);
+    assertThat(log.downloadsFrom(log.lastId().next())).isZero();
+    assertThat(log.positionWithin(2 + 9)).isEqualTo(LogObject.idOf(2_048, 0));
+    assertThat(log.positionWithin(4 + 9)).isEqualTo(MessageId.NONE);
+  }
+
+  @Test
+  void readerStartsAtAnyRecordOfAPackThatSpansWriters() {
+    List<MessageId> ids = new ArrayList<>();
+    for (int term = 1; term <= 4; term++) {
+      WalLog log = open(term);
+      for (int i = 0; i < 10; i++) {
+        ids.addAll(await(log.appendBytes(List.of(new byte[i], new byte[term]))));
+      }
+      threads.advance(Duration.ofSeconds(1));
+    }
+    WalLog log = open(5);
+
+    assertThat(packs()).hasSize(1);
+    for (int i = 0; i < ids.size(); i++) {
+      try (WalReader reader = log.read(ids.get(i))) {
+        assertThat(reader.readBatch(1 << 20).getFirst().id()).isEqualTo(ids.get(i));
+      }
+    }
+  }
+
+  @Test
+  void lostOrCorruptPackCostsOnlyDownloads() {
+    List<String> written = writeNumbers(open(1), 0, 70);
+    WalLog log = open(2);
+    objects.put(packs().getFirst().key(), new byte[100]);
+    objects.delete(packs().getLast().key());
+
+    assertThat(read(log)).isEqualTo(written);
+    assertThat(log.downloadsFrom(MessageId.NONE)).isEqualTo(70);
+  }
+
+  @Test
+  void packOfObjectsThatTheLogHasLostIsIgnored() {
+    List<String> kept = new ArrayList<>(writeNumbers(open(1), 0, 32).subList(0, 31));
+    String key = packs().getFirst().key();
+    byte[] pack = objects.get(key);
+    objects.delete(directory.keyOf(31, 1));
+    onPut =
+        (uploaded, put) -> {
+          if (uploaded.contains("/packs/")) {
+            throw InterceptedStore.timeout();
+          }
+          put.run();
+        };
+    kept.addAll(writeNumbers(open(2), 100, 102));
+    objects.put(key, pack);
+
+    assertThat(read(open(3))).isEqualTo(kept);
+  }
+
+  @Test
+  void largeObjectsAreNeitherPackedNorDownloaded() {
+    WalLog log = open(1);
+    downloads.clear();
+    for (int i = 0; i < 40; i++) {
+      await(log.appendBytes(List.of(new byte[200 << 10])));
+    }
+    threads.advance(Duration.ofSeconds(1));
+
+    assertThat(packs()).isEmpty();
+    assertThat(downloads).isEmpty();
+  }
+
+  /// Makes each upload take `duration`. Nested uploads stand for those that run beside it.
+  private void slowDown(Duration duration) {
+    onPut =
+        (_, put) -> {
+          threads.advance(duration);
+          put.run();
+        };
+    uploads.clear();
+  }
+
+  @Test
+  void slowUploadIsHedgedOnceAndOnlyIfItIsSmall() {
+    WalLog log = write(open(1), "a");
+
+    slowDown(Duration.ofSeconds(20));
+    await(append(log, "b"));
+    assertThat(uploads).hasSize(2);
+
+    WalLog other = await(process().open(PChannel.of("dml", 1), 1, WalOpenOptions.DEFAULT));
+    uploads.clear();
+    await(other.appendBytes(List.of(new byte[1 << 20])));
+    assertThat(uploads).hasSize(1);
+  }
+
+  @Test
+  void uploadsAreNotHedgedWhileAllAreSlow() {
+    WalLog log = open(1);
+    slowDown(Duration.ofSeconds(3));
+    write(log, "a", "b");
+    uploads.clear();
+
+    write(log, "c", "d", "e");
+
+    assertThat(uploads).hasSize(3);
   }
 
   @Test
