@@ -4,6 +4,7 @@ import static java.util.Collections.disjoint;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.Invariant;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
@@ -33,7 +34,18 @@ import org.jspecify.annotations.Nullable;
 /// Every change that a client can observe passes through a coordinator, a StreamingNode and a
 /// proxy. A process without a valid session asks all such *witnesses* that it knows to
 /// [vouch][#vouch] for it. If all do, nothing has changed behind its back, and nothing will until
-/// their pledges end.
+/// the *read leases* that they have thereby granted end.
+///
+/// For example, with a TTL of three seconds, etcd fails at 0 s for the processes A and B:
+///
+/// | Time | Event | A | B |
+/// | --- | --- | --- | --- |
+/// | 2.5 s | A's session lapses, but B's is valid, so B refuses to vouch | `UNAVAILABLE` | `ALIVE` |
+/// | 2.7 s | B's lapses too, and each grants the other a lease of 1.5 s | `READ_ONLY` | `READ_ONLY` |
+/// | 9.0 s | The last renewal of both leases | | |
+/// | 9.1 s | etcd returns for B alone, which refuses from now on | `READ_ONLY` | `READ_ONLY` |
+/// | 10.35 s | A stops relying on its lease, after 90% of it | `UNAVAILABLE` | `READ_ONLY` |
+/// | 10.5 s | The lease that B has granted ends | `UNAVAILABLE` | `ALIVE` |
 ///
 /// Thread-safe.
 public final class Failsafe implements FailsafeService, AutoCloseable {
@@ -43,18 +55,30 @@ public final class Failsafe implements FailsafeService, AutoCloseable {
   private static final Set<Role> WITNESSES =
       Set.of(Role.COORDINATOR, Role.STREAMING_NODE, Role.PROXY);
 
+  /// What the process may do. The state follows from the clock, so that no timer has to be
+  /// punctual.
+  private enum State {
+    /// Its session is valid, and it has granted no lease that still lasts.
+    ALIVE,
+    /// It has granted a lease although its session is valid again, or holds the leases of all
+    /// witnesses instead of a valid session.
+    READ_ONLY,
+    /// It has neither a valid session nor those leases, so its state may be stale.
+    UNAVAILABLE
+  }
+
   private final Clock clock;
   private final SessionKeeper session;
   private final Membership members;
   private final Predicate<NodeId> isKept;
-  private final Duration pledge;
+  private final Duration lease;
   private final PrefixWatcher terms;
   private final Scheduler scheduler;
   private final long intervalNanos;
   private volatile boolean closed;
 
   // Values of Clock.nanoTime.
-  private volatile long pledgedUntil;
+  private volatile long grantedUntil;
   private volatile long readableUntil;
   private volatile long readyUntil;
   private long limit;
@@ -77,8 +101,8 @@ public final class Failsafe implements FailsafeService, AutoCloseable {
     this.session = session;
     this.members = members;
     this.isKept = isKept;
-    this.pledge = ttl.dividedBy(2);
-    limit = readyUntil = readableUntil = pledgedUntil = clock.nanoTime();
+    this.lease = ttl.dividedBy(2);
+    limit = readyUntil = readableUntil = grantedUntil = clock.nanoTime();
     String key = FencedStore.TERM_KEY;
     this.terms = new PrefixWatcher(meta, threads, loop, key, entries -> term = entries.get(key));
     this.scheduler = Scheduler.onLoop(threads, loop);
@@ -103,14 +127,21 @@ public final class Failsafe implements FailsafeService, AutoCloseable {
     return terms.start();
   }
 
-  /// Returns whether the process may serve any call: its session is valid, and no pledge binds it.
+  private State state() {
+    if (session.isAlive()) {
+      return isBefore(grantedUntil) ? State.READ_ONLY : State.ALIVE;
+    }
+    return isBefore(readableUntil) ? State.READ_ONLY : State.UNAVAILABLE;
+  }
+
+  /// Returns whether the process may serve any call.
   public boolean isAlive() {
-    return session.isAlive() && !isBefore(pledgedUntil);
+    return state() == State.ALIVE;
   }
 
   /// Returns whether the state of this process is certain to be current.
   public boolean mayRead() {
-    return session.isAlive() || isBefore(readableUntil);
+    return state() != State.UNAVAILABLE;
   }
 
   /// Returns whether the process [may read][#mayRead], or could a moment ago. Sessions lapse and
@@ -133,17 +164,19 @@ public final class Failsafe implements FailsafeService, AutoCloseable {
   /// Continues to ask after the limit, so that the session can still be resumed.
   private void check() {
     long now = clock.nanoTime();
-    readyUntil = mayRead() ? now + pledge.toNanos() : readyUntil;
+    readyUntil = mayRead() ? now + lease.toNanos() : readyUntil;
     if (session.isAlive()) {
       limit = now + MAX_DURATION.toNanos();
       return;
     }
-    Vouch request = new Vouch(session.id(), pledge.toMillis());
-    CallContext context = new CallContext(Deadline.after(clock, pledge), "failsafe");
+    Vouch request = new Vouch(session.id(), lease.toMillis());
+    CallContext context = new CallContext(Deadline.after(clock, lease), "failsafe");
     List<Member> witnesses = new ArrayList<>(members.all());
     witnesses.removeIf(it -> it.node().equals(request.node()) || disjoint(it.roles(), WITNESSES));
-    // Like a lease, a pledge counts from the request, with a margin for clock drift.
-    long until = now + Math.min(limit - now, pledge.toNanos() / 10 * 9);
+    // A lease counts from the request, with a margin for clock drift.
+    long until = now + Math.min(limit - now, lease.toNanos() / 10 * 9);
+    Invariant.check(
+        until - now <= request.durationMs() * 1_000_000, "reads would outlast the requested lease");
     KeyValue askedAt = term;
     if (!witnesses.isEmpty()) {
       Futures.allOf(witnesses, witness -> ask(witness, context, request))
@@ -162,8 +195,8 @@ public final class Failsafe implements FailsafeService, AutoCloseable {
   @Override
   public synchronized CompletableFuture<Done> vouch(CallContext context, Vouch request) {
     if (mayVouch(request.node())) {
-      pledgedUntil = Math.max(pledgedUntil, clock.nanoTime() + request.durationMs() * 1_000_000);
-      // Another thread may have renewed the session and acted before it could see the pledge.
+      grantedUntil = Math.max(grantedUntil, clock.nanoTime() + request.durationMs() * 1_000_000);
+      // Another thread may have renewed the session and acted before it could see the lease.
       if (mayVouch(request.node())) {
         return CompletableFuture.completedFuture(Done.INSTANCE);
       }

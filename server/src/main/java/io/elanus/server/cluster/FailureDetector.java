@@ -2,6 +2,7 @@ package io.elanus.server.cluster;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.Invariant;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
@@ -34,6 +35,19 @@ import org.slf4j.LoggerFactory;
 ///
 /// It only ends or drains a session, so a wrong verdict costs a failover and never data.
 ///
+/// For example, StreamingNode A loses its route to the bucket, which B still reaches:
+///
+/// | Round | A | B |
+/// | --- | --- | --- |
+/// | 0 | `SERVING`; a probe gets no response | |
+/// | 4 | Reports the object store as unreachable | Sees the dispute, and probes the store |
+/// | 5 | | Reports it as reachable, so the verdict names A |
+/// | 9 | The verdict has stood for four rounds: `WITHDRAWN`, and its session ends | Takes A's channels |
+/// | n | Reaches the store again, and its backoff is over | |
+/// | n + 6 | `SERVING`, under a new node id | |
+///
+/// If B could not reach the store either, there would be no verdict, and both would keep serving.
+///
 /// Thread-safe: the state is confined to an event loop of its own.
 public final class FailureDetector implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(FailureDetector.class);
@@ -62,6 +76,20 @@ public final class FailureDetector implements AutoCloseable {
   private static final ExponentialBackoff BACKOFF =
       new ExponentialBackoff(Duration.ofSeconds(5), Duration.ofMinutes(2));
 
+  private enum Phase {
+    /// The process serves, but neither reports problems of its links nor follows a verdict.
+    STARTING,
+    /// It serves, and withdraws if a verdict names it.
+    SERVING,
+    /// It is evicted, draining or not ready, until it has been fit for several rounds. A later
+    /// verdict can still turn a milder withdrawal into an eviction.
+    WITHDRAWN;
+
+    boolean canTransitionTo(Phase next) {
+      return next != this && next != STARTING;
+    }
+  }
+
   /// The process that a detector belongs to. No method may block.
   public interface Local {
     /// Returns whether it holds the leadership.
@@ -88,7 +116,11 @@ public final class FailureDetector implements AutoCloseable {
 
   private volatile @Nullable Session session;
   private volatile boolean isPolicyStale = true;
+  private volatile Phase phase = Phase.STARTING;
+
+  /// The reason of the latest withdrawal.
   private volatile String withdrawal = "";
+
   private volatile List<String> problems = List.of();
   private volatile boolean cannotServe;
 
@@ -136,7 +168,7 @@ public final class FailureDetector implements AutoCloseable {
         MultiGauge.builder("elanus_health_problem")
             .description("1 for each peer, store, disk or event loop with which there is a problem")
             .register(metrics);
-    Gauge.builder("elanus_health_withdrawn", () -> withdrawal.isEmpty() ? 0 : 1)
+    Gauge.builder("elanus_health_withdrawn", () -> phase == Phase.WITHDRAWN ? 1 : 0)
         .description("1 while the process is evicted, drained or not ready because of a problem")
         .register(metrics);
     this.withdrawals =
@@ -179,8 +211,12 @@ public final class FailureDetector implements AutoCloseable {
     Member self = current.member();
     updatePolicy(self);
     Map<String, State> states = links.check(self, peers, disputed);
-    boolean isStarting = rounds++ < STARTUP_ROUNDS;
-    states.values().removeIf(state -> isStarting && state.isProblem());
+    if (phase == Phase.STARTING && rounds++ >= STARTUP_ROUNDS) {
+      transitionTo(Phase.SERVING);
+    }
+    if (phase == Phase.STARTING) {
+      states.values().removeIf(State::isProblem);
+    }
     Map<String, State> faults = local.faults();
     states.putAll(faults);
     // After an eviction, the report's lease shows whether the keepalives are still late.
@@ -193,7 +229,9 @@ public final class FailureDetector implements AutoCloseable {
     if (local.isLeader() && !current.isAlive() && !members.contains(self.node())) {
       local.resign();
     }
-    reports.publish(new HealthReport(self, local.isLeader(), states, withdrawal));
+    reports.publish(
+        new HealthReport(
+            self, local.isLeader(), states, phase == Phase.WITHDRAWN ? withdrawal : ""));
     states.values().removeIf(state -> !state.isProblem());
     measure(states);
     List<String> found = links.problems(policy::isInService);
@@ -201,12 +239,22 @@ public final class FailureDetector implements AutoCloseable {
     problems = List.copyOf(found);
     cannotServe =
         !found.isEmpty() && (faults.containsValue(State.STALLED) || links.isCutFromWal(self));
-    if (!withdrawal.isEmpty()) {
+    if (phase == Phase.WITHDRAWN) {
       considerReturn(current);
     }
-    if (!isStarting) {
+    if (phase != Phase.STARTING) {
       followVerdict(current);
     }
+  }
+
+  private void transitionTo(Phase next) {
+    Invariant.check(phase.canTransitionTo(next), "illegal transition from %s to %s", phase, next);
+    Invariant.check(
+        readmission.isDone() == (phase != Phase.WITHDRAWN),
+        "a %s process has the wrong admission",
+        phase);
+    phase = next;
+    fitRounds = 0;
   }
 
   private void updatePolicy(Member self) {
@@ -266,12 +314,13 @@ public final class FailureDetector implements AutoCloseable {
   }
 
   private void beginWithdrawal(String reason) {
-    if (withdrawal.isEmpty()) {
+    if (phase != Phase.WITHDRAWN) {
+      withdrawal = "withdrawn from service, because " + reason;
+      transitionTo(Phase.WITHDRAWN);
       relapses = probationEnd.hasPassed(threads.clock()) ? 0 : relapses + 1;
       backoffEnd = Deadline.after(threads.clock(), BACKOFF.delay(relapses));
       readmission = new CompletableFuture<>();
       withdrawals.increment();
-      withdrawal = "withdrawn from service, because " + reason;
       log.atWarn().addKeyValue("relapses", relapses).log(withdrawal);
     }
   }
@@ -283,8 +332,7 @@ public final class FailureDetector implements AutoCloseable {
       return;
     }
     log.atInfo().log("returning to service");
-    fitRounds = 0;
-    withdrawal = "";
+    transitionTo(Phase.SERVING);
     probationEnd = Deadline.after(threads.clock(), BACKOFF.max());
     readmission.complete(null);
     if (self.node().equals(drained)) {
@@ -298,8 +346,10 @@ public final class FailureDetector implements AutoCloseable {
 
   /// Returns the reasons for which this process should get no requests.
   public List<String> readinessProblems() {
-    String reason = withdrawal;
-    return !reason.isEmpty() ? List.of(reason) : cannotServe ? problems : List.of();
+    if (phase == Phase.WITHDRAWN) {
+      return List.of(withdrawal);
+    }
+    return cannotServe ? problems : List.of();
   }
 
   /// Describes the local faults, and the lasting problems with the stores and the peers in service.

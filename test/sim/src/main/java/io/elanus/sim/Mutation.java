@@ -113,7 +113,7 @@ enum Mutation {
   /// Every process vouches for a peer without a session, even if it has one itself.
   WITNESSES_ALWAYS_VOUCH("R-11", Scenario.PARTITIONED_READERS, Checker.DDL_HISTORY),
   /// A witness acts as soon as the metadata store returns to it.
-  PLEDGES_ARE_NOT_KEPT("R-11", Scenario.PARTITIONED_READERS, Checker.DDL_HISTORY),
+  READ_LEASES_ARE_NOT_KEPT("R-11", Scenario.PARTITIONED_READERS, Checker.DDL_HISTORY),
   /// An expired session is resumed although a coordinator has started since.
   SESSIONS_RESUME_TOO_LATE("R-25", Scenario.PARTITIONED_READERS, Checker.DDL_HISTORY),
   /// The second replica's delegator does not pass deletes on to its sealed segments.
@@ -203,7 +203,7 @@ enum Mutation {
   /// Returns the request to deliver in place of `request`.
   Object mutateRequest(Object request) {
     return switch (this) {
-      case PLEDGES_ARE_NOT_KEPT ->
+      case READ_LEASES_ARE_NOT_KEPT ->
           request instanceof Vouch vouch ? new Vouch(vouch.node(), /* durationMs= */ 0) : request;
       case FOLLOWERS_SKIP_RECORDS ->
           request instanceof FetchTail fetch ? withComponent(fetch, fetch.from().next()) : request;

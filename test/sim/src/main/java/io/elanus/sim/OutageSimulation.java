@@ -273,7 +273,7 @@ final class OutageSimulation {
         isolated -> {
           cutFromStore(cluster.hosts());
           // Ends just before the watches retry, so that the others recover within the time of a
-          // pledge.
+          // read lease.
           pass(Duration.ofMillis(5_600));
           network.heal();
           cutFromStore(isolated);

@@ -14,6 +14,6 @@ public interface FailsafeService {
   /// @return fails with `SERVICE_NOT_READY` if it cannot confirm that
   CompletableFuture<Done> vouch(CallContext context, Vouch request);
 
-  /// Asks on behalf of the member `node` for a pledge of `durationMs`.
+  /// Asks on behalf of the member `node` for a read lease of `durationMs`.
   record Vouch(NodeId node, long durationMs) {}
 }

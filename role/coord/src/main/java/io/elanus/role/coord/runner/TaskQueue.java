@@ -2,6 +2,7 @@ package io.elanus.role.coord.runner;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.Invariant;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.DatabaseId;
 import io.elanus.base.id.NodeId;
@@ -40,6 +41,16 @@ import org.jspecify.annotations.Nullable;
 ///   tasks finish. A task's *quantum* doubles whenever it yields, so that two tasks that take turns
 ///   lose a bounded share of their work.
 ///
+/// For example, a node has room for two tasks of a kind, and a database is entitled to both:
+///
+/// | Time | Event | A1 | A2 | B1 |
+/// | --- | --- | --- | --- | --- |
+/// | 0 s | Database A adds two tasks | `RUNNING` | `RUNNING` | |
+/// | 1 s | Database B adds one, but no task is long yet | `RUNNING` | `RUNNING` | `QUEUED` |
+/// | 5 s | A2 is long, and A has two more tasks than B | `RUNNING` | `YIELDING` | `RUNNING` |
+/// | 5 s | A2's attempt has ended | `RUNNING` | `QUEUED` | `RUNNING` |
+/// | 7 s | B1 completes, and A2 starts from the beginning | `RUNNING` | `RUNNING` | `IDLE` |
+///
 /// Confined to the coordinator's data loop.
 final class TaskQueue {
   private static final Duration DISPATCH_INTERVAL = Duration.ofSeconds(1);
@@ -54,6 +65,26 @@ final class TaskQueue {
   /// attempts of the others.
   private static final Duration SUSPECT_GAP = Duration.ofMinutes(1);
 
+  private enum State {
+    /// The task is new, backing off, being committed without an attempt, or finished.
+    IDLE,
+    /// It waits for a slot.
+    QUEUED,
+    /// It has a slot.
+    RUNNING,
+    /// Its slot was given to another task, and its attempt is being cancelled.
+    YIELDING;
+
+    boolean canTransitionTo(State next) {
+      return switch (this) {
+        case IDLE -> next == QUEUED || next == IDLE;
+        case QUEUED -> next == RUNNING || next == IDLE;
+        case RUNNING -> next == YIELDING || next == IDLE;
+        case YIELDING -> next == IDLE;
+      };
+    }
+  }
+
   /// A task as the queue sees it.
   abstract static class Ticket {
     final TaskKind kind;
@@ -65,11 +96,18 @@ final class TaskQueue {
 
     boolean isSuspect;
     private int yields;
+    private State state = State.IDLE;
 
     Ticket(TaskKind kind, DatabaseId database, CollectionId collection) {
       this.kind = kind;
       this.database = database;
       this.collection = collection;
+    }
+
+    private void transitionTo(State next) {
+      Invariant.check(
+          state.canTransitionTo(next), "a %s cannot go from %s to %s", kind.name(), state, next);
+      state = next;
     }
 
     /// Starts an attempt, which holds a slot until [TaskQueue#release].
@@ -111,6 +149,7 @@ final class TaskQueue {
   }
 
   void add(Ticket ticket) {
+    ticket.transitionTo(State.QUEUED);
     SequencedSet<Ticket> tickets =
         waiting
             .computeIfAbsent(ticket.kind, _ -> new LinkedHashMap<>())
@@ -126,24 +165,37 @@ final class TaskQueue {
 
   /// Removes a task that has not started, and returns whether it was queued.
   boolean remove(Ticket ticket) {
-    var databases = waiting.get(ticket.kind);
-    var collections = databases == null ? null : databases.get(ticket.database);
-    var tickets = collections == null ? null : collections.get(ticket.collection);
-    if (databases == null || collections == null || tickets == null || !tickets.remove(ticket)) {
+    if (ticket.state != State.QUEUED) {
       return false;
     }
+    dequeue(ticket, State.IDLE);
+    return true;
+  }
+
+  private void dequeue(Ticket ticket, State next) {
+    var databases = Objects.requireNonNull(waiting.get(ticket.kind));
+    var collections = Objects.requireNonNull(databases.get(ticket.database));
+    var tickets = Objects.requireNonNull(collections.get(ticket.collection));
+    boolean wasQueued = tickets.remove(ticket);
+    Invariant.check(wasQueued, "a queued %s is not in the queue", ticket.kind.name());
+    ticket.transitionTo(next);
     if (tickets.isEmpty()) {
       collections.remove(ticket.collection);
     }
     if (collections.isEmpty()) {
       databases.remove(ticket.database);
     }
-    return true;
   }
 
   /// Frees the task's slot, if it has one.
   void release(Ticket ticket) {
-    running.removeIf(slot -> slot.ticket().equals(ticket));
+    boolean hadSlot = running.removeIf(slot -> slot.ticket().equals(ticket));
+    Invariant.check(
+        ticket.state != State.QUEUED && hadSlot == (ticket.state == State.RUNNING),
+        "releasing a %s %s",
+        ticket.state,
+        ticket.kind.name());
+    ticket.transitionTo(State.IDLE);
     dispatchLater();
   }
 
@@ -184,6 +236,7 @@ final class TaskQueue {
   }
 
   private void preempt(Slot slot) {
+    slot.ticket().transitionTo(State.YIELDING);
     slot.ticket().yields++;
     running.remove(slot);
     slot.ticket().interrupt(DbException.withMessageSuffix(ErrorCode.CANCELED, "the task yields"));
@@ -278,7 +331,7 @@ final class TaskQueue {
     if (room.victim() != null) {
       preempt(room.victim());
     }
-    remove(ticket);
+    dequeue(ticket, State.RUNNING);
     running.add(new Slot(ticket, room.node(), loop.nanoTime()));
     ticket.start(room.node());
   }
