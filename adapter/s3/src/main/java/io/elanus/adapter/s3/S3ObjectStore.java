@@ -148,6 +148,13 @@ public final class S3ObjectStore implements ObjectStore {
     }
   }
 
+  /// The local disk holds nothing durable, so an operator may have emptied it.
+  private Path nextTempFile() {
+    Path file = temp.next();
+    file.toFile().getParentFile().mkdirs(); // Creating the file reports a failure.
+    return file;
+  }
+
   private static TempFiles openTemp(Path directory) {
     try {
       Files.createDirectories(directory);
@@ -258,7 +265,7 @@ public final class S3ObjectStore implements ObjectStore {
   @Override
   public void put(String key, ObjectWriter writer) {
     String s3Key = keyOf(key);
-    Path file = temp.next();
+    Path file = nextTempFile();
     try {
       try (FileChannel out =
           FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
@@ -381,7 +388,7 @@ public final class S3ObjectStore implements ObjectStore {
 
   @Override
   public MemorySegment map(String key, Arena arena) {
-    Path file = temp.next();
+    Path file = nextTempFile();
     try {
       try (FileChannel channel =
           FileChannel.open(

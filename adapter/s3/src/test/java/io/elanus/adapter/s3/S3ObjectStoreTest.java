@@ -7,6 +7,7 @@ import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.fs.LocalDirectory;
 import io.elanus.base.random.Rng;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.storage.object.PersistentObjectStoreContract;
@@ -93,6 +94,15 @@ class S3ObjectStoreTest extends PersistentObjectStoreContract {
 
     assertThat(half).doesNotExist();
     assertThat(lock).doesNotExist();
+  }
+
+  @Test
+  void recreatesATemporaryDirectoryThatWasRemoved() throws IOException {
+    LocalDirectory.deleteTree(temp());
+
+    store.put("written", out -> out.write(ByteBuffer.wrap(new byte[] {1})));
+
+    assertThat(store.get("written")).containsExactly(1);
   }
 
   @Test
